@@ -67,7 +67,7 @@
             <configuration>
               <includes>
                 <include>io/headrace/engine/segments/MemoryLog*</include>
-                <include>io/headrace/engine/segments/Rig*</include>
+                <include>io/headrace/engine/segments/SegmentsTestRig*</include>
                 <include>io/headrace/engine/segments/TieredPartition*</include>
               </includes>
             </configuration>

@@ -7,84 +7,84 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'A node is not ready; /health says why'
+          summary: 'A node is not ready; see /health for the cause'
       - alert: HeadraceGone
         expr: 'up == 0 and on (job, instance) last_over_time(headrace_node_ready[1d])'
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: 'A node does not answer'
+          summary: 'A node is not responding'
       - alert: HeadracePartitionsFail
         expr: 'increase(headrace_partition_attempts_total[10m]) > 5'
         for: 0m
         labels:
           severity: critical
         annotations:
-          summary: 'A partition is opened again and again; the log of the node says why'
+          summary: 'A partition is being reopened repeatedly; check the node log'
       - alert: HeadraceStreamsFull
         expr: 'max by (instance) (headrace_partition_heap_ratio) > 0.7'
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: 'There is little room for more streams: delete some, or give the server a larger heap'
+          summary: 'Stream metadata is approaching its heap limit; delete streams or increase the heap size'
       - alert: HeadraceLogSlow
         expr: 'histogram_quantile(0.99, sum by (le, instance) (rate(headrace_log_append_seconds_bucket[5m]))) > 0.5'
         for: 10m
         labels:
           severity: critical
         annotations:
-          summary: 'One frame of a hundred takes half a second to be durable: look at the disks of the bookies'
+          summary: 'The p99 log append latency exceeds 500 ms; check the bookie disks'
       - alert: HeadraceReadersBehind
         expr: 'headrace_reader_group_behind_seconds > 900'
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: 'A reader group is a quarter of an hour behind; headrace reader-group describe says where'
+          summary: 'Reader group lag exceeds 15 minutes; see headrace reader-group describe'
       - alert: HeadraceDiskShort
         expr: 'headrace_log_disk_free_bytes < 2e9'
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: 'The disk of the log is nearly full; with less, writers wait'
+          summary: 'The log disk is nearly full; writers will be blocked if free space keeps falling'
       - alert: HeadraceWritersWait
         expr: 'headrace_storage_holds_writers > 0'
         for: 0m
         labels:
           severity: critical
         annotations:
-          summary: 'Writers wait for long-term storage'
+          summary: 'Writers are blocked by the long-term storage backlog'
       - alert: HeadraceCommandsLost
         expr: 'sum by (instance) (rate(headrace_bus_lost_total[5m])) > 0'
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: 'Commands to other nodes are given up: can all nodes reach each other?'
+          summary: 'Commands to other nodes are being dropped; check connectivity between nodes'
       - alert: HeadraceNodeUnreachable
         expr: 'headrace_cluster_unreachable_nodes > 0'
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: 'A node cannot reach another at its advertised address; headrace cluster status says which'
+          summary: 'A node cannot reach another node at its advertised address; see headrace cluster status'
       - alert: HeadraceClockDiffers
         expr: 'abs(headrace_cluster_clock_ahead_seconds) > 5'
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: 'The clock of a node differs from that of ZooKeeper'
+          summary: 'Clock skew detected between a node and ZooKeeper'
       - alert: HeadraceLoopsLate
         expr: 'max by (instance) (headrace_loop_lag_seconds) > 1'
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: 'An event loop is late by more than a second: the node has too much to do, or its machine has'
+          summary: 'Event loop lag exceeds one second; the node or its machine is overloaded'
       - alert: HeadracePartitionUnavailable
         expr: 'headrace_problems{kind="partition_unavailable"} > 0'
         for: 1m

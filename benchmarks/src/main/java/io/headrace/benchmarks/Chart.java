@@ -43,43 +43,49 @@ record Chart(String file, String title, List<Metric> metrics) {
     private static final List<String> COLOURS =
             List.of("#0b6e99", "#4aa8c7", "#a5cfdd", "#c2571a", "#e0a37e", "#7a7a7a", "#b5b5b5");
     private static final int WIDTH = 760;
-    private static final int NAMES = 210;
-    private static final int NUMBERS = 130;
-    private static final int BAR = 16;
-    private static final int GAP = 34;
-    private static final int TOP = 44;
+    private static final int LABEL_WIDTH = 210;
+    private static final int VALUE_WIDTH = 130;
+    private static final int BAR_HEIGHT = 16;
+    private static final int GROUP_GAP = 34;
+    private static final int TOP_MARGIN = 44;
 
     /** Renders the values of each column as SVG. */
-    String svg(Map<String, Map<Metric, Double>> columns) {
+    String toSvg(Map<String, Map<Metric, Double>> columns) {
         StringBuilder bars = new StringBuilder();
-        int y = TOP;
+        int y = TOP_MARGIN;
         for (Metric metric : metrics) {
-            double most = columns.values().stream()
+            double max = columns.values().stream()
                     .mapToDouble(values -> values.getOrDefault(metric, 0.0))
                     .max()
                     .orElse(0);
-            if (most == 0) {
+            if (max == 0) {
                 continue;
             }
-            y += GAP;
-            text(bars, 12, y - 8, "start", "font-weight='bold'", metric.title + unit(metric));
+            y += GROUP_GAP;
+            appendText(bars, 12, y - 8, "start", "font-weight='bold'", metric.title + unit(metric));
             int column = 0;
-            for (Map.Entry<String, Map<Metric, Double>> each : columns.entrySet()) {
-                Double value = each.getValue().get(metric);
+            for (Map.Entry<String, Map<Metric, Double>> entry : columns.entrySet()) {
+                Double value = entry.getValue().get(metric);
                 String colour = COLOURS.get(column++ % COLOURS.size());
                 if (value != null) {
-                    double length = Math.max(1, value / most * (WIDTH - NAMES - NUMBERS));
+                    double length = Math.max(1, value / max * (WIDTH - LABEL_WIDTH - VALUE_WIDTH));
                     bars.append(String.format(
                             Locale.ROOT,
                             "<rect x='%d' y='%d' width='%.1f' height='%d' fill='%s'/>%n",
-                            NAMES,
+                            LABEL_WIDTH,
                             y,
                             length,
-                            BAR - 3,
+                            BAR_HEIGHT - 3,
                             colour));
-                    text(bars, NAMES - 8, y + BAR - 5, "end", "", each.getKey());
-                    text(bars, NAMES + (int) length + 8, y + BAR - 5, "start", "", metric.text(value));
-                    y += BAR;
+                    appendText(bars, LABEL_WIDTH - 8, y + BAR_HEIGHT - 5, "end", "", entry.getKey());
+                    appendText(
+                            bars,
+                            LABEL_WIDTH + (int) length + 8,
+                            y + BAR_HEIGHT - 5,
+                            "start",
+                            "",
+                            metric.format(value));
+                    y += BAR_HEIGHT;
                 }
             }
         }
@@ -89,7 +95,7 @@ record Chart(String file, String title, List<Metric> metrics) {
                         + "<rect width='100%%' height='100%%' fill='white'/>%n",
                 WIDTH,
                 y + 16));
-        text(svg, 12, 26, "start", "font-size='16'", title);
+        appendText(svg, 12, 26, "start", "font-size='16'", title);
         return svg.append(bars).append("</svg>\n").toString();
     }
 
@@ -97,14 +103,14 @@ record Chart(String file, String title, List<Metric> metrics) {
         return metric.unit.isEmpty() ? "" : ", " + metric.unit;
     }
 
-    private static void text(StringBuilder svg, int x, int y, String anchor, String more, String text) {
+    private static void appendText(StringBuilder svg, int x, int y, String anchor, String attributes, String text) {
         svg.append(String.format(
                 Locale.ROOT,
                 "<text x='%d' y='%d' text-anchor='%s' %s fill='#222'>%s</text>%n",
                 x,
                 y,
                 anchor,
-                more,
+                attributes,
                 text.replace("&", "&amp;").replace("<", "&lt;")));
     }
 }

@@ -29,43 +29,44 @@ public final class Measurements {
         void run() throws Exception;
     }
 
-    private final Results results;
-    private final Set<String> wanted;
+    private final ResultRecorder results;
+    private final Set<String> selected;
 
     /** These run last because they replace the server processes. */
     private final Map<String, Measurement> restarts;
 
     private final Map<String, Measurement> all = new LinkedHashMap<>();
 
-    private Measurements(Results results, List<String> wanted, Map<String, Measurement> restarts) {
+    private Measurements(ResultRecorder results, List<String> selected, Map<String, Measurement> restarts) {
         this.results = results;
         this.restarts = restarts;
-        this.wanted = new LinkedHashSet<>(wanted);
+        this.selected = new LinkedHashSet<>(selected);
     }
 
     /** Creates the measurements common to all clients and servers from the command-line arguments. */
     public static Measurements of(Subject subject, String... arguments) {
-        Results results = new Results(arguments[0], Path.of(arguments[3]));
+        ResultRecorder results = new ResultRecorder(arguments[0], Path.of(arguments[3]));
         Path directory = Path.of(arguments[2]);
         Measurements measurements = new Measurements(
                 results,
                 Arrays.asList(arguments).subList(4, arguments.length),
                 Map.of(
-                        "restart", () -> Restart.measure(subject, directory, results, Metric.RESTART),
-                        "late-restart", () -> Restart.measure(subject, directory, results, Metric.LATE_RESTART)));
-        Writes writes = new Writes(subject, results);
-        measurements.add("disk", () -> Disk.measure(directory, results));
+                        "restart", () -> RestartBenchmark.measure(subject, directory, results, Metric.RESTART),
+                        "late-restart",
+                                () -> RestartBenchmark.measure(subject, directory, results, Metric.LATE_RESTART)));
+        WriteBenchmark writes = new WriteBenchmark(subject, results);
+        measurements.add("disk", () -> DiskBenchmark.measure(directory, results));
         measurements.add(WARM_UP, writes::warmUp);
-        measurements.add("lone", writes::lone);
-        measurements.add("small", writes::small);
-        measurements.add("medium", writes::medium);
-        measurements.add("burst", writes::burst);
-        measurements.add("lasting", writes::lasting);
-        measurements.add("large", writes::large);
-        measurements.addRested("spread", writes::spread);
-        measurements.addRested("paced", () -> Paced.measure(subject, results));
-        measurements.addRested("history", () -> CatchUp.measure(subject, directory, results));
-        measurements.addRested("many", writes::many);
+        measurements.add("lone", writes::measureSingleAppends);
+        measurements.add("small", writes::measureSmallEvents);
+        measurements.add("medium", writes::measureMediumEvents);
+        measurements.add("burst", writes::measureBurst);
+        measurements.add("lasting", writes::measureSustained);
+        measurements.add("large", writes::measureLargeEvents);
+        measurements.addAfterIdle("spread", writes::measureParallelWriters);
+        measurements.addAfterIdle("paced", () -> FixedRateBenchmark.measure(subject, results));
+        measurements.addAfterIdle("history", () -> CatchUpBenchmark.measure(subject, directory, results));
+        measurements.addAfterIdle("many", writes::measureManySegments);
         return measurements;
     }
 
@@ -74,14 +75,14 @@ public final class Measurements {
     }
 
     /** Adds a measurement that starts once the servers have finished background work from earlier measurements. */
-    void addRested(String name, Measurement measurement) {
+    void addAfterIdle(String name, Measurement measurement) {
         add(name, () -> {
-            new Servers().awaitQuiet();
+            new ServerResourceMonitor().awaitIdle();
             measurement.run();
         });
     }
 
-    Results results() {
+    ResultRecorder results() {
         return results;
     }
 
@@ -99,19 +100,19 @@ public final class Measurements {
     }
 
     private boolean run() throws Exception {
-        if (!all.keySet().containsAll(wanted)) {
+        if (!all.keySet().containsAll(selected)) {
             throw new IllegalArgumentException(
-                    "unknown measurement in " + wanted + ", expected any of " + all.keySet());
+                    "unknown measurement in " + selected + ", expected any of " + all.keySet());
         }
         boolean complete = true;
-        for (Map.Entry<String, Measurement> each : all.entrySet()) {
-            String name = each.getKey();
-            if (!wanted.isEmpty() && !wanted.contains(name) && !name.equals(WARM_UP)) {
+        for (Map.Entry<String, Measurement> entry : all.entrySet()) {
+            String name = entry.getKey();
+            if (!selected.isEmpty() && !selected.contains(name) && !name.equals(WARM_UP)) {
                 continue;
             }
             long start = System.nanoTime();
             try {
-                each.getValue().run();
+                entry.getValue().run();
             } catch (Exception e) {
                 LOG.error("Measurement {} failed", name, e);
                 results.addFailure(name, e);

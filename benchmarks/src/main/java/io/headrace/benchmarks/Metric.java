@@ -94,7 +94,7 @@ enum Metric {
     }
 
     /** Formats a value for the report, without its unit. */
-    String text(double value) {
+    String format(double value) {
         return String.format(Locale.ROOT, "%,." + decimals + "f", value);
     }
 }

@@ -31,8 +31,8 @@ final class Moving {
     private static final int EVENT_BYTES = 10_000;
     private static final int HISTORY_EVENTS = 40_000;
     private static final int EVENTS_PER_SECOND = 2_000;
-    private static final int FOLLOWED_SECONDS = 30;
-    private static final int IN_FLIGHT = 1_000;
+    private static final int TAILING_SECONDS = 30;
+    private static final int MAX_IN_FLIGHT = 1_000;
     private static final Pattern SECONDS = Pattern.compile("\"seconds\":([0-9.]+)");
 
     private final String from;
@@ -63,49 +63,49 @@ final class Moving {
             double megabytes = (double) HISTORY_EVENTS * EVENT_BYTES / 1e6;
             long start = System.nanoTime();
             read(from, HISTORY_EVENTS, new long[0], new CountDownLatch(1));
-            double read = megabytes / seconds(start);
+            double read = megabytes / secondsSince(start);
 
-            Process mirror = headrace("mirror", "-o", "json");
+            Process mirror = startCommand("mirror", "-o", "json");
             double copied = megabytes / copySeconds(mirror);
-            say(
+            print(
                     "copied %.0f MB/s, %.2f times the Pravega client's read throughput (%.0f MB/s)",
                     copied, copied / read, read);
 
-            long[] behind = new long[FOLLOWED_SECONDS * EVENTS_PER_SECOND];
+            long[] lagNanos = new long[TAILING_SECONDS * EVENTS_PER_SECOND];
             CountDownLatch caughtUp = new CountDownLatch(1);
-            Thread reading = new Thread(() -> read(to, HISTORY_EVENTS + behind.length, behind, caughtUp));
+            Thread reading = new Thread(() -> read(to, HISTORY_EVENTS + lagNanos.length, lagNanos, caughtUp));
             reading.start();
             caughtUp.await();
-            write(writer, behind.length, EVENTS_PER_SECOND);
+            write(writer, lagNanos.length, EVENTS_PER_SECOND);
             reading.join(TimeUnit.MINUTES.toMillis(2));
-            Arrays.sort(behind);
-            say(
+            Arrays.sort(lagNanos);
+            print(
                     "replication lag %.0f ms (median), %.0f ms (p99), %.0f ms (max) at %d MB/s",
-                    behind[behind.length / 2] / 1e6,
-                    behind[behind.length * 99 / 100] / 1e6,
-                    behind[behind.length - 1] / 1e6,
+                    lagNanos[lagNanos.length / 2] / 1e6,
+                    lagNanos[lagNanos.length * 99 / 100] / 1e6,
+                    lagNanos[lagNanos.length - 1] / 1e6,
                     EVENTS_PER_SECOND * EVENT_BYTES / 1_000_000);
             mirror.destroyForcibly().waitFor();
 
-            Process release = headrace("mirror", "release");
-            write(writer, FOLLOWED_SECONDS * EVENTS_PER_SECOND / 2, EVENTS_PER_SECOND);
+            Process release = startCommand("mirror", "release");
+            write(writer, TAILING_SECONDS * EVENTS_PER_SECOND / 2, EVENTS_PER_SECOND);
             start = System.nanoTime();
             try (EventStreamWriter<byte[]> next = target.createEventWriter(
                     "s", new ByteArraySerializer(), EventWriterConfig.builder().build())) {
                 next.writeEvent("key", new byte[EVENT_BYTES]).get(2, TimeUnit.MINUTES);
             }
-            say("write downtime at cutover: %.1f s", seconds(start));
+            print("write downtime at cutover: %.1f s", secondsSince(start));
             if (release.waitFor() != 0) {
                 throw new IllegalStateException("mirror release failed");
             }
         }
     }
 
-    private static void say(String format, Object... values) {
+    private static void print(String format, Object... values) {
         System.out.printf(Locale.ROOT, format + "%n", values);
     }
 
-    private static double seconds(long start) {
+    private static double secondsSince(long start) {
         return (System.nanoTime() - start) / 1e9;
     }
 
@@ -117,38 +117,38 @@ final class Moving {
 
     private EventStreamWriter<byte[]> writer(StreamManager streams, EventStreamClientFactory source) {
         streams.createScope(scope);
-        streams.createStream(scope, "s", Client.fixed(SEGMENTS));
+        streams.createStream(scope, "s", BenchmarkClient.fixed(SEGMENTS));
         return source.createEventWriter(
                 "s", new ByteArraySerializer(), EventWriterConfig.builder().build());
     }
 
     /** Writes events prefixed with a timestamp and waits until all are acknowledged. */
     private static void write(EventStreamWriter<byte[]> writer, int events, int perSecond) throws InterruptedException {
-        Semaphore room = new Semaphore(IN_FLIGHT);
+        Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
         long start = System.nanoTime();
         for (int i = 0; i < events; i++) {
             long due = start + TimeUnit.SECONDS.toNanos(1) * i / perSecond;
             TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
             byte[] event = new byte[EVENT_BYTES];
             ByteBuffer.wrap(event).putLong(System.nanoTime());
-            room.acquire();
-            var unused = writer.writeEvent("key-" + i % 64, event).whenComplete((done, failure) -> room.release());
+            permits.acquire();
+            var unused = writer.writeEvent("key-" + i % 64, event).whenComplete((done, failure) -> permits.release());
         }
-        room.acquire(IN_FLIGHT);
+        permits.acquire(MAX_IN_FLIGHT);
     }
 
     /**
-     * Reads {@code events} events and records the end-to-end latency of the last ones in {@code ages}, in nanoseconds.
+     * Reads {@code events} events and records the end-to-end latency of the last ones in {@code latencies}, in nanoseconds.
      *
      * @param caughtUp counted down when only the measured events remain
      */
-    private void read(String controller, int events, long[] ages, CountDownLatch caughtUp) {
+    private void read(String controller, int events, long[] latencies, CountDownLatch caughtUp) {
         String group = "readers-" + Long.toString(System.nanoTime(), Character.MAX_RADIX);
-        String own = "of-" + scope;
+        String groupScope = "of-" + scope;
         try (StreamManager streams = StreamManager.create(config(controller));
-                ReaderGroupManager groups = ReaderGroupManager.withScope(own, config(controller));
-                EventStreamClientFactory factory = EventStreamClientFactory.withScope(own, config(controller))) {
-            streams.createScope(own);
+                ReaderGroupManager groups = ReaderGroupManager.withScope(groupScope, config(controller));
+                EventStreamClientFactory factory = EventStreamClientFactory.withScope(groupScope, config(controller))) {
+            streams.createScope(groupScope);
             groups.createReaderGroup(
                     group, ReaderGroupConfig.builder().stream(scope + "/s").build());
             try (EventStreamReader<byte[]> reader = factory.createReader(
@@ -157,14 +157,14 @@ final class Moving {
                     new ByteArraySerializer(),
                     ReaderConfig.builder().build())) {
                 for (int read = 0; read < events; ) {
-                    if (read == events - ages.length) {
+                    if (read == events - latencies.length) {
                         caughtUp.countDown();
                     }
                     byte[] event = reader.readNextEvent(100).getEvent();
                     if (event != null) {
-                        int late = read++ - (events - ages.length);
-                        if (late >= 0) {
-                            ages[late] =
+                        int sampleIndex = read++ - (events - latencies.length);
+                        if (sampleIndex >= 0) {
+                            latencies[sampleIndex] =
                                     System.nanoTime() - ByteBuffer.wrap(event).getLong();
                         }
                     }
@@ -173,9 +173,9 @@ final class Moving {
         }
     }
 
-    private Process headrace(String... words) throws IOException {
+    private Process startCommand(String... args) throws IOException {
         List<String> command = new ArrayList<>(List.of(launcher));
-        command.addAll(List.of(words));
+        command.addAll(List.of(args));
         command.addAll(List.of("--from", from, "--to", to, scope));
         return new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)

@@ -14,34 +14,34 @@ final class PublishedClient implements Subject {
     private static final long POLL_MILLIS = 10;
 
     /** Streams with more segments than this use connection pooling. */
-    private static final int MOST_CONNECTIONS = 100;
+    private static final int MAX_DEDICATED_CONNECTIONS = 100;
 
-    private final Client client;
+    private final BenchmarkClient client;
     private final List<EventStreamWriter<byte[]>> writers = new ArrayList<>();
     private String stream = "";
     private int segments;
-    private @Nullable Thread reading;
+    private @Nullable Thread readerThread;
 
-    private PublishedClient(Client client) {
+    private PublishedClient(BenchmarkClient client) {
         this.client = client;
     }
 
     public static void main(String[] arguments) throws Exception {
-        Client client = new Client(arguments[1]);
+        BenchmarkClient client = new BenchmarkClient(arguments[1]);
         Subject subject = new PublishedClient(client);
         Measurements measurements = Measurements.of(subject, arguments);
-        Results results = measurements.results();
-        measurements.addRested("transactions", () -> Transactions.measure(client, results));
-        measurements.add("scaling", () -> Scaling.measure(client, results));
-        measurements.add("metadata", () -> Metadata.measure(client, results));
-        measurements.addRested("tables", () -> Tables.measure(client, results));
-        measurements.addRested("logins", () -> Logins.measure(subject, client, results));
+        ResultRecorder results = measurements.results();
+        measurements.addAfterIdle("transactions", () -> TransactionBenchmark.measure(client, results));
+        measurements.add("scaling", () -> ScalingBenchmark.measure(client, results));
+        measurements.add("metadata", () -> MetadataBenchmark.measure(client, results));
+        measurements.addAfterIdle("tables", () -> TableBenchmark.measure(client, results));
+        measurements.addAfterIdle("logins", () -> LoginBenchmark.measure(subject, client, results));
         measurements.runAndExit();
     }
 
     @Override
     public void open(String name, int segments) throws Exception {
-        closeOpen();
+        closeCurrentStream();
         stream = name;
         this.segments = segments;
         client.createStream(name, segments);
@@ -49,7 +49,7 @@ final class PublishedClient implements Subject {
 
     @Override
     public void openBounded(String name, long bytes) throws Exception {
-        closeOpen();
+        closeCurrentStream();
         stream = name;
         segments = 1;
         client.createBounded(name, bytes);
@@ -57,14 +57,14 @@ final class PublishedClient implements Subject {
 
     @Override
     public void delete() throws Exception {
-        closeOpen();
+        closeCurrentStream();
         client.deleteStream(stream);
     }
 
-    private void closeOpen() {
-        if (reading != null) {
-            reading.interrupt();
-            reading = null;
+    private void closeCurrentStream() {
+        if (readerThread != null) {
+            readerThread.interrupt();
+            readerThread = null;
         }
         writers.forEach(EventStreamWriter::close);
         writers.clear();
@@ -72,7 +72,7 @@ final class PublishedClient implements Subject {
 
     @Override
     public Writer writer() {
-        EventStreamWriter<byte[]> writer = client.writer(stream, segments > MOST_CONNECTIONS);
+        EventStreamWriter<byte[]> writer = client.writer(stream, segments > MAX_DEDICATED_CONNECTIONS);
         writers.add(writer);
         return (key, event, acknowledged) -> {
             var unused = writer.writeEvent(key, event).whenComplete((stored, failure) -> {
@@ -103,6 +103,6 @@ final class PublishedClient implements Subject {
         });
         thread.setDaemon(true);
         thread.start();
-        reading = thread;
+        readerThread = thread;
     }
 }

@@ -16,12 +16,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Generates a Markdown report and charts from a {@link Results} file. Arguments: the results file, the output file and
- * a machine description. Reads the introduction, which may contain {@linkplain #filled placeholders}, from standard
+ * Generates a Markdown report and charts from a {@link ResultRecorder} file. Arguments: the results file, the output file and
+ * a machine description. Reads the introduction, which may contain {@linkplain #fillPlaceholders placeholders}, from standard
  * input.
  */
 public final class Report {
-    private static final Pattern FIGURE = Pattern.compile("\\{([^:{}]+): (\\w+)(?: / ([^:{}]+): (\\w+))?}");
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\{([^:{}]+): (\\w+)(?: / ([^:{}]+): (\\w+))?}");
 
     private Report() {}
 
@@ -30,7 +30,7 @@ public final class Report {
         List<String> failures = new ArrayList<>();
         for (String line : Files.readAllLines(Path.of(arguments[0]))) {
             String[] fields = line.split("\t", -1);
-            if (fields[1].equals(Results.FAILURE)) {
+            if (fields[1].equals(ResultRecorder.FAILURE)) {
                 failures.add(fields[0] + ", " + fields[2]);
                 continue;
             }
@@ -39,11 +39,11 @@ public final class Report {
                     .add(Double.parseDouble(fields[2]));
         }
         Path page = Path.of(arguments[1]);
-        String text = filled(new String(System.in.readAllBytes(), StandardCharsets.UTF_8), columns)
-                + charts(page, columns)
-                + table(columns, (metric, values) -> metric.text(median(values)))
-                + rounds(columns)
-                + failures(failures)
+        String text = fillPlaceholders(new String(System.in.readAllBytes(), StandardCharsets.UTF_8), columns)
+                + writeCharts(page, columns)
+                + renderTable(columns, (metric, values) -> metric.format(median(values)))
+                + renderRounds(columns)
+                + renderFailures(failures)
                 + String.format(Locale.ROOT, "%nMachine: %s.%n", arguments[2]);
         Files.writeString(page, text);
         System.out.print(text);
@@ -53,17 +53,17 @@ public final class Report {
      * Replaces {@code {column: METRIC}} with the median and {@code {column: METRIC / column: METRIC}} with the ratio of
      * two medians.
      */
-    private static String filled(String text, Map<String, Map<Metric, List<Double>>> columns) {
-        return FIGURE.matcher(text).replaceAll(figure -> {
-            Metric metric = Metric.valueOf(figure.group(2));
-            double value = median(columns, figure.group(1), metric);
-            String shown = figure.group(3) == null
-                    ? metric.text(value)
+    private static String fillPlaceholders(String text, Map<String, Map<Metric, List<Double>>> columns) {
+        return PLACEHOLDER.matcher(text).replaceAll(placeholder -> {
+            Metric metric = Metric.valueOf(placeholder.group(2));
+            double value = median(columns, placeholder.group(1), metric);
+            String rendered = placeholder.group(3) == null
+                    ? metric.format(value)
                     : String.format(
                             Locale.ROOT,
                             "%.2f",
-                            value / median(columns, figure.group(3), Metric.valueOf(figure.group(4))));
-            return shown.contains("NaN") ? "not measured" : shown;
+                            value / median(columns, placeholder.group(3), Metric.valueOf(placeholder.group(4))));
+            return rendered.contains("NaN") ? "not measured" : rendered;
         });
     }
 
@@ -76,41 +76,41 @@ public final class Report {
      * Renders the per-round values. Returns an empty string for a single round, in which only startup is measured
      * twice.
      */
-    private static String rounds(Map<String, Map<Metric, List<Double>>> columns) {
+    private static String renderRounds(Map<String, Map<Metric, List<Double>>> columns) {
         boolean several = columns.values().stream()
                 .anyMatch(column -> column.values().stream().allMatch(values -> values.size() > 1));
         return several
                 ? "\nResults per round:\n\n"
-                        + table(columns, (metric, values) -> values.stream()
-                                .map(metric::text)
+                        + renderTable(columns, (metric, values) -> values.stream()
+                                .map(metric::format)
                                 .collect(Collectors.joining(" · ")))
                 : "";
     }
 
     /** Writes the charts if the chart directory exists, and returns the Markdown that embeds them. */
-    private static String charts(Path page, Map<String, Map<Metric, List<Double>>> columns) throws IOException {
+    private static String writeCharts(Path page, Map<String, Map<Metric, List<Double>>> columns) throws IOException {
         Path directory = page.resolveSibling("charts");
-        StringBuilder shown = new StringBuilder();
+        StringBuilder rendered = new StringBuilder();
         if (Files.isDirectory(directory)) {
             for (Chart chart : Chart.ALL) {
                 Map<String, Map<Metric, Double>> medians = new LinkedHashMap<>();
                 columns.forEach((name, values) -> {
-                    Map<Metric, Double> of = new EnumMap<>(Metric.class);
-                    values.forEach((metric, all) -> of.put(metric, median(all)));
-                    medians.put(name, of);
+                    Map<Metric, Double> columnMedians = new EnumMap<>(Metric.class);
+                    values.forEach((metric, all) -> columnMedians.put(metric, median(all)));
+                    medians.put(name, columnMedians);
                 });
-                Files.writeString(directory.resolve(chart.file()), chart.svg(medians));
-                shown.append("![")
+                Files.writeString(directory.resolve(chart.file()), chart.toSvg(medians));
+                rendered.append("![")
                         .append(chart.title())
                         .append("](charts/")
                         .append(chart.file())
                         .append(")\n\n");
             }
         }
-        return shown.toString();
+        return rendered.toString();
     }
 
-    private static String failures(List<String> failures) {
+    private static String renderFailures(List<String> failures) {
         return failures.isEmpty()
                 ? ""
                 : "\nFailed measurements:\n\n"
@@ -119,27 +119,27 @@ public final class Report {
                                 .collect(Collectors.joining());
     }
 
-    private interface Cell {
-        String text(Metric metric, List<Double> values);
+    private interface CellFormatter {
+        String format(Metric metric, List<Double> values);
     }
 
-    private static String table(Map<String, Map<Metric, List<Double>>> columns, Cell cell) {
+    private static String renderTable(Map<String, Map<Metric, List<Double>>> columns, CellFormatter cell) {
         StringBuilder table = new StringBuilder();
-        row(table, "", columns.keySet(), "");
-        row(table, "---", columns.keySet().stream().map(name -> "---:").toList(), "---");
+        appendRow(table, "", columns.keySet(), "");
+        appendRow(table, "---", columns.keySet().stream().map(name -> "---:").toList(), "---");
         for (Metric metric : Metric.values()) {
             if (columns.values().stream().anyMatch(values -> values.containsKey(metric))) {
                 List<String> cells = columns.values().stream()
                         .map(values -> values.getOrDefault(metric, List.of()))
-                        .map(values -> values.isEmpty() ? "" : cell.text(metric, values))
+                        .map(values -> values.isEmpty() ? "" : cell.format(metric, values))
                         .toList();
-                row(table, metric.title, cells, metric.unit);
+                appendRow(table, metric.title, cells, metric.unit);
             }
         }
         return table.toString();
     }
 
-    private static void row(StringBuilder table, String title, Collection<String> cells, String unit) {
+    private static void appendRow(StringBuilder table, String title, Collection<String> cells, String unit) {
         table.append("| ").append(title).append(" | ");
         table.append(String.join(" | ", cells)).append(" | ").append(unit).append(" |\n");
     }

@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.Page;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.Segments;
+import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.control.AdminCalls;
 import io.headrace.client.internal.control.ScopeCalls;
 import io.headrace.client.internal.control.TableCalls;
@@ -29,14 +29,14 @@ import java.util.UUID;
  * they are retried until {@link ClientOptions#deadline} expires. Failures are signalled as {@link HeadraceException}s.
  */
 public final class Administration {
-    private static final Duration SCALE_POLL = Duration.ofMillis(50);
+    private static final Duration SCALE_POLL_INTERVAL = Duration.ofMillis(50);
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final ScopeCalls scopes;
     private final AdminCalls streams;
     private final TableCalls tables;
 
-    Administration(Resources resources) {
+    Administration(LoopResources resources) {
         this.resources = resources;
         this.scopes = new ScopeCalls(resources.controller());
         this.streams = new AdminCalls(resources.controller());
@@ -168,7 +168,8 @@ public final class Administration {
      * @param segment the segment ID
      */
     public Single<Long> segmentLength(StreamName stream, long segment) {
-        return resources.loop().single(() -> Segments.info(resources, Segments.nameOf(stream, segment))
+        return resources.loop().single(() -> SegmentOperations.info(
+                        resources, SegmentOperations.nameOf(stream, segment))
                 .map(StreamSegmentInfo::writeOffset));
     }
 
@@ -194,7 +195,7 @@ public final class Administration {
      * @param offsets byte offsets, keyed by segment ID
      */
     public Single<Map<Long, Long>> eventsFrom(StreamName stream, Map<Long, Long> offsets) {
-        return resources.loop().single(() -> resources.streams().eventsFrom(stream, offsets));
+        return resources.loop().single(() -> resources.streams().eventBoundaries(stream, offsets));
     }
 
     /**
@@ -209,24 +210,28 @@ public final class Administration {
         return resources.loop().completable(() -> streams.scale(stream, segments, ranges)
                 .compose(scaling -> {
                     Promise<Void> scaled = Promise.promise();
-                    long endNanos =
+                    long deadlineNanos =
                             System.nanoTime() + resources.options().deadline().toNanos();
-                    awaitScaled(stream, scaling.epoch(), endNanos, scaled);
+                    awaitScaled(stream, scaling.epoch(), deadlineNanos, scaled);
                     return scaled.future();
                 }));
     }
 
-    private void awaitScaled(StreamName stream, int epoch, long endNanos, Promise<Void> scaled) {
+    private void awaitScaled(StreamName stream, int epoch, long deadlineNanos, Promise<Void> scaled) {
         streams.isScaled(stream, epoch)
                 .onComplete(
                         isScaled -> {
                             if (isScaled) {
                                 scaled.complete();
-                            } else if (System.nanoTime() - endNanos > 0) {
+                            } else if (System.nanoTime() - deadlineNanos > 0) {
                                 scaled.fail(new UnavailableException(
                                         "timed out waiting for stream " + stream + " to scale"));
                             } else {
-                                resources.loop().after(SCALE_POLL, () -> awaitScaled(stream, epoch, endNanos, scaled));
+                                resources
+                                        .loop()
+                                        .schedule(
+                                                SCALE_POLL_INTERVAL,
+                                                () -> awaitScaled(stream, epoch, deadlineNanos, scaled));
                             }
                         },
                         scaled::fail);
@@ -247,7 +252,7 @@ public final class Administration {
     public Single<StreamCut> tail(StreamName stream) {
         return resources
                 .loop()
-                .single(() -> Segments.tails(resources, stream))
+                .single(() -> SegmentOperations.tailOffsets(resources, stream))
                 .map(offsets -> new StreamCut(stream, offsets));
     }
 
@@ -261,7 +266,7 @@ public final class Administration {
     public Single<Map<Long, Instant>> timesOf(StreamCut cut) {
         return resources
                 .loop()
-                .single(() -> resources.streams().times(cut.stream(), cut.offsets()))
+                .single(() -> resources.streams().writeTimes(cut.stream(), cut.offsets()))
                 .map(times -> {
                     Map<Long, Instant> instants = new TreeMap<>();
                     times.forEach((id, millis) -> instants.put(id, Instant.ofEpochMilli(millis)));
@@ -296,6 +301,6 @@ public final class Administration {
 
     /** Emits the committed and aborted transactions whose outcome the server still retains, keyed by transaction ID. */
     public Single<SortedMap<UUID, Transaction.Status>> completedTransactions(StreamName stream) {
-        return resources.loop().single(() -> new TransactionCalls(resources.controller()).completed(stream));
+        return resources.loop().single(() -> new TransactionCalls(resources.controller()).listCompleted(stream));
     }
 }

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.bytes.ByteSegment;
 import io.headrace.client.internal.read.ByteSubscription;
 import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
@@ -24,15 +24,15 @@ public final class ByteStreamReader {
     /** The default maximum buffer size, in bytes; see {@link #withBufferBytes}. */
     public static final int DEFAULT_BUFFER_BYTES = 256 << 10;
 
-    private final Supplier<Resources> resources;
+    private final Supplier<LoopResources> resources;
     private final StreamName stream;
     private final int bufferBytes;
 
-    ByteStreamReader(Supplier<Resources> resources, StreamName stream) {
+    ByteStreamReader(Supplier<LoopResources> resources, StreamName stream) {
         this(resources, stream, DEFAULT_BUFFER_BYTES);
     }
 
-    private ByteStreamReader(Supplier<Resources> resources, StreamName stream, int bufferBytes) {
+    private ByteStreamReader(Supplier<LoopResources> resources, StreamName stream, int bufferBytes) {
         this.resources = resources;
         this.stream = stream;
         this.bufferBytes = bufferBytes;
@@ -41,14 +41,14 @@ public final class ByteStreamReader {
     /**
      * Returns a copy of this reader with the given buffer size.
      *
-     * @param most the maximum size of an emitted buffer, in bytes
+     * @param maxBytes the maximum size of an emitted buffer, in bytes
      * @throws IllegalArgumentException if the size is less than 1
      */
-    public ByteStreamReader withBufferBytes(int most) {
-        if (most < 1) {
-            throw new IllegalArgumentException("buffer size must be at least 1 byte, got " + most);
+    public ByteStreamReader withBufferBytes(int maxBytes) {
+        if (maxBytes < 1) {
+            throw new IllegalArgumentException("buffer size must be at least 1 byte, got " + maxBytes);
         }
-        return new ByteStreamReader(resources, stream, most);
+        return new ByteStreamReader(resources, stream, maxBytes);
     }
 
     /**
@@ -75,7 +75,7 @@ public final class ByteStreamReader {
                     "byte range must satisfy 0 <= from <= to, got " + fromOffset + " to " + toOffset);
         }
         return Flowable.fromPublisher(subscriber ->
-                ByteSubscription.begin(resources.get(), stream, fromOffset, toOffset, bufferBytes, subscriber));
+                ByteSubscription.subscribe(resources.get(), stream, fromOffset, toOffset, bufferBytes, subscriber));
     }
 
     /** Emits the offset of the first retained byte, which is 0 unless the stream has been truncated. */
@@ -89,7 +89,7 @@ public final class ByteStreamReader {
     }
 
     private Single<StreamSegmentInfo> info() {
-        Resources here = resources.get();
-        return here.loop().single(() -> new ByteSegment(here, stream).info());
+        LoopResources loopResources = resources.get();
+        return loopResources.loop().single(() -> new ByteSegment(loopResources, stream).info());
     }
 }

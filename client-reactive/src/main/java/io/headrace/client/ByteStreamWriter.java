@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.bytes.ByteSegment;
 import io.headrace.client.internal.bytes.ByteWrite;
-import io.headrace.client.internal.write.FlowWrite;
 import io.headrace.client.internal.write.PendingEvent;
 import io.headrace.client.internal.write.StreamWriter;
+import io.headrace.client.internal.write.WriteSubscriber;
 import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
@@ -23,11 +23,11 @@ import org.reactivestreams.Publisher;
  * sealed, or with {@link ConflictException} if it has more than one segment.
  */
 public final class ByteStreamWriter {
-    private final Resources resources;
+    private final LoopResources resources;
     private final StreamWriter writer;
     private final ByteSegment segment;
 
-    ByteStreamWriter(Resources resources, StreamName stream, WriterOptions options) {
+    ByteStreamWriter(LoopResources resources, StreamName stream, WriterOptions options) {
         this.resources = resources;
         this.writer = StreamWriter.ofBytes(resources, stream, options);
         this.segment = new ByteSegment(resources, stream);
@@ -47,8 +47,8 @@ public final class ByteStreamWriter {
      * block the event loop; see {@link EventWriter#writeAll}.
      */
     public Completable writeAll(Publisher<ByteBuffer> buffers) {
-        return FlowWrite.of(
-                Flowable.fromPublisher(buffers).concatMapIterable(ByteWrite::pieces, 1), PendingEvent::piece, writer);
+        return WriteSubscriber.of(
+                Flowable.fromPublisher(buffers).concatMapIterable(ByteWrite::split, 1), PendingEvent::piece, writer);
     }
 
     /** Completes when all previous writes are durable. */

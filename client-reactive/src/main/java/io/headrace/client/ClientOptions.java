@@ -37,7 +37,7 @@ public record ClientOptions(
         if (controllers.isEmpty()) {
             throw new IllegalArgumentException("at least one controller address is required");
         }
-        controllers.forEach(ClientOptions::check);
+        controllers.forEach(ClientOptions::checkAddress);
         if (controllers.stream().map(URI::getScheme).distinct().count() > 1) {
             throw new IllegalArgumentException("controller addresses must not mix tcp:// and tls://");
         }
@@ -68,13 +68,13 @@ public record ClientOptions(
     }
 
     /** Returns a copy with the given call deadline, which must be at least 1 ms. */
-    public ClientOptions withDeadline(Duration other) {
-        return new ClientOptions(controllers, loops, other, credentials, trust, certificate);
+    public ClientOptions withDeadline(Duration newDeadline) {
+        return new ClientOptions(controllers, loops, newDeadline, credentials, trust, certificate);
     }
 
     /** Returns a copy that authenticates with the given credentials. */
-    public ClientOptions withCredentials(Credentials own) {
-        return new ClientOptions(controllers, loops, deadline, Optional.of(own), trust, certificate);
+    public ClientOptions withCredentials(Credentials newCredentials) {
+        return new ClientOptions(controllers, loops, deadline, Optional.of(newCredentials), trust, certificate);
     }
 
     /** Returns a copy that trusts the certificates in the given PEM file. */
@@ -85,8 +85,8 @@ public record ClientOptions(
     /**
      * Returns a copy that authenticates with the certificate and private key in the given PEM file. Requires TLS.
      */
-    public ClientOptions withCertificate(Path own) {
-        return new ClientOptions(controllers, loops, deadline, credentials, trust, Optional.of(own));
+    public ClientOptions withCertificate(Path pemFile) {
+        return new ClientOptions(controllers, loops, deadline, credentials, trust, Optional.of(pemFile));
     }
 
     /** Returns whether connections use TLS. */
@@ -98,9 +98,9 @@ public record ClientOptions(
         return TLS.equals(controllers.get(0).getScheme());
     }
 
-    private static void check(URI controller) {
-        boolean isKnown = "tcp".equals(controller.getScheme()) || TLS.equals(controller.getScheme());
-        if (!isKnown || controller.getHost() == null || controller.getPort() <= 0) {
+    private static void checkAddress(URI controller) {
+        boolean isSupportedScheme = "tcp".equals(controller.getScheme()) || TLS.equals(controller.getScheme());
+        if (!isSupportedScheme || controller.getHost() == null || controller.getPort() <= 0) {
             throw new IllegalArgumentException(
                     "controller address must have the form tcp://host:port or tls://host:port, got " + controller);
         }

@@ -25,8 +25,8 @@ public interface Credentials {
         if (user.contains(":")) {
             throw new IllegalArgumentException("username must not contain ':'");
         }
-        byte[] both = (user + ":" + password).getBytes(StandardCharsets.UTF_8);
-        String authorization = "Basic " + Base64.getEncoder().encodeToString(both);
+        byte[] userAndPassword = (user + ":" + password).getBytes(StandardCharsets.UTF_8);
+        String authorization = "Basic " + Base64.getEncoder().encodeToString(userAndPassword);
         return () -> authorization;
     }
 

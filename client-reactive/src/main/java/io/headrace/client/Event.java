@@ -28,12 +28,12 @@ public final class Event<T> {
      * @throws IllegalStateException if the value was not fetched; see {@link #hasValue}
      */
     public T value() {
-        T known = value;
-        if (known == null) {
+        T fetched = value;
+        if (fetched == null) {
             throw new IllegalStateException(
                     "value of event " + pointer + " was not fetched; use EventReader.fetch to read it");
         }
-        return known;
+        return fetched;
     }
 
     /** Returns false if the value was not fetched because it exceeds {@link ReaderOptions#maxValueBytes}. */

@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.read.SegmentRanges;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.read.SegmentRangeResolver;
 import io.headrace.client.internal.read.StreamSubscription;
-import io.headrace.client.internal.read.TimeWindows;
+import io.headrace.client.internal.read.TimeWindowResolver;
 import io.headrace.client.internal.read.WatermarkReader;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Maybe;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class EventReader<T> {
-    private final Supplier<Resources> resources;
+    private final Supplier<LoopResources> resources;
     private final StreamName stream;
     private final Serializer<T> serializer;
     private final ReaderOptions options;
@@ -36,7 +36,7 @@ public final class EventReader<T> {
     private final @Nullable StreamCut end;
 
     EventReader(
-            Supplier<Resources> resources,
+            Supplier<LoopResources> resources,
             StreamName stream,
             Serializer<T> serializer,
             ReaderOptions options,
@@ -56,8 +56,8 @@ public final class EventReader<T> {
      * @throws IllegalArgumentException if {@code start} is a cut of a different stream
      */
     public EventReader<T> from(ReadFrom start) {
-        if (start instanceof ReadFrom.Cut place) {
-            check(place.cut());
+        if (start instanceof ReadFrom.Cut startCut) {
+            checkSameStream(startCut.cut());
         }
         return new EventReader<>(resources, stream, serializer, options, start, end);
     }
@@ -69,7 +69,7 @@ public final class EventReader<T> {
      * @throws IllegalArgumentException if the cut belongs to a different stream
      */
     public EventReader<T> until(StreamCut cut) {
-        check(cut);
+        checkSameStream(cut);
         return new EventReader<>(resources, stream, serializer, options, from, cut);
     }
 
@@ -77,7 +77,7 @@ public final class EventReader<T> {
      * Rejects a cut of a different stream. Segment IDs are not unique across streams, so the mistake would otherwise go
      * undetected.
      */
-    private void check(StreamCut cut) {
+    private void checkSameStream(StreamCut cut) {
         if (!cut.stream().equals(stream)) {
             throw new IllegalArgumentException(
                     "stream cut must belong to " + stream + ", but belongs to " + cut.stream());
@@ -85,8 +85,8 @@ public final class EventReader<T> {
     }
 
     /** Returns a copy of this reader with the given options. */
-    public EventReader<T> with(ReaderOptions others) {
-        return new EventReader<>(resources, stream, serializer, others, from, end);
+    public EventReader<T> with(ReaderOptions newOptions) {
+        return new EventReader<>(resources, stream, serializer, newOptions, from, end);
     }
 
     /**
@@ -98,14 +98,15 @@ public final class EventReader<T> {
      */
     public Flowable<Event<T>> events() {
         return Flowable.fromPublisher(subscriber ->
-                StreamSubscription.begin(resources.get(), stream, serializer, options, from, end, subscriber));
+                StreamSubscription.subscribe(resources.get(), stream, serializer, options, from, end, subscriber));
     }
 
     /** Resolves this reader's start position to a stream cut, as of the time of subscription. */
     public Single<StreamCut> start() {
-        Resources here = resources.get();
-        return here.loop()
-                .single(() -> SegmentRanges.start(here, stream, from))
+        LoopResources loopResources = resources.get();
+        return loopResources
+                .loop()
+                .single(() -> SegmentRangeResolver.startOffsets(loopResources, stream, from))
                 .map(offsets -> new StreamCut(stream, offsets));
     }
 
@@ -115,9 +116,10 @@ public final class EventReader<T> {
      * order with {@link #events(SegmentRange)}.
      */
     public Flowable<SegmentRange> ranges() {
-        Resources here = resources.get();
-        return here.loop()
-                .single(() -> SegmentRanges.between(here, stream, from, end))
+        LoopResources loopResources = resources.get();
+        return loopResources
+                .loop()
+                .single(() -> SegmentRangeResolver.between(loopResources, stream, from, end))
                 .flatMapPublisher(Flowable::fromIterable);
     }
 
@@ -127,9 +129,10 @@ public final class EventReader<T> {
      * {@link ReadFrom#time}.
      */
     public Maybe<Instant> oldest() {
-        Resources here = resources.get();
-        return here.loop()
-                .single(() -> SegmentRanges.oldest(here, stream, from, end))
+        LoopResources loopResources = resources.get();
+        return loopResources
+                .loop()
+                .single(() -> SegmentRangeResolver.oldestWriteTime(loopResources, stream, from, end))
                 .mapOptional(found -> found);
     }
 
@@ -139,10 +142,10 @@ public final class EventReader<T> {
      * @param range a range in any stream; must start and end at event boundaries
      */
     public Flowable<Event<T>> events(SegmentRange range) {
-        StreamName of = range.stream();
-        ReadFrom start = ReadFrom.cut(new StreamCut(of, Map.of(range.segmentId(), range.fromOffset())));
-        StreamCut stop = new StreamCut(of, Map.of(range.segmentId(), range.toOffset()));
-        return new EventReader<>(resources, of, serializer, options, start, stop).events();
+        StreamName rangeStream = range.stream();
+        ReadFrom start = ReadFrom.cut(new StreamCut(rangeStream, Map.of(range.segmentId(), range.fromOffset())));
+        StreamCut stop = new StreamCut(rangeStream, Map.of(range.segmentId(), range.toOffset()));
+        return new EventReader<>(resources, rangeStream, serializer, options, start, stop).events();
     }
 
     /**
@@ -152,8 +155,8 @@ public final class EventReader<T> {
      * @param position the position of an event in this stream
      */
     public Single<TimeWindow> timeWindow(Position position) {
-        Resources here = resources.get();
-        return here.loop().single(() -> TimeWindows.at(here, stream, position));
+        LoopResources loopResources = resources.get();
+        return loopResources.loop().single(() -> TimeWindowResolver.at(loopResources, stream, position));
     }
 
     /**
@@ -163,8 +166,8 @@ public final class EventReader<T> {
     public Flowable<StreamWatermark> watermarks() {
         return new EventReader<>(
                         resources,
-                        WatermarkReader.streamOf(stream),
-                        WatermarkReader.of(stream),
+                        WatermarkReader.markStreamOf(stream),
+                        WatermarkReader.serializer(stream),
                         options.withSkipTruncated(true),
                         ReadFrom.earliest(),
                         null)

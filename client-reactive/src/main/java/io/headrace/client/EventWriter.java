@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.write.FlowWrite;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.write.SingleWrite;
 import io.headrace.client.internal.write.StreamWriter;
 import io.headrace.client.internal.write.TransactionWriter;
+import io.headrace.client.internal.write.WriteSubscriber;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import java.time.Instant;
@@ -28,13 +28,13 @@ import org.reactivestreams.Publisher;
  * {@link ClosedException}, or with the original error if a new writer would fail in the same way.
  */
 public final class EventWriter<T> {
-    private final Resources resources;
+    private final LoopResources resources;
     private final StreamName stream;
     private final WriterOptions options;
     private final StreamWriter writer;
     private final Serializer<T> serializer;
 
-    EventWriter(Resources resources, StreamName stream, Serializer<T> serializer, WriterOptions options) {
+    EventWriter(LoopResources resources, StreamName stream, Serializer<T> serializer, WriterOptions options) {
         this.resources = resources;
         this.stream = stream;
         this.options = options;
@@ -82,7 +82,7 @@ public final class EventWriter<T> {
      */
     public Completable writeAll(
             Publisher<? extends T> events, Function<? super T, @Nullable String> routingKey, AtomicLong durable) {
-        return FlowWrite.of(events, routingKey, serializer, writer, durable);
+        return WriteSubscriber.of(events, routingKey, serializer, writer, durable);
     }
 
     /** Writes all events from a publisher to arbitrary segments; see {@link #writeAll(Publisher, Function)}. */
@@ -128,8 +128,7 @@ public final class EventWriter<T> {
     private static Single<Boolean> abortUnlessCommitted(Transaction<?> failed) {
         return failed.abort()
                 .toSingleDefault(Transaction.Status.ABORTING)
-                .onErrorResumeNext(
-                        refusal -> refusal instanceof ConflictException ? failed.status() : Single.error(refusal))
+                .onErrorResumeNext(error -> error instanceof ConflictException ? failed.status() : Single.error(error))
                 .map(status -> status == Transaction.Status.COMMITTING || status == Transaction.Status.COMMITTED)
                 .onErrorReturnItem(false);
     }

@@ -14,16 +14,16 @@ public sealed interface GroupEvent<T> {
      */
     final class AtCheckpoint<T> implements GroupEvent<T> {
         private final String name;
-        private final Runnable passing;
+        private final Runnable onPass;
 
         /**
          * Creates a checkpoint notification.
          *
-         * @param passing invoked on every call to {@link #pass}
+         * @param onPass invoked on every call to {@link #pass}
          */
-        public AtCheckpoint(String name, Runnable passing) {
+        public AtCheckpoint(String name, Runnable onPass) {
             this.name = name;
-            this.passing = passing;
+            this.onPass = onPass;
         }
 
         /** Returns the name given to {@link ReaderGroup#checkpoint}, or a random name for an automatic checkpoint. */
@@ -35,7 +35,7 @@ public sealed interface GroupEvent<T> {
          * Passes the checkpoint and resumes emission. May be called from any thread and needs to be called only once.
          */
         public void pass() {
-            passing.run();
+            onPass.run();
         }
 
         @Override

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.group.GroupSubscription;
 import io.reactivex.rxjava3.core.Flowable;
 import java.util.concurrent.atomic.AtomicReference;
@@ -31,7 +31,7 @@ import org.reactivestreams.Publisher;
  * progress on other streams. In that case, reset the group or use a dedicated group for the stream.
  */
 public final class GroupReader<T> {
-    private final Supplier<Resources> resources;
+    private final Supplier<LoopResources> resources;
     private final String scope;
     private final String group;
     private final String id;
@@ -42,7 +42,7 @@ public final class GroupReader<T> {
     private final AtomicReference<@Nullable GroupSubscription<?>> latest;
 
     GroupReader(
-            Supplier<Resources> resources,
+            Supplier<LoopResources> resources,
             String scope,
             String group,
             String id,
@@ -52,7 +52,7 @@ public final class GroupReader<T> {
     }
 
     private GroupReader(
-            Supplier<Resources> resources,
+            Supplier<LoopResources> resources,
             String scope,
             String group,
             String id,
@@ -69,8 +69,8 @@ public final class GroupReader<T> {
     }
 
     /** Returns a copy of this reader with the same name and the given options. */
-    public GroupReader<T> with(ReaderOptions others) {
-        return new GroupReader<>(resources, scope, group, id, serializer, others, latest);
+    public GroupReader<T> with(ReaderOptions newOptions) {
+        return new GroupReader<>(resources, scope, group, id, serializer, newOptions, latest);
     }
 
     /**
@@ -86,7 +86,7 @@ public final class GroupReader<T> {
      * with {@link #events(Publisher)}.
      */
     public Flowable<Event<T>> events() {
-        return reading(false, null).map(read -> ((GroupEvent.Read<T>) read).event());
+        return createFlowable(false, null).map(read -> ((GroupEvent.Read<T>) read).event());
     }
 
     /**
@@ -96,7 +96,7 @@ public final class GroupReader<T> {
      * are acknowledged.
      */
     public Flowable<Event<T>> events(Publisher<Position> acknowledged) {
-        return reading(false, acknowledged).map(read -> ((GroupEvent.Read<T>) read).event());
+        return createFlowable(false, acknowledged).map(read -> ((GroupEvent.Read<T>) read).event());
     }
 
     /**
@@ -105,18 +105,19 @@ public final class GroupReader<T> {
      * redelivered to other members. Emission is suspended at each checkpoint until the subscriber passes it.
      */
     public Flowable<GroupEvent<T>> eventsAndCheckpoints() {
-        return reading(true, null);
+        return createFlowable(true, null);
     }
 
-    private Flowable<GroupEvent<T>> reading(boolean showsCheckpoints, @Nullable Publisher<Position> acknowledged) {
-        return Flowable.fromPublisher(subscriber -> GroupSubscription.begin(
+    private Flowable<GroupEvent<T>> createFlowable(
+            boolean emitCheckpoints, @Nullable Publisher<Position> acknowledged) {
+        return Flowable.fromPublisher(subscriber -> GroupSubscription.subscribe(
                 resources.get(),
                 scope,
                 group,
                 id,
                 serializer,
                 options,
-                showsCheckpoints,
+                emitCheckpoints,
                 acknowledged,
                 latest,
                 subscriber));

@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.loop.Loop;
-import io.headrace.client.internal.loop.Loops;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.loop.ClientLoopGroup;
 import io.reactivex.rxjava3.core.Completable;
 import io.vertx.core.Future;
 import java.net.URI;
@@ -16,15 +16,15 @@ import java.util.concurrent.atomic.AtomicInteger;
  * objects. The client owns all threads and connections, so an application needs only one instance. Thread-safe.
  */
 public final class HeadraceClient implements AutoCloseable {
-    private static final long CLOSE_SECONDS = 10;
+    private static final long CLOSE_TIMEOUT_SECONDS = 10;
 
-    private final Loops loops;
-    private final List<Resources> resources;
+    private final ClientLoopGroup loops;
+    private final List<LoopResources> resources;
     private final AtomicInteger next = new AtomicInteger();
 
     private HeadraceClient(ClientOptions options) {
-        this.loops = Loops.start(options.loops());
-        this.resources = Resources.onEach(loops, options);
+        this.loops = ClientLoopGroup.start(options.loops());
+        this.resources = LoopResources.createAll(loops, options);
     }
 
     /**
@@ -131,7 +131,7 @@ public final class HeadraceClient implements AutoCloseable {
     }
 
     /** Selects the event loop for a new object, round-robin. */
-    private Resources nextResources() {
+    private LoopResources nextResources() {
         return resources.get(Math.floorMod(next.getAndIncrement(), resources.size()));
     }
 
@@ -140,7 +140,7 @@ public final class HeadraceClient implements AutoCloseable {
      * Group readers leave their groups first, which can take up to three seconds.
      */
     public Completable shutdown() {
-        return Completable.create(done -> loops.end().onComplete(ended -> done.onComplete(), done::tryOnError));
+        return Completable.create(done -> loops.close().onComplete(ended -> done.onComplete(), done::tryOnError));
     }
 
     /**
@@ -149,11 +149,11 @@ public final class HeadraceClient implements AutoCloseable {
      */
     @Override
     public void close() {
-        Future<Void> ended = loops.end();
-        if (loops.all().stream().noneMatch(Loop::inLoop)) {
+        Future<Void> ended = loops.close();
+        if (loops.all().stream().noneMatch(ClientLoop::inLoop)) {
             var unused = Completable.fromCompletionStage(ended.toCompletionStage())
                     .onErrorComplete()
-                    .blockingAwait(CLOSE_SECONDS, TimeUnit.SECONDS);
+                    .blockingAwait(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
     }
 }

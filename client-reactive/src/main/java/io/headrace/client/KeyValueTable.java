@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.table.TableAccess;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.table.TableAccessor;
 import io.headrace.client.internal.table.TableScan;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
@@ -33,12 +33,12 @@ import java.util.Optional;
  * }</pre>
  */
 public final class KeyValueTable<K, V> {
-    private final Resources resources;
-    private final TableAccess<K, V> access;
+    private final LoopResources resources;
+    private final TableAccessor<K, V> access;
 
-    KeyValueTable(Resources resources, TableName table, TableKeySerializer<K> keys, Serializer<V> values) {
+    KeyValueTable(LoopResources resources, TableName table, TableKeySerializer<K> keys, Serializer<V> values) {
         this.resources = resources;
-        this.access = new TableAccess<>(resources, table, keys, values);
+        this.access = new TableAccessor<>(resources, table, keys, values);
     }
 
     /** Emits the entry for a key, or completes empty if the key is absent. */
@@ -85,7 +85,7 @@ public final class KeyValueTable<K, V> {
      * Atomically sets several values and emits the new version of each. Fails with {@link ConflictException}, changing
      * nothing, if any condition is not met.
      *
-     * @param puts at most {@value TableAccess#MAX_KEYS} updates with the same primary key; their total size is limited
+     * @param puts at most {@value TableAccessor#MAX_KEYS} updates with the same primary key; their total size is limited
      *     to slightly less than 16 MiB
      */
     public Single<List<TableVersion>> putAll(List<TablePut<K, V>> puts) {
@@ -109,7 +109,7 @@ public final class KeyValueTable<K, V> {
      * Atomically removes several keys. Fails with {@link ConflictException}, changing nothing, if any condition is not
      * met.
      *
-     * @param removals at most {@value TableAccess#MAX_KEYS} removals with the same primary key
+     * @param removals at most {@value TableAccessor#MAX_KEYS} removals with the same primary key
      */
     public Completable removeAll(List<TableRemoval<K>> removals) {
         return resources.loop().completable(() -> access.remove(removals));

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Errors;
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.producer.IdempotentProducer;
 import io.headrace.codecs.name.Names;
 import io.reactivex.rxjava3.core.Completable;
@@ -29,14 +29,18 @@ public final class NumberedWriter<T> {
     /** The maximum sequence number. Integers up to this value are represented exactly by all JSON implementations. */
     public static final long MAX_SEQUENCE = (1L << 53) - 1;
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final Serializer<T> serializer;
     private final IdempotentProducer writer;
 
     NumberedWriter(
-            Resources resources, StreamName stream, String producer, Serializer<T> serializer, WriterOptions options) {
+            LoopResources resources,
+            StreamName stream,
+            String producer,
+            Serializer<T> serializer,
+            WriterOptions options) {
         if (!Names.isUserName(producer)) {
-            throw new IllegalArgumentException(Errors.badName(producer, "producer"));
+            throw new IllegalArgumentException(ClientErrors.invalidNameMessage(producer, "producer"));
         }
         this.resources = resources;
         this.serializer = serializer;
@@ -47,7 +51,7 @@ public final class NumberedWriter<T> {
      * Fences this producer's other writers and emits the last stored sequence number, or 0 if no event has been stored.
      */
     public Single<Long> last() {
-        return resources.loop().single(writer::last);
+        return resources.loop().single(writer::lastSequence);
     }
 
     /**

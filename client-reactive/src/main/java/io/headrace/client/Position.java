@@ -12,9 +12,9 @@ import java.util.TreeMap;
 /**
  * A reader's position in each of its segments.
  *
- * @param places the per-segment positions, keyed by qualified segment name
+ * @param segments the per-segment positions, keyed by qualified segment name
  */
-public record Position(SortedMap<String, Place> places) {
+public record Position(SortedMap<String, SegmentPosition> segments) {
 
     /**
      * A reader's position in one segment.
@@ -22,17 +22,17 @@ public record Position(SortedMap<String, Place> places) {
      * @param offset the byte offset, or {@link #FINISHED} if the segment is fully read
      * @param range the segment's key range, if known
      */
-    public record Place(long offset, Optional<KeyRange> range) {
+    public record SegmentPosition(long offset, Optional<KeyRange> range) {
         /** The offset that denotes the end of a sealed segment. */
         public static final long FINISHED = -1;
     }
 
     public Position {
-        places = Collections.unmodifiableSortedMap(new TreeMap<>(places));
+        segments = Collections.unmodifiableSortedMap(new TreeMap<>(segments));
     }
 
-    public Position(Map<String, Place> places) {
-        this(new TreeMap<>(places));
+    public Position(Map<String, SegmentPosition> segments) {
+        this(new TreeMap<>(segments));
     }
 
     /**
@@ -42,10 +42,10 @@ public record Position(SortedMap<String, Place> places) {
      */
     public StreamCut toStreamCut(StreamName stream) {
         SortedMap<Long, Long> offsets = new TreeMap<>();
-        places.forEach((segment, place) -> SegmentName.parse(segment)
+        segments.forEach((segment, position) -> SegmentName.parse(segment)
                 .filter(name ->
                         name.scope().equals(stream.scope()) && name.stream().equals(stream.name()))
-                .ifPresent(name -> offsets.put(name.id(), place.offset())));
+                .ifPresent(name -> offsets.put(name.id(), position.offset())));
         return new StreamCut(stream, offsets);
     }
 

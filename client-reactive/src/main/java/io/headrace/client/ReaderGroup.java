@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Errors;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.group.GroupControl;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.group.GroupView;
+import io.headrace.client.internal.group.ReaderGroupAdmin;
 import io.headrace.codecs.name.Names;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
@@ -37,18 +37,18 @@ public final class ReaderGroup {
      */
     public record PendingCheckpoint(String name, SortedSet<String> waitingFor) {}
 
-    private final Supplier<Resources> resources;
-    private final Resources own;
+    private final Supplier<LoopResources> resources;
+    private final LoopResources loopResources;
     private final String scope;
     private final String name;
-    private final GroupControl control;
+    private final ReaderGroupAdmin control;
 
-    ReaderGroup(Supplier<Resources> resources, String scope, String name) {
+    ReaderGroup(Supplier<LoopResources> resources, String scope, String name) {
         this.resources = resources;
-        this.own = resources.get();
+        this.loopResources = resources.get();
         this.scope = scope;
         this.name = name;
-        this.control = new GroupControl(own, scope, name);
+        this.control = new ReaderGroupAdmin(loopResources, scope, name);
     }
 
     /** Returns the scope that contains the group. */
@@ -63,7 +63,7 @@ public final class ReaderGroup {
 
     /** Emits the group's configuration. Fails with {@link NotFoundException} if the group does not exist. */
     public Single<ReaderGroupConfiguration> configuration() {
-        return own.loop().single(control::settings);
+        return loopResources.loop().single(control::settings);
     }
 
     /**
@@ -74,29 +74,29 @@ public final class ReaderGroup {
      */
     public <T> GroupReader<T> reader(String reader, Serializer<T> serializer) {
         if (!Names.isUserName(reader)) {
-            throw new IllegalArgumentException(Errors.badName(reader, "reader"));
+            throw new IllegalArgumentException(ClientErrors.invalidNameMessage(reader, "reader"));
         }
         return new GroupReader<>(resources, scope, name, reader, serializer, ReaderOptions.defaults());
     }
 
     /** Emits the names of the current members. */
     public Single<SortedSet<String>> readers() {
-        return own.loop().single(() -> control.state().map(GroupView::readers));
+        return loopResources.loop().single(() -> control.state().map(GroupView::readers));
     }
 
     /** Emits the number of segments assigned to each reader. */
     public Single<Distribution> distribution() {
-        return own.loop().single(() -> control.state().map(GroupView::distribution));
+        return loopResources.loop().single(() -> control.state().map(GroupView::distribution));
     }
 
     /** Emits the qualified names of the assigned segments, keyed by reader name. */
     public Single<SortedMap<String, SortedSet<String>>> assignments() {
-        return own.loop().single(() -> control.state().map(GroupView::assignments));
+        return loopResources.loop().single(() -> control.state().map(GroupView::assignments));
     }
 
     /** Emits the checkpoints in progress, oldest first. */
     public Single<List<PendingCheckpoint>> pendingCheckpoints() {
-        return own.loop().single(() -> control.state().map(GroupView::pendingCheckpoints));
+        return loopResources.loop().single(() -> control.state().map(GroupView::pendingCheckpoints));
     }
 
     /**
@@ -104,7 +104,7 @@ public final class ReaderGroup {
      * if the reader is not a member.
      */
     public Completable readerOffline(String reader) {
-        return own.loop().completable(() -> control.offline(reader, Optional.empty()));
+        return loopResources.loop().completable(() -> control.markOffline(reader, Optional.empty()));
     }
 
     /**
@@ -113,7 +113,7 @@ public final class ReaderGroup {
      * @param last the {@link Event#position} of the last event that the reader processed
      */
     public Completable readerOffline(String reader, Position last) {
-        return own.loop().completable(() -> control.offline(reader, Optional.of(last)));
+        return loopResources.loop().completable(() -> control.markOffline(reader, Optional.of(last)));
     }
 
     /**
@@ -122,7 +122,8 @@ public final class ReaderGroup {
      * {@link ReaderGroupConfiguration#maxCheckpoints} limit is reached.
      */
     public Single<Checkpoint> checkpoint(String checkpoint) {
-        return own.loop()
+        return loopResources
+                .loop()
                 .completable(() -> control.beginCheckpoint(checkpoint))
                 .andThen(control.awaitCheckpoint(checkpoint));
     }
@@ -144,7 +145,7 @@ public final class ReaderGroup {
      * omitted.
      */
     public Single<SortedMap<String, StreamCut>> lastKnownCuts() {
-        return own.loop().single(() -> control.state().map(GroupView::lastRead));
+        return loopResources.loop().single(() -> control.state().map(GroupView::lastRead));
     }
 
     /**
@@ -153,7 +154,7 @@ public final class ReaderGroup {
      * these cuts loses no events but may redeliver some.
      */
     public Single<SortedMap<String, StreamCut>> confirmedCuts() {
-        return own.loop().single(() -> control.state().map(GroupView::confirmed));
+        return loopResources.loop().single(() -> control.state().map(GroupView::confirmed));
     }
 
     /**
@@ -161,7 +162,7 @@ public final class ReaderGroup {
      * data is reported in {@link StreamLag#deleted} instead of causing an error.
      */
     public Single<SortedMap<String, StreamLag>> lag() {
-        return own.loop().single(control::lag);
+        return loopResources.loop().single(control::lag);
     }
 
     /**
@@ -170,12 +171,12 @@ public final class ReaderGroup {
      * checkpoints.
      */
     public Single<Long> unreadBytes() {
-        return own.loop().single(control::unreadBytes);
+        return loopResources.loop().single(control::unreadBytes);
     }
 
     /** Resets the group with a new configuration. All readers fail with {@link ClosedException} and must rejoin. */
     public Completable reset(ReaderGroupConfiguration settings) {
-        return own.loop().completable(() -> control.reset(state -> settings));
+        return loopResources.loop().completable(() -> control.reset(state -> settings));
     }
 
     /**
@@ -183,7 +184,9 @@ public final class ReaderGroup {
      * position. All readers fail with {@link ClosedException} and must rejoin.
      */
     public Completable resetTo(Checkpoint checkpoint) {
-        return own.loop().completable(() -> control.reset(state -> GroupView.startingAt(state, checkpoint.cuts())));
+        return loopResources
+                .loop()
+                .completable(() -> control.reset(state -> GroupView.startingAt(state, checkpoint.cuts())));
     }
 
     /**
@@ -191,7 +194,8 @@ public final class ReaderGroup {
      * All readers fail with {@link ClosedException} and must rejoin.
      */
     public Completable resetToLastCheckpoint() {
-        return own.loop()
+        return loopResources
+                .loop()
                 .completable(
                         () -> control.reset(state -> GroupView.startingAt(state, GroupView.lastCheckpoint(state))));
     }
@@ -202,7 +206,7 @@ public final class ReaderGroup {
      * streams that the group does not retain are omitted.
      */
     public Single<SortedMap<String, StreamCut>> releasedCuts() {
-        return own.loop().single(control::released);
+        return loopResources.loop().single(control::releasedCuts);
     }
 
     /**
@@ -211,7 +215,7 @@ public final class ReaderGroup {
      */
     public Completable release(Collection<StreamCut> cuts) {
         List<StreamCut> all = List.copyOf(cuts);
-        return own.loop().completable(() -> control.release(all));
+        return loopResources.loop().completable(() -> control.release(all));
     }
 
     /**
@@ -222,6 +226,6 @@ public final class ReaderGroup {
      * @return the new offsets, keyed by segment name
      */
     public Single<SortedMap<String, Long>> skipDamage() {
-        return own.loop().single(control::skipDamage);
+        return loopResources.loop().single(control::skipDamage);
     }
 }

@@ -25,9 +25,9 @@ public record ReaderGroupConfiguration(
         Duration refreshInterval,
         int maxCheckpoints,
         Retention retention) {
-    private static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(30);
-    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(3);
-    private static final int MAX_CHECKPOINTS = 3;
+    private static final Duration DEFAULT_CHECKPOINT_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration DEFAULT_REFRESH_INTERVAL = Duration.ofSeconds(3);
+    private static final int DEFAULT_MAX_CHECKPOINTS = 3;
 
     /**
      * The range of a stream that the group reads.
@@ -79,7 +79,7 @@ public record ReaderGroupConfiguration(
         if (streams.isEmpty()) {
             throw new IllegalArgumentException("reader group must have at least one stream");
         }
-        streams.forEach(ReaderGroupConfiguration::check);
+        streams.forEach(ReaderGroupConfiguration::checkBounds);
         if (checkpointInterval.isNegative() || refreshInterval.toMillis() < 1 || maxCheckpoints < 1) {
             throw new IllegalArgumentException(
                     "invalid reader group configuration: checkpointInterval must not be negative (got "
@@ -88,7 +88,7 @@ public record ReaderGroupConfiguration(
         }
     }
 
-    private static void check(String stream, Bounds bounds) {
+    private static void checkBounds(String stream, Bounds bounds) {
         StreamName name = StreamName.of(stream);
         if (!bounds.from().map(cut -> cut.stream().equals(name)).orElse(true)
                 || !bounds.to().map(cut -> cut.stream().equals(name)).orElse(true)) {
@@ -106,7 +106,7 @@ public record ReaderGroupConfiguration(
             all.put(stream.toString(), Bounds.NONE);
         }
         return new ReaderGroupConfiguration(
-                all, CHECKPOINT_INTERVAL, REFRESH_INTERVAL, MAX_CHECKPOINTS, Retention.NONE);
+                all, DEFAULT_CHECKPOINT_INTERVAL, DEFAULT_REFRESH_INTERVAL, DEFAULT_MAX_CHECKPOINTS, Retention.NONE);
     }
 
     /** Returns a copy with the given stream added, or with its bounds replaced if it is already present. */
@@ -135,18 +135,18 @@ public record ReaderGroupConfiguration(
     public ReaderGroupConfiguration from(Map<StreamName, StreamCut> cuts) {
         SortedMap<String, Bounds> all = new TreeMap<>(streams);
         cuts.forEach((stream, cut) -> {
-            Bounds before = all.get(stream.toString());
-            if (before == null) {
+            Bounds previous = all.get(stream.toString());
+            if (previous == null) {
                 throw new IllegalArgumentException(
                         "reader group does not read " + stream + "; its streams are " + streams.keySet());
             }
-            all.put(stream.toString(), new Bounds(Optional.of(cut), before.to()));
+            all.put(stream.toString(), new Bounds(Optional.of(cut), previous.to()));
         });
         return with(all);
     }
 
-    private ReaderGroupConfiguration with(SortedMap<String, Bounds> others) {
-        return new ReaderGroupConfiguration(others, checkpointInterval, refreshInterval, maxCheckpoints, retention);
+    private ReaderGroupConfiguration with(SortedMap<String, Bounds> newStreams) {
+        return new ReaderGroupConfiguration(newStreams, checkpointInterval, refreshInterval, maxCheckpoints, retention);
     }
 
     /** Returns a copy with the given checkpoint interval. Zero disables automatic checkpoints. */
@@ -165,7 +165,7 @@ public record ReaderGroupConfiguration(
     }
 
     /** Returns a copy with the given retention mode. */
-    public ReaderGroupConfiguration withRetention(Retention other) {
-        return new ReaderGroupConfiguration(streams, checkpointInterval, refreshInterval, maxCheckpoints, other);
+    public ReaderGroupConfiguration withRetention(Retention newRetention) {
+        return new ReaderGroupConfiguration(streams, checkpointInterval, refreshInterval, maxCheckpoints, newRetention);
     }
 }

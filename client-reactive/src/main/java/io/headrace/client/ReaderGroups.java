@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Errors;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.Page;
-import io.headrace.client.internal.Resources;
 import io.headrace.client.internal.control.ScopeCalls;
-import io.headrace.client.internal.group.GroupControl;
+import io.headrace.client.internal.group.ReaderGroupAdmin;
 import io.headrace.codecs.name.Names;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
@@ -17,10 +17,10 @@ import java.util.function.Supplier;
 public final class ReaderGroups {
     private static final String PREFIX = Names.readerGroupStream("");
 
-    private final Supplier<Resources> resources;
+    private final Supplier<LoopResources> resources;
     private final String scope;
 
-    ReaderGroups(Supplier<Resources> resources, String scope) {
+    ReaderGroups(Supplier<LoopResources> resources, String scope) {
         this.resources = resources;
         this.scope = scope;
     }
@@ -33,7 +33,7 @@ public final class ReaderGroups {
      * @throws IllegalArgumentException if the name is invalid
      */
     public Single<Boolean> create(String name, ReaderGroupConfiguration settings) {
-        return once(name, control -> control.create(settings));
+        return withControl(name, control -> control.create(settings));
     }
 
     /**
@@ -43,16 +43,16 @@ public final class ReaderGroups {
      * @throws IllegalArgumentException if the name is invalid
      */
     public Single<Boolean> delete(String name) {
-        return once(name, GroupControl::delete);
+        return withControl(name, ReaderGroupAdmin::delete);
     }
 
-    private <T> Single<T> once(String name, Function<GroupControl, Future<T>> question) {
-        String group = checked(name);
+    private <T> Single<T> withControl(String name, Function<ReaderGroupAdmin, Future<T>> operation) {
+        String group = requireValidName(name);
         return Single.defer(() -> {
-            Resources own = resources.get();
-            return own.loop().single(() -> {
-                GroupControl control = new GroupControl(own, scope, group);
-                return question.apply(control).onComplete(done -> control.end());
+            LoopResources loopResources = resources.get();
+            return loopResources.loop().single(() -> {
+                ReaderGroupAdmin control = new ReaderGroupAdmin(loopResources, scope, group);
+                return operation.apply(control).onComplete(done -> control.close());
             });
         });
     }
@@ -60,9 +60,9 @@ public final class ReaderGroups {
     /** Lists the names of all groups in the scope. */
     public Flowable<String> list() {
         return Flowable.defer(() -> {
-            Resources own = resources.get();
-            ScopeCalls calls = new ScopeCalls(own.controller());
-            return Page.all(own.loop(), "", from -> calls.streams(scope, from))
+            LoopResources loopResources = resources.get();
+            ScopeCalls calls = new ScopeCalls(loopResources.controller());
+            return Page.all(loopResources.loop(), "", from -> calls.streams(scope, from))
                     .map(StreamName::name)
                     .filter(Names::isReaderGroupStream)
                     .map(stream -> stream.substring(PREFIX.length()));
@@ -76,12 +76,12 @@ public final class ReaderGroups {
      * @throws IllegalArgumentException if the name is invalid
      */
     public ReaderGroup group(String name) {
-        return new ReaderGroup(resources, scope, checked(name));
+        return new ReaderGroup(resources, scope, requireValidName(name));
     }
 
-    private static String checked(String name) {
+    private static String requireValidName(String name) {
         if (!Names.isUserName(name)) {
-            throw new IllegalArgumentException(Errors.badName(name, "reader group"));
+            throw new IllegalArgumentException(ClientErrors.invalidNameMessage(name, "reader group"));
         }
         return name;
     }

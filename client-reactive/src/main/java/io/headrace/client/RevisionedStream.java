@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.Page;
-import io.headrace.client.internal.Resources;
 import io.headrace.client.internal.read.SegmentPage;
 import io.headrace.client.internal.revision.RevisionLog;
 import io.reactivex.rxjava3.core.Completable;
@@ -32,11 +32,11 @@ public final class RevisionedStream<T> {
      */
     public record Entry<T>(Revision revision, T value) {}
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final RevisionLog log;
     private final Serializer<T> serializer;
 
-    RevisionedStream(Resources resources, StreamName stream, Serializer<T> serializer) {
+    RevisionedStream(LoopResources resources, StreamName stream, Serializer<T> serializer) {
         this.resources = resources;
         this.log = new RevisionLog(resources, stream);
         this.serializer = serializer;
@@ -44,12 +44,12 @@ public final class RevisionedStream<T> {
 
     /** Emits the revision at the start of the oldest retained entry. */
     public Single<Revision> oldest() {
-        return resources.loop().single(() -> log.ends().compose(ends -> log.revision(ends.start())));
+        return resources.loop().single(() -> log.offsetRange().compose(ends -> log.revision(ends.start())));
     }
 
     /** Emits the revision at the current end of the stream. */
     public Single<Revision> latest() {
-        return resources.loop().single(() -> log.ends().compose(ends -> log.revision(ends.tail())));
+        return resources.loop().single(() -> log.offsetRange().compose(ends -> log.revision(ends.tail())));
     }
 
     /**
@@ -59,17 +59,17 @@ public final class RevisionedStream<T> {
     public Flowable<Entry<T>> read(Revision from) {
         return resources
                 .loop()
-                .single(() -> log.verify(List.of(from)).compose(own -> log.ends()))
+                .single(() -> log.verify(List.of(from)).compose(verified -> log.offsetRange()))
                 .flatMapPublisher(ends -> {
                     if (from.offset() < ends.start()) {
-                        return Flowable.error(RevisionLog.truncated(from.segment(), ends.start()));
+                        return Flowable.error(RevisionLog.truncatedError(from.segment(), ends.start()));
                     }
-                    return Page.all(resources.loop(), from.offset(), offset -> page(offset, ends.tail()))
+                    return Page.all(resources.loop(), from.offset(), offset -> readPage(offset, ends.tail()))
                             .map(entry -> entry(from.segment(), entry));
                 });
     }
 
-    private Future<Page<Long, SegmentPage.StoredEvent>> page(long from, long to) {
+    private Future<Page<Long, SegmentPage.StoredEvent>> readPage(long from, long to) {
         return from >= to
                 ? Future.succeededFuture(new Page<>(List.of(), from))
                 : log.read(from, to, PAGE_BYTES).map(page -> new Page<>(page.events(), page.nextOffset()));
@@ -95,7 +95,7 @@ public final class RevisionedStream<T> {
                 .loop()
                 .single(() -> {
                     byte[] payload = serializer.serialize(value);
-                    return log.verify(List.of(latest)).compose(own -> log.append(payload, latest.offset()));
+                    return log.verify(List.of(latest)).compose(verified -> log.append(payload, latest.offset()));
                 })
                 .mapOptional(offset -> offset.map(end -> new Revision(latest.segment(), end, 0)));
     }
@@ -121,16 +121,16 @@ public final class RevisionedStream<T> {
     public Single<Boolean> compareAndSetMark(Optional<Revision> expected, Optional<Revision> next) {
         return resources.loop().single(() -> log.verify(
                         Stream.concat(expected.stream(), next.stream()).toList())
-                .compose(own -> log.moveMark(offset(expected), offset(next))));
+                .compose(verified -> log.compareAndSetMark(offset(expected), offset(next))));
     }
 
-    private static long offset(Optional<Revision> place) {
-        return place.map(Revision::offset).orElse(RevisionLog.NO_MARK);
+    private static long offset(Optional<Revision> revision) {
+        return revision.map(Revision::offset).orElse(RevisionLog.NO_MARK);
     }
 
     /** Deletes all entries before the given revision. */
     public Completable truncate(Revision start) {
         return resources.loop().completable(() -> log.verify(List.of(start))
-                .compose(own -> log.truncate(start.offset())));
+                .compose(verified -> log.truncate(start.offset())));
     }
 }

@@ -51,9 +51,9 @@ public sealed interface ScalingPolicy {
         checkPositive(minSegments, "number of segments");
     }
 
-    private static void checkPositive(int value, String what) {
+    private static void checkPositive(int value, String name) {
         if (value <= 0) {
-            throw new IllegalArgumentException(what + " must be positive, got " + value);
+            throw new IllegalArgumentException(name + " must be positive, got " + value);
         }
     }
 }

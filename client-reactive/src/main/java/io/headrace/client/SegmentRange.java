@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * @param toOffset the end offset in bytes, exclusive
  */
 public record SegmentRange(StreamName stream, long segmentId, long fromOffset, long toOffset) {
-    private static final Pattern TEXT = Pattern.compile("(.+):(\\d{1,19})-(\\d{1,19})");
+    private static final Pattern TEXT_FORMAT = Pattern.compile("(.+):(\\d{1,19})-(\\d{1,19})");
 
     /** @throws IllegalArgumentException if a value is negative or the end precedes the start */
     public SegmentRange {
@@ -39,7 +39,7 @@ public record SegmentRange(StreamName stream, long segmentId, long fromOffset, l
      * @throws IllegalArgumentException if the text is not a valid segment range
      */
     public static SegmentRange parse(String text) {
-        Matcher matcher = TEXT.matcher(text);
+        Matcher matcher = TEXT_FORMAT.matcher(text);
         SegmentName segment =
                 matcher.matches() ? SegmentName.parse(matcher.group(1)).orElse(null) : null;
         if (segment == null) {

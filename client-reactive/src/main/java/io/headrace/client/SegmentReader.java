@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.read.SegmentSubscription;
 import io.reactivex.rxjava3.core.Flowable;
 import java.util.ArrayList;
@@ -25,16 +25,16 @@ import org.jspecify.annotations.Nullable;
  * asynchronously, so a segment's events may still be emitted briefly after it is paused or removed.
  */
 public final class SegmentReader<T> {
-    private final Resources resources;
+    private final LoopResources resources;
     private final Serializer<T> serializer;
     private final ReaderOptions options;
     private final AtomicBoolean isSubscribed = new AtomicBoolean();
 
     // Accessed only on the event loop.
-    private final List<Consumer<SegmentSubscription<T>>> changes = new ArrayList<>();
+    private final List<Consumer<SegmentSubscription<T>>> pendingChanges = new ArrayList<>();
     private @Nullable SegmentSubscription<T> subscription;
 
-    SegmentReader(Resources resources, Serializer<T> serializer, ReaderOptions options) {
+    SegmentReader(LoopResources resources, Serializer<T> serializer, ReaderOptions options) {
         this.resources = resources;
         this.serializer = serializer;
         this.options = options;
@@ -52,13 +52,13 @@ public final class SegmentReader<T> {
         return Flowable.defer(() -> isSubscribed.getAndSet(true)
                 ? Flowable.error(new IllegalStateException("segment reader allows only one subscription"))
                 : Flowable.fromPublisher(subscriber ->
-                        SegmentSubscription.begin(resources, serializer, options, this::begun, subscriber)));
+                        SegmentSubscription.subscribe(resources, serializer, options, this::onSubscribed, subscriber)));
     }
 
-    private void begun(SegmentSubscription<T> begun) {
-        subscription = begun;
-        changes.forEach(change -> change.accept(begun));
-        changes.clear();
+    private void onSubscribed(SegmentSubscription<T> started) {
+        subscription = started;
+        pendingChanges.forEach(change -> change.accept(started));
+        pendingChanges.clear();
     }
 
     /**
@@ -68,7 +68,7 @@ public final class SegmentReader<T> {
      *     segment is sealed
      */
     public void add(SegmentRange range) {
-        change(reading -> reading.add(range));
+        applyChange(active -> active.add(range));
     }
 
     /**
@@ -78,7 +78,7 @@ public final class SegmentReader<T> {
      * @param segment the qualified segment name
      */
     public void pause(String segment) {
-        change(reading -> reading.pause(segment));
+        applyChange(active -> active.pause(segment));
     }
 
     /**
@@ -87,7 +87,7 @@ public final class SegmentReader<T> {
      * @param segment the qualified segment name
      */
     public void resume(String segment) {
-        change(reading -> reading.resume(segment));
+        applyChange(active -> active.resume(segment));
     }
 
     /**
@@ -96,14 +96,14 @@ public final class SegmentReader<T> {
      * @param segment the qualified segment name
      */
     public void remove(String segment) {
-        change(reading -> reading.remove(segment));
+        applyChange(active -> active.remove(segment));
     }
 
-    private void change(Consumer<SegmentSubscription<T>> change) {
+    private void applyChange(Consumer<SegmentSubscription<T>> change) {
         resources.loop().execute(() -> {
             SegmentSubscription<T> current = subscription;
             if (current == null) {
-                changes.add(change);
+                pendingChanges.add(change);
             } else {
                 change.accept(current);
             }

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.revision.SharedState;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
@@ -13,17 +13,17 @@ import java.util.function.Function;
  * determines the order of changes. Operations run sequentially in subscription order. Thread-safe.
  */
 public final class StateSynchronizer<S, U> {
-    private final Resources resources;
+    private final LoopResources resources;
     private final SharedState<S, U> shared;
 
-    StateSynchronizer(Resources resources, StreamName stream, StateModel<S, U> model) {
+    StateSynchronizer(LoopResources resources, StreamName stream, StateModel<S, U> model) {
         this.resources = resources;
         this.shared = new SharedState<>(resources, stream, model, change -> {});
     }
 
     /** Writes the initial state. Emits false and has no effect if the state is already initialized. */
-    public Single<Boolean> initialize(S first) {
-        return resources.loop().single(() -> shared.initialize(first));
+    public Single<Boolean> initialize(S initialState) {
+        return resources.loop().single(() -> shared.initialize(initialState));
     }
 
     /** Emits the latest state. Fails with {@link NotFoundException} if the state has not been initialized. */

@@ -11,7 +11,7 @@ import java.util.TreeSet;
  * @param scaling how the segment count adapts to load
  * @param retention how much data is retained
  * @param tags labels for looking up streams within a scope
- * @param timestampPatience how long watermarks wait for a writer that has stopped calling {@link EventWriter#noteTime};
+ * @param timestampTimeout how long watermarks wait for a writer that has stopped calling {@link EventWriter#noteTime};
  *     zero disables waiting
  * @param rolloverBytes the chunk size in long-term storage, in bytes, or 0 for the server default; values below 1 MiB
  *     are rounded up
@@ -20,7 +20,7 @@ public record StreamConfiguration(
         ScalingPolicy scaling,
         RetentionPolicy retention,
         Set<String> tags,
-        Duration timestampPatience,
+        Duration timestampTimeout,
         long rolloverBytes) {
 
     public StreamConfiguration {
@@ -42,18 +42,18 @@ public record StreamConfiguration(
     }
 
     /** Returns a copy with the given scaling policy. */
-    public StreamConfiguration withScaling(ScalingPolicy other) {
-        return new StreamConfiguration(other, retention, tags, timestampPatience, rolloverBytes);
+    public StreamConfiguration withScaling(ScalingPolicy policy) {
+        return new StreamConfiguration(policy, retention, tags, timestampTimeout, rolloverBytes);
     }
 
     /** Returns a copy with the given retention policy. */
-    public StreamConfiguration withRetention(RetentionPolicy other) {
-        return new StreamConfiguration(scaling, other, tags, timestampPatience, rolloverBytes);
+    public StreamConfiguration withRetention(RetentionPolicy policy) {
+        return new StreamConfiguration(scaling, policy, tags, timestampTimeout, rolloverBytes);
     }
 
     /** Returns a copy with the given timeout, after which idle writers no longer delay watermarks. */
-    public StreamConfiguration withTimestampPatience(Duration other) {
-        return new StreamConfiguration(scaling, retention, tags, other, rolloverBytes);
+    public StreamConfiguration withTimestampTimeout(Duration timeout) {
+        return new StreamConfiguration(scaling, retention, tags, timeout, rolloverBytes);
     }
 
     /**
@@ -61,8 +61,8 @@ public record StreamConfiguration(
      *
      * @throws IllegalArgumentException if the tags contain duplicates
      */
-    public StreamConfiguration withTags(String... others) {
+    public StreamConfiguration withTags(String... newTags) {
         return new StreamConfiguration(
-                scaling, retention, new TreeSet<>(Set.of(others)), timestampPatience, rolloverBytes);
+                scaling, retention, new TreeSet<>(Set.of(newTags)), timestampTimeout, rolloverBytes);
     }
 }

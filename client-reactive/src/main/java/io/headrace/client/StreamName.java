@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Errors;
+import io.headrace.client.internal.ClientErrors;
 import io.headrace.codecs.name.Names;
 
 /**
@@ -16,10 +16,10 @@ public record StreamName(String scope, String name) {
     /** @throws IllegalArgumentException if the scope or stream name is invalid */
     public StreamName {
         if (!Names.isScopeName(scope)) {
-            throw new IllegalArgumentException(Errors.badName(scope, "scope"));
+            throw new IllegalArgumentException(ClientErrors.invalidNameMessage(scope, "scope"));
         }
         if (!Names.isStreamName(name)) {
-            throw new IllegalArgumentException(Errors.badName(name, "stream"));
+            throw new IllegalArgumentException(ClientErrors.invalidNameMessage(name, "stream"));
         }
     }
 

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.Page;
-import io.headrace.client.internal.Resources;
 import io.headrace.client.internal.control.TransactionCalls;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
@@ -19,11 +19,11 @@ import java.util.UUID;
  * {@link RejectedException} caused by an {@link UnsupportedOperationException}.
  */
 public final class StreamTransactions {
-    private final Resources resources;
+    private final LoopResources resources;
     private final TransactionCalls calls;
     private final StreamName stream;
 
-    StreamTransactions(Resources resources, StreamName stream) {
+    StreamTransactions(LoopResources resources, StreamName stream) {
         this.resources = resources;
         this.calls = new TransactionCalls(resources.controller());
         this.stream = stream;
@@ -55,7 +55,7 @@ public final class StreamTransactions {
 
     /** Lists all incomplete transactions, oldest first. Completes empty if the stream does not exist. */
     public Flowable<OpenTransaction> open() {
-        return Page.all(resources.loop(), 0L, after -> calls.open(stream, after));
+        return Page.all(resources.loop(), 0L, after -> calls.listOpen(stream, after));
     }
 
     /**
@@ -70,9 +70,9 @@ public final class StreamTransactions {
     public Completable abortAll(String owner) {
         return resources
                 .loop()
-                .single(() -> calls.abortSome(stream, owner))
+                .single(() -> calls.abortBatch(stream, owner))
                 .repeat()
-                .takeUntil(left -> left == 0)
+                .takeUntil(remaining -> remaining == 0)
                 .ignoreElements();
     }
 }

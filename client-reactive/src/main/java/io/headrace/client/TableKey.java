@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
  * @param secondary distinguishes entries with the same primary key; empty if the table has no secondary keys
  */
 public record TableKey(ByteBuffer primary, ByteBuffer secondary) {
-    private static final ByteBuffer NONE = ByteBuffer.allocate(0).asReadOnlyBuffer();
+    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
     public TableKey {
         primary = primary.asReadOnlyBuffer();
@@ -20,7 +20,7 @@ public record TableKey(ByteBuffer primary, ByteBuffer secondary) {
 
     /** Creates a key without a secondary part. The array is not copied. */
     public static TableKey of(byte[] primary) {
-        return new TableKey(ByteBuffer.wrap(primary), NONE);
+        return new TableKey(ByteBuffer.wrap(primary), EMPTY);
     }
 
     /** Creates a key with a primary and a secondary part. The arrays are not copied. */

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Errors;
+import io.headrace.client.internal.ClientErrors;
 import io.headrace.codecs.name.Names;
 
 /**
@@ -16,10 +16,10 @@ public record TableName(String scope, String name) {
     /** @throws IllegalArgumentException if the scope or table name is invalid */
     public TableName {
         if (!Names.isScopeName(scope)) {
-            throw new IllegalArgumentException(Errors.badName(scope, "scope"));
+            throw new IllegalArgumentException(ClientErrors.invalidNameMessage(scope, "scope"));
         }
         if (!Names.isUserName(name)) {
-            throw new IllegalArgumentException(Errors.badName(name, "table"));
+            throw new IllegalArgumentException(ClientErrors.invalidNameMessage(name, "table"));
         }
     }
 

@@ -16,7 +16,7 @@ public sealed interface TableRange {
 
     /** Selects keys whose primary part is between the given bounds, inclusive. */
     static TableRange between(byte[] fromPrimary, byte[] toPrimary) {
-        return new Primaries(read(fromPrimary), read(toPrimary));
+        return new Primaries(readOnlyCopy(fromPrimary), readOnlyCopy(toPrimary));
     }
 
     /** Selects keys whose primary part starts with the given prefix. */
@@ -31,10 +31,10 @@ public sealed interface TableRange {
 
     /** Selects keys with the given primary part whose secondary part is between the given bounds, inclusive. */
     static TableRange of(byte[] primary, byte[] fromSecondary, byte[] toSecondary) {
-        return new Secondaries(read(primary), read(fromSecondary), read(toSecondary));
+        return new Secondaries(readOnlyCopy(primary), readOnlyCopy(fromSecondary), readOnlyCopy(toSecondary));
     }
 
-    private static ByteBuffer read(byte[] bytes) {
+    private static ByteBuffer readOnlyCopy(byte[] bytes) {
         return ByteBuffer.wrap(bytes.clone()).asReadOnlyBuffer();
     }
 

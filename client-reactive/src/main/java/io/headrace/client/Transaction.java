@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.write.FlowWrite;
 import io.headrace.client.internal.write.SingleWrite;
 import io.headrace.client.internal.write.TransactionWriter;
+import io.headrace.client.internal.write.WriteSubscriber;
 import io.headrace.codecs.wire.EventFrames;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
@@ -59,7 +59,7 @@ public final class Transaction<T> {
      * durably stored in the transaction. Fails with {@link ConflictException} if the transaction was aborted.
      */
     public Single<T> write(String routingKey, T event) {
-        return SingleWrite.of(writer.events(), routingKey, event, bounded());
+        return SingleWrite.of(writer.events(), routingKey, event, sizeLimitedSerializer());
     }
 
     /**
@@ -67,7 +67,7 @@ public final class Transaction<T> {
      * The publisher must not block the event loop; see {@link EventWriter#writeAll}.
      */
     public Completable writeAll(Publisher<? extends T> events, Function<? super T, String> routingKey) {
-        return FlowWrite.of(events, routingKey, bounded(), writer.events());
+        return WriteSubscriber.of(events, routingKey, sizeLimitedSerializer(), writer.events());
     }
 
     /**
@@ -142,7 +142,7 @@ public final class Transaction<T> {
         return writer.status();
     }
 
-    private Serializer<T> bounded() {
+    private Serializer<T> sizeLimitedSerializer() {
         return new Serializer<>() {
             @Override
             public byte[] serialize(T event) {

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.Errors;
+import io.headrace.client.internal.ClientErrors;
 import io.headrace.codecs.name.Names;
 import java.time.Duration;
 import java.util.UUID;
@@ -26,7 +26,7 @@ public record WriterOptions(String name, long maxBytesInFlight, Duration deadlin
     /** @throws IllegalArgumentException if the name is invalid or an option is out of range */
     public WriterOptions {
         if (!Names.isUserName(name)) {
-            throw new IllegalArgumentException(Errors.badName(name, "writer"));
+            throw new IllegalArgumentException(ClientErrors.invalidNameMessage(name, "writer"));
         }
         if (maxBytesInFlight < 1) {
             throw new IllegalArgumentException("maxBytesInFlight must be positive, got " + maxBytesInFlight);
@@ -49,8 +49,8 @@ public record WriterOptions(String name, long maxBytesInFlight, Duration deadlin
     }
 
     /** Returns a copy with the given writer name, which may contain letters, digits, dots and hyphens. */
-    public WriterOptions withName(String other) {
-        return new WriterOptions(other, maxBytesInFlight, deadline, lease);
+    public WriterOptions withName(String newName) {
+        return new WriterOptions(newName, maxBytesInFlight, deadline, lease);
     }
 
     /** Returns a copy with the given in-flight limit, which must be at least 1 byte. */
@@ -59,12 +59,12 @@ public record WriterOptions(String name, long maxBytesInFlight, Duration deadlin
     }
 
     /** Returns a copy with the given write deadline, which must be at least 1 ms. */
-    public WriterOptions withDeadline(Duration other) {
-        return new WriterOptions(name, maxBytesInFlight, other, lease);
+    public WriterOptions withDeadline(Duration newDeadline) {
+        return new WriterOptions(name, maxBytesInFlight, newDeadline, lease);
     }
 
     /** Returns a copy with the given transaction lease, from 10 seconds to 30 days. */
-    public WriterOptions withLease(Duration other) {
-        return new WriterOptions(name, maxBytesInFlight, deadline, other);
+    public WriterOptions withLease(Duration newLease) {
+        return new WriterOptions(name, maxBytesInFlight, deadline, newLease);
     }
 }

@@ -25,24 +25,24 @@ final class ApiTest {
     private static final Path PACKAGE = Path.of("io", "headrace", "client");
 
     @Test
-    void nothingPublicHasGone() throws Exception {
-        TreeSet<String> now = new TreeSet<>();
+    void preservesPublicApi() throws Exception {
+        TreeSet<String> current = new TreeSet<>();
         try (DirectoryStream<Path> classes =
                 Files.newDirectoryStream(Path.of("target", "classes").resolve(PACKAGE), "*.class")) {
             for (Path file : classes) {
                 String name = file.getFileName().toString().replace(".class", "");
                 if (!name.equals("package-info")) {
-                    list(
+                    collectSignatures(
                             Class.forName(
                                     "io.headrace.client." + name,
                                     false,
                                     getClass().getClassLoader()),
-                            now);
+                            current);
                 }
             }
         }
-        Files.write(Path.of("target", "api.txt"), now);
-        assertThat(now).containsAll(baseline());
+        Files.write(Path.of("target", "api.txt"), current);
+        assertThat(current).containsAll(baseline());
     }
 
     private static List<String> baseline() throws IOException {
@@ -50,29 +50,30 @@ final class ApiTest {
                 Path.of("src", "test", "resources").resolve(PACKAGE).resolve("api.txt"));
     }
 
-    private static void list(Class<?> type, Set<String> to) {
+    private static void collectSignatures(Class<?> type, Set<String> signatures) {
         if (!isPublic(type)) {
             return;
         }
-        to.add(type.toGenericString());
+        signatures.add(type.toGenericString());
         if (type.getGenericSuperclass() != null) {
-            to.add(type.getName() + " extends " + type.getGenericSuperclass().getTypeName());
+            signatures.add(
+                    type.getName() + " extends " + type.getGenericSuperclass().getTypeName());
         }
         Arrays.stream(type.getGenericInterfaces())
-                .forEach(parent -> to.add(type.getName() + " implements " + parent.getTypeName()));
+                .forEach(parent -> signatures.add(type.getName() + " implements " + parent.getTypeName()));
         for (Method method : type.getDeclaredMethods()) {
             if (isPublic(method.getModifiers()) && !method.isSynthetic()) {
-                to.add(method.toGenericString());
+                signatures.add(method.toGenericString());
             }
         }
         for (Constructor<?> constructor : type.getDeclaredConstructors()) {
             if (isPublic(constructor.getModifiers())) {
-                to.add(constructor.toGenericString());
+                signatures.add(constructor.toGenericString());
             }
         }
         for (Field field : type.getDeclaredFields()) {
             if (isPublic(field.getModifiers())) {
-                to.add(field.toGenericString());
+                signatures.add(field.toGenericString());
             }
         }
     }

@@ -19,22 +19,22 @@ final class CorpusTest {
     private static final Path FILE = Path.of("src", "test", "resources", "io", "headrace", "client", "published.tsv");
 
     @Test
-    void whatThePublishedClientHasWrittenIsRead() throws IOException {
+    void decodesPravegaClientSamples() throws IOException {
         List<String> lines = Files.readAllLines(FILE);
         assertThat(lines).hasSizeGreaterThan(50).allSatisfy(line -> {
             String[] fields = line.split("\t", -1);
-            assertThat(meaning(fields[0], fields[1])).isEqualTo(fields[2]);
+            assertThat(decode(fields[0], fields[1])).isEqualTo(fields[2]);
         });
     }
 
-    private static String meaning(String kind, String what) {
+    private static String decode(String kind, String encoded) {
         return switch (kind) {
-            case "pointer" -> pointer(bytes(what));
-            case "cut" -> cut(bytes(what));
-            case "cut-text" -> StreamCut.parse(what).offsets().toString();
-            case "position" -> position(bytes(what));
-            case "watermark" -> watermark(bytes(what));
-            case "version" -> TableVersion.parse(what).toString();
+            case "pointer" -> pointer(bytes(encoded));
+            case "cut" -> cut(bytes(encoded));
+            case "cut-text" -> StreamCut.parse(encoded).offsets().toString();
+            case "position" -> position(bytes(encoded));
+            case "watermark" -> watermark(bytes(encoded));
+            case "version" -> TableVersion.parse(encoded).toString();
             default -> throw new AssertionError(kind);
         };
     }
@@ -62,12 +62,12 @@ final class CorpusTest {
         Position position = Position.fromBytes(bytes);
         assertThat(Position.fromBytes(position.toBytes())).isEqualTo(position);
         assertThat(position.toBytes()).hasSameSizeAs(bytes);
-        SortedMap<String, String> places = new TreeMap<>();
-        position.places().forEach((segment, place) -> {
-            KeyRange range = place.range().orElseThrow();
-            places.put(segment, place.offset() + "/" + range.low() + "/" + range.high());
+        SortedMap<String, String> positions = new TreeMap<>();
+        position.segments().forEach((segment, segmentPosition) -> {
+            KeyRange range = segmentPosition.range().orElseThrow();
+            positions.put(segment, segmentPosition.offset() + "/" + range.low() + "/" + range.high());
         });
-        return places.toString();
+        return positions.toString();
     }
 
     private static String watermark(byte[] bytes) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class SegmentRangeTest {
 
     @Test
-    void rangesAreTexts() {
+    void roundTripsTextFormat() {
         SegmentRange range = new SegmentRange(StreamName.of("scope/stream"), (2L << 32) + 3, 10, 4096);
         assertThat(range).hasToString("scope/stream/3.#epoch.2:10-4096");
         assertThat(SegmentRange.parse(range.toString())).isEqualTo(range);
@@ -20,7 +20,7 @@ final class SegmentRangeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "scope/stream/3.#epoch.2", "scope/stream/3.#epoch.2:10", "scope/stream/0:5-4", "x:1-2"})
-    void whatIsNoRangeIsRefused(String text) {
+    void rejectsMalformedRange(String text) {
         assertThatThrownBy(() -> SegmentRange.parse(text)).isInstanceOf(IllegalArgumentException.class);
     }
 }

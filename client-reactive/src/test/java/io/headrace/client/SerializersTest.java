@@ -14,14 +14,14 @@ final class SerializersTest {
     record Point(int x, List<String> names) {}
 
     @Test
-    void textIsItsBytes() {
+    void encodesStringsAsUtf8() {
         byte[] bytes = "éß漢".getBytes(StandardCharsets.UTF_8);
         assertThat(Serializers.utf8().serialize("éß漢")).isEqualTo(bytes);
         assertThat(Serializers.utf8().deserialize(ByteBuffer.wrap(bytes))).isEqualTo("éß漢");
     }
 
     @Test
-    void bytesAreCopied() {
+    void copiesByteArrays() {
         byte[] bytes = {1, 2, 3};
         byte[] written = Serializers.bytes().serialize(bytes);
         assertThat(written).isEqualTo(bytes).isNotSameAs(bytes);
@@ -30,7 +30,7 @@ final class SerializersTest {
     }
 
     @Test
-    void objectsAreJson() {
+    void roundTripsObjectsAsJson() {
         JsonSerializer<Point> json = JsonSerializer.of(Point.class);
         Point point = new Point(1, List.of("a", "ü"));
         byte[] bytes = json.serialize(point);

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class TableTypesTest {
 
     @Test
-    void versionsAreTexts() {
+    void roundTripsVersionTextFormat() {
         TableVersion version = new TableVersion(3, 4096);
         assertThat(version).hasToString("3:4096");
         assertThat(TableVersion.parse("3:4096")).isEqualTo(version);
@@ -19,26 +19,26 @@ final class TableTypesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "3", "3:", ":3", "-1:3", "3:-1", "3:4:5"})
-    void whatIsNoVersionIsRefused(String text) {
+    void rejectsMalformedVersion(String text) {
         assertThatThrownBy(() -> TableVersion.parse(text)).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void settingsAreChecked() {
-        assertRefused(0, 1, 1);
-        assertRefused(1, 0, 1);
-        assertRefused(1, 1, -1);
-        assertRefused(1, 200, 57);
+    void validatesConfiguration() {
+        assertRejected(0, 1, 1);
+        assertRejected(1, 0, 1);
+        assertRejected(1, 1, -1);
+        assertRejected(1, 200, 57);
         assertThat(TableConfiguration.of(1, 200, 56).rolloverBytes()).isZero();
     }
 
-    private static void assertRefused(int partitions, int primary, int secondary) {
+    private static void assertRejected(int partitions, int primary, int secondary) {
         assertThatThrownBy(() -> TableConfiguration.of(partitions, primary, secondary))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void namesAreChecked() {
+    void validatesTableNames() {
         assertThat(TableName.of("scope/table")).isEqualTo(new TableName("scope", "table"));
         assertThatThrownBy(() -> new TableName("scope", "_table")).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> TableName.of("table")).isInstanceOf(IllegalArgumentException.class);

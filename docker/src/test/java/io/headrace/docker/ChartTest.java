@@ -32,33 +32,35 @@ final class ChartTest {
             "Service", V1Service.class,
             "PodDisruptionBudget", V1PodDisruptionBudget.class);
 
-    private static final String KUBERNETES = "1.30.0";
+    private static final String KUBERNETES_VERSION = "1.30.0";
 
     private final Helm chart = new Helm(Path.of("chart"));
 
     @Test
-    void helmFindsNothingWrong() {
+    void passesHelmLint() {
         LintResult result = chart.lint().strict().quiet().call();
         assertThat(result.isFailed()).as(result.getMessages().toString()).isFalse();
     }
 
     @Test
-    void aServerIsOnePodWithItsDisk() {
+    void rendersStandaloneStatefulSet() {
         List<Object> manifests = manifests(template());
         assertThat(manifests).hasSize(3);
-        V1StatefulSet server = only(manifests, V1StatefulSet.class).get(0);
+        V1StatefulSet server = ofKind(manifests, V1StatefulSet.class).get(0);
         assertThat(arguments(server)).contains("--advertised-host $(POD).plant.svc");
     }
 
     @Test
-    void aClusterHasThreeOfEachPart() {
+    void rendersThreeReplicasPerComponent() {
         List<Object> manifests = manifests(cluster());
-        List<V1StatefulSet> parts = only(manifests, V1StatefulSet.class);
-        assertThat(parts)
-                .extracting(part -> part.getMetadata().getName())
+        List<V1StatefulSet> components = ofKind(manifests, V1StatefulSet.class);
+        assertThat(components)
+                .extracting(component -> component.getMetadata().getName())
                 .containsExactlyInAnyOrder("streams-zookeeper", "streams-bookie", "streams-node");
-        assertThat(parts).extracting(part -> part.getSpec().getReplicas()).containsOnly(3);
-        assertThat(only(manifests, V1PodDisruptionBudget.class)).hasSize(3);
+        assertThat(components)
+                .extracting(component -> component.getSpec().getReplicas())
+                .containsOnly(3);
+        assertThat(ofKind(manifests, V1PodDisruptionBudget.class)).hasSize(3);
     }
 
     /**
@@ -66,20 +68,20 @@ final class ChartTest {
      * same time.
      */
     @Test
-    void anUpgradeReplacesOnePartAfterTheOther() {
-        List<V1StatefulSet> before = parts("old", "", "");
-        List<V1StatefulSet> first = parts("old", "new", "");
-        List<V1StatefulSet> second = parts("old", "new", "new");
-        List<V1StatefulSet> third = parts("new", "", "");
+    void upgradesOneComponentAtATime() {
+        List<V1StatefulSet> before = statefulSets("old", "", "");
+        List<V1StatefulSet> first = statefulSets("old", "new", "");
+        List<V1StatefulSet> second = statefulSets("old", "new", "new");
+        List<V1StatefulSet> third = statefulSets("new", "", "");
         assertThat(replaced(before, first)).containsExactly("streams-zookeeper");
         assertThat(replaced(first, second)).containsExactly("streams-bookie");
         assertThat(replaced(second, third)).containsExactly("streams-node");
     }
 
     @Test
-    void clientsOutsideReachEachNodeByAName() {
+    void exposesEachNodeUnderExternalHostname() {
         List<Object> manifests = manifests(cluster().set("outside.domain", "example.org"));
-        assertThat(only(manifests, V1Service.class))
+        assertThat(ofKind(manifests, V1Service.class))
                 .filteredOn(service -> "LoadBalancer".equals(service.getSpec().getType()))
                 .allSatisfy(service -> assertThat(service.getSpec().getPorts())
                         .extracting(V1ServicePort::getName)
@@ -91,20 +93,20 @@ final class ChartTest {
                         "streams-node-0.example.org",
                         "streams-node-1.example.org",
                         "streams-node-2.example.org");
-        assertThat(only(manifests, V1StatefulSet.class))
+        assertThat(ofKind(manifests, V1StatefulSet.class))
                 .extracting(ChartTest::arguments)
                 .anyMatch(arguments -> arguments.contains("--advertised-host $(POD).example.org"));
     }
 
     /** A pod's IP address changes when the pod is replaced, and JVMs cache the old address for 30 seconds. */
     @Test
-    void eachPodHasAnAddressThatStays() {
+    void createsServicePerPod() {
         List<Object> manifests = manifests(cluster().set("cluster.bookies.count", 4));
-        List<String> pods = only(manifests, V1StatefulSet.class).stream()
-                .flatMap(part -> IntStream.range(0, part.getSpec().getReplicas())
-                        .mapToObj(number -> part.getMetadata().getName() + "-" + number))
+        List<String> pods = ofKind(manifests, V1StatefulSet.class).stream()
+                .flatMap(component -> IntStream.range(0, component.getSpec().getReplicas())
+                        .mapToObj(number -> component.getMetadata().getName() + "-" + number))
                 .toList();
-        assertThat(only(manifests, V1Service.class))
+        assertThat(ofKind(manifests, V1Service.class))
                 .filteredOn(service -> service.getMetadata()
                         .getName()
                         .equals(service.getSpec().getSelector().get("statefulset.kubernetes.io/pod-name")))
@@ -113,44 +115,44 @@ final class ChartTest {
     }
 
     @Test
-    void onlyNodesGetTheSecretOfTheStorage() {
-        assertThat(only(manifests(cluster().set("cluster.tier2Secret", "keys")), V1StatefulSet.class))
-                .filteredOn(part -> container(part).getEnvFrom().stream()
+    void passesStorageSecretOnlyToNodes() {
+        assertThat(ofKind(manifests(cluster().set("cluster.tier2Secret", "keys")), V1StatefulSet.class))
+                .filteredOn(component -> container(component).getEnvFrom().stream()
                         .anyMatch(from -> from.getSecretRef().getName().equals("keys")))
-                .extracting(part -> part.getMetadata().getName())
+                .extracting(component -> component.getMetadata().getName())
                 .containsExactly("streams-node");
     }
 
     /** This allows their DNS names to be published first. */
     @Test
-    void loadBalancersCanBeMadeWithoutReplacingPods() {
+    void createsLoadBalancersWithoutReplacingPods() {
         List<Object> manifests =
                 manifests(cluster().set("outside.domain", "example.org").set("outside.advertised", false));
-        assertThat(only(manifests, V1Service.class))
+        assertThat(ofKind(manifests, V1Service.class))
                 .anyMatch(service -> "LoadBalancer".equals(service.getSpec().getType()));
-        assertThat(only(manifests, V1StatefulSet.class)).isEqualTo(only(manifests(cluster()), V1StatefulSet.class));
+        assertThat(ofKind(manifests, V1StatefulSet.class)).isEqualTo(ofKind(manifests(cluster()), V1StatefulSet.class));
     }
 
     @Test
-    void aNameThatIsTooLongForPodsIsRefused() {
+    void rejectsOverlongReleaseName() {
         assertThatThrownBy(() -> cluster().withName("s".repeat(43)).call())
                 .hasMessageContaining("at most 42 characters");
     }
 
     @Test
-    void aClusterAsksForItsStorage() {
+    void requiresLongTermStorageForCluster() {
         assertThatThrownBy(() -> template().set("cluster.enabled", true).call())
                 .hasMessageContaining("cluster.tier2 is missing");
     }
 
     @Test
-    void misspeltValuesAreRefused() {
+    void rejectsUnknownValues() {
         assertThatThrownBy(() -> template().set("server.dsik", "20Gi").call()).hasMessageContaining("dsik");
     }
 
     /** Verifies that the manifest validation used by the other tests is effective. */
     @Test
-    void misspeltFieldsAreFound() {
+    void detectsUnknownManifestFields() {
         String manifests = template().call();
         assertThat(manifests).contains("readinessProbe:");
         assertThatThrownBy(() -> manifests(manifests.replace("readinessProbe:", "readynessProbe:")))
@@ -159,30 +161,30 @@ final class ChartTest {
 
     /** Writes the manifest that docker/test runs. */
     @Test
-    void theServerIsKeptForATestThatRunsIt() throws IOException {
+    void writesStandaloneManifest() throws IOException {
         Files.writeString(Path.of("target", "server.yaml"), template().call());
     }
 
     private TemplateCommand template() {
-        return chart.template().withName("streams").withNamespace("plant").withKubeVersion(KUBERNETES);
+        return chart.template().withName("streams").withNamespace("plant").withKubeVersion(KUBERNETES_VERSION);
     }
 
     private TemplateCommand cluster() {
         return template().set("cluster.enabled", true).set("cluster.tier2", "s3://bucket/streams");
     }
 
-    private List<V1StatefulSet> parts(String image, String ofZooKeeper, String ofBookies) {
+    private List<V1StatefulSet> statefulSets(String image, String zooKeeperImage, String bookieImage) {
         TemplateCommand template = cluster()
                 .set("image", image)
-                .set("cluster.zookeeper.image", ofZooKeeper)
-                .set("cluster.bookies.image", ofBookies);
-        return only(manifests(template), V1StatefulSet.class);
+                .set("cluster.zookeeper.image", zooKeeperImage)
+                .set("cluster.bookies.image", bookieImage);
+        return ofKind(manifests(template), V1StatefulSet.class);
     }
 
     private static List<String> replaced(List<V1StatefulSet> before, List<V1StatefulSet> after) {
         return after.stream()
-                .filter(part -> !before.contains(part))
-                .map(part -> part.getMetadata().getName())
+                .filter(component -> !before.contains(component))
+                .map(component -> component.getMetadata().getName())
                 .toList();
     }
 
@@ -203,7 +205,7 @@ final class ChartTest {
         return manifests;
     }
 
-    private static <T> List<T> only(List<Object> manifests, Class<T> kind) {
+    private static <T> List<T> ofKind(List<Object> manifests, Class<T> kind) {
         return manifests.stream().filter(kind::isInstance).map(kind::cast).toList();
     }
 

@@ -15,16 +15,16 @@ public final class Await {
     /**
      * Waits for a future and returns its result.
      *
-     * @param what describes the operation in error messages, such as {@code opening the partitions}
+     * @param operation describes the operation in error messages, such as {@code opening the partitions}
      * @throws StartException if the future fails or the timeout expires
      */
-    public static <T> T result(String what, Future<T> future, Duration limit) throws InterruptedException {
+    public static <T> T result(String operation, Future<T> future, Duration timeout) throws InterruptedException {
         try {
-            return future.toCompletionStage().toCompletableFuture().get(limit.toMillis(), TimeUnit.MILLISECONDS);
+            return future.toCompletionStage().toCompletableFuture().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
-            throw new StartException(what + " failed: " + e.getCause(), e.getCause());
+            throw new StartException(operation + " failed: " + e.getCause(), e.getCause());
         } catch (TimeoutException e) {
-            throw new StartException(what + " timed out after " + limit.toSeconds() + " s", e);
+            throw new StartException(operation + " timed out after " + timeout.toSeconds() + " s", e);
         }
     }
 }

@@ -19,7 +19,7 @@ public final class Server<A> {
     private static final Logger LOG = LoggerFactory.getLogger(Server.class);
 
     /** Overall shutdown timeout, independent of the timeouts of individual components. */
-    private static final Duration END_LIMIT = Duration.ofSeconds(9);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(9);
 
     /**
      * One event loop per two CPUs, which leaves the rest to the bookie, long-term storage and the kernel. Work that
@@ -32,14 +32,14 @@ public final class Server<A> {
     @FunctionalInterface
     public interface Composition<A> {
         /** Starts all components, registers them for shutdown, and blocks until the server is ready. */
-        A compose(Started started) throws IOException, InterruptedException;
+        A compose(StartedComponents started) throws IOException, InterruptedException;
     }
 
-    private final Started started;
+    private final StartedComponents started;
     private final A addresses;
-    private final CountDownLatch ended = new CountDownLatch(1);
+    private final CountDownLatch stopped = new CountDownLatch(1);
 
-    private Server(Started started, A addresses) {
+    private Server(StartedComponents started, A addresses) {
         this.started = started;
         this.addresses = addresses;
     }
@@ -50,15 +50,15 @@ public final class Server<A> {
      * @throws StartException if startup fails; components that were already started are stopped
      */
     public static <A> Server<A> start(Composition<A> composition) {
-        Started started = new Started();
+        StartedComponents started = new StartedComponents();
         try {
             return new Server<>(started, composition.compose(started));
         } catch (InterruptedException e) {
-            started.end();
+            started.stop();
             Thread.currentThread().interrupt();
             throw new StartException("startup was interrupted", e);
         } catch (IOException | RuntimeException e) {
-            started.end();
+            started.stop();
             throw StartException.of(e);
         }
     }
@@ -76,33 +76,33 @@ public final class Server<A> {
         return addresses;
     }
 
-    /** Blocks until {@link #end} has completed. */
-    public void awaitEnd() throws InterruptedException {
-        ended.await();
+    /** Blocks until {@link #stop} has completed. */
+    public void awaitShutdown() throws InterruptedException {
+        stopped.await();
     }
 
     /**
-     * Stops the server and blocks until shutdown completes. Halts the process if shutdown exceeds {@link #END_LIMIT}.
+     * Stops the server and blocks until shutdown completes. Halts the process if shutdown exceeds {@link #SHUTDOWN_TIMEOUT}.
      */
-    public void endOrHalt() {
-        Thread limit = new Thread(this::haltIfLate, "shutdown-watchdog");
-        limit.setDaemon(true);
-        limit.start();
-        end();
+    public void stopOrHalt() {
+        Thread watchdog = new Thread(this::haltOnTimeout, "shutdown-watchdog");
+        watchdog.setDaemon(true);
+        watchdog.start();
+        stop();
     }
 
     /** Stops the server without an overall timeout. Use when the process must outlive the server. */
-    public void end() {
+    public void stop() {
         LOG.info("Shutting down");
-        started.end();
+        started.stop();
         LOG.info("Shutdown complete");
-        ended.countDown();
+        stopped.countDown();
     }
 
-    private void haltIfLate() {
+    private void haltOnTimeout() {
         try {
-            if (!ended.await(END_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                FatalErrors.endNow("shutdown timed out after " + END_LIMIT.toSeconds() + " s");
+            if (!stopped.await(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                FatalErrorHandler.haltForRestart("shutdown timed out after " + SHUTDOWN_TIMEOUT.toSeconds() + " s");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

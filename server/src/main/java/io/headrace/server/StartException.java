@@ -22,13 +22,13 @@ public final class StartException extends RuntimeException {
 
     /** Wraps a startup failure, keeping its message if that message is already user-facing. */
     public static StartException of(Exception e) {
-        if (e instanceof StartException known) {
-            return known;
+        if (e instanceof StartException startException) {
+            return startException;
         }
         if (e instanceof EnsembleException || e instanceof LogException || e instanceof ClusterException) {
             return new StartException(String.valueOf(e.getMessage()), e);
         }
-        if (isFull(e)) {
+        if (isDiskFull(e)) {
             return new StartException(
                     "the disk of the data directory is full (" + e.getMessage()
                             + "): free some space, or choose another directory with --data",
@@ -38,7 +38,7 @@ public final class StartException extends RuntimeException {
     }
 
     /** Returns whether the exception indicates a full disk. */
-    public static boolean isFull(Exception e) {
+    public static boolean isDiskFull(Exception e) {
         return e instanceof IOException && String.valueOf(e.getMessage()).contains("No space left on device");
     }
 }

@@ -4,7 +4,7 @@
  * The server application. Each package below may depend only on those listed before it:
  *
  * <ul>
- *   <li>this package: shared startup and shutdown support ({@code Started}, {@code StartException})
+ *   <li>this package: shared startup and shutdown support ({@code StartedComponents}, {@code StartException})
  *   <li>{@code settings}: setting definitions, descriptions and defaults
  *   <li>{@code ports}: addresses, and sockets that are bound before the server is ready
  *   <li>{@code storage}: the data directory, the journal and long-term storage

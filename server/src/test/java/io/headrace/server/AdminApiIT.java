@@ -8,7 +8,7 @@ import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroups;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.reactivex.rxjava3.disposables.Disposable;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -48,7 +48,7 @@ final class AdminApiIT {
     @BeforeAll
     static void start() throws Exception {
         server = ServerProcess.standalone(temporary, temporary.resolve("data"));
-        Addresses addresses = server.awaitReady();
+        ServerAddresses addresses = server.awaitReady();
         address = addresses.http();
         controller = addresses.controller();
     }
@@ -67,31 +67,32 @@ final class AdminApiIT {
         return CLIENT.send(request, BodyHandlers.ofString());
     }
 
-    private static JsonObject answer(int status, String method, String path, String body) throws Exception {
+    private static JsonObject expectJson(int status, String method, String path, String body) throws Exception {
         HttpResponse<String> response = send(method, path, body);
         assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
         return new JsonObject(response.body());
     }
 
     private static JsonObject get(String path) throws Exception {
-        return answer(200, "GET", path, "");
+        return expectJson(200, "GET", path, "");
     }
 
-    private static void nothing(String method, String path) throws Exception {
+    private static void expectNoContent(String method, String path) throws Exception {
         HttpResponse<String> response = send(method, path, "");
         assertThat(response.statusCode()).as(response.body()).isEqualTo(204);
         assertThat(response.body()).isEmpty();
     }
 
-    private static void problem(int status, String detail, String method, String path, String body) throws Exception {
+    private static void expectProblem(int status, String detail, String method, String path, String body)
+            throws Exception {
         HttpResponse<String> response = send(method, path, body);
         assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
         assertThat(response.headers().firstValue("Content-Type")).contains("application/problem+json");
         assertThat(new JsonObject(response.body()).getString("detail")).contains(detail);
     }
 
-    private static void scope(String name) throws Exception {
-        answer(201, "POST", "/v1/scopes", "{\"scopeName\": \"" + name + "\"}");
+    private static void createScope(String name) throws Exception {
+        expectJson(201, "POST", "/v1/scopes", "{\"scopeName\": \"" + name + "\"}");
     }
 
     private static List<String> names(JsonArray array, String field) {
@@ -103,23 +104,23 @@ final class AdminApiIT {
     }
 
     @Test
-    void scopes() throws Exception {
-        scope("one");
-        scope("another");
+    void createsListsAndDeletesScopes() throws Exception {
+        createScope("one");
+        createScope("another");
         assertThat(get("/v1/scopes/one").getString("scopeName")).isEqualTo("one");
         assertThat(names(get("/v1/scopes").getJsonArray("scopes"), "scopeName")).contains("one", "another");
-        problem(409, "already", "POST", "/v1/scopes", "{\"scopeName\": \"one\"}");
-        problem(400, "letters, digits", "POST", "/v1/scopes", "{\"scopeName\": \"a b\"}");
-        answer(201, "POST", "/v1/scopes/one/streams", FIXED);
-        problem(412, "not empty", "DELETE", "/v1/scopes/one", "");
-        nothing("DELETE", "/v1/scopes/another");
-        problem(404, "no scope another", "GET", "/v1/scopes/another", "");
-        problem(404, "no scope another", "DELETE", "/v1/scopes/another", "");
+        expectProblem(409, "already", "POST", "/v1/scopes", "{\"scopeName\": \"one\"}");
+        expectProblem(400, "letters, digits", "POST", "/v1/scopes", "{\"scopeName\": \"a b\"}");
+        expectJson(201, "POST", "/v1/scopes/one/streams", FIXED);
+        expectProblem(412, "not empty", "DELETE", "/v1/scopes/one", "");
+        expectNoContent("DELETE", "/v1/scopes/another");
+        expectProblem(404, "no scope another", "GET", "/v1/scopes/another", "");
+        expectProblem(404, "no scope another", "DELETE", "/v1/scopes/another", "");
     }
 
     @Test
-    void listsThatHaveEndedSaySo() throws Exception {
-        scope("paged");
+    void omitsContinuationTokenOnLastPage() throws Exception {
+        createScope("paged");
         JsonObject page = get("/v1/scopes");
         assertThat(names(page.getJsonArray("scopes"), "scopeName")).contains("paged");
         assertThat(page.containsKey("continuationToken")).isFalse();
@@ -127,17 +128,17 @@ final class AdminApiIT {
         assertThat(names(after.getJsonArray("scopes"), "scopeName")).doesNotContain("_system", "paged");
         assertThat(get("/v1/scopes/paged/streams").containsKey("continuationToken"))
                 .isFalse();
-        problem(400, "not a valid continuationToken", "GET", "/v1/scopes?continuationToken=x", "");
+        expectProblem(400, "not a valid continuationToken", "GET", "/v1/scopes?continuationToken=x", "");
     }
 
     @Test
-    void aStreamsLife() throws Exception {
-        scope("life");
-        JsonObject created = answer(201, "POST", "/v1/scopes/life/streams", FIXED);
+    void createsUpdatesSealsAndDeletesStream() throws Exception {
+        createScope("life");
+        JsonObject created = expectJson(201, "POST", "/v1/scopes/life/streams", FIXED);
         assertThat(created.getString("scopeName")).isEqualTo("life");
         assertThat(created.getString("streamName")).isEqualTo("a");
         assertThat(get("/v1/scopes/life/streams/a")).isEqualTo(created);
-        problem(409, "already", "POST", "/v1/scopes/life/streams", FIXED);
+        expectProblem(409, "already", "POST", "/v1/scopes/life/streams", FIXED);
         assertThat(get("/v1/scopes/life/streams/a/scaling").getJsonArray("segments"))
                 .hasSize(2);
 
@@ -145,7 +146,7 @@ final class AdminApiIT {
                 {"scalingPolicy": {"type": "BY_RATE_IN_EVENTS_PER_SEC", "targetRate": 100, "scaleFactor": 2, "minSegments": 2},
                  "retentionPolicy": {"type": "LIMITED_DAYS", "timeBasedRetention": {"days": 1, "hours": 2, "minutes": 3}},
                  "streamTags": ["red", "blue"]}""";
-        JsonObject updated = answer(200, "PUT", "/v1/scopes/life/streams/a", changed);
+        JsonObject updated = expectJson(200, "PUT", "/v1/scopes/life/streams/a", changed);
         assertThat(get("/v1/scopes/life/streams/a")).isEqualTo(updated);
         assertThat(updated.getJsonObject("scalingPolicy").getInteger("targetRate"))
                 .isEqualTo(100);
@@ -153,20 +154,21 @@ final class AdminApiIT {
         assertThat(updated.getJsonObject("retentionPolicy")).isEqualTo(new JsonObject("""
                         {"type": "LIMITED_DAYS", "value": 1, "timeBasedRetention": {"days": 1, "hours": 2, "minutes": 3}}"""));
 
-        problem(412, "not sealed", "DELETE", "/v1/scopes/life/streams/a", "");
-        problem(400, "only become SEALED", "PUT", "/v1/scopes/life/streams/a/state", "{\"streamState\": \"OPEN\"}");
-        answer(200, "PUT", "/v1/scopes/life/streams/a/state", "{\"streamState\": \"SEALED\"}");
-        nothing("DELETE", "/v1/scopes/life/streams/a");
-        problem(404, "no stream life/a", "GET", "/v1/scopes/life/streams/a", "");
-        problem(404, "no stream life/a", "DELETE", "/v1/scopes/life/streams/a", "");
-        problem(404, "no stream life/a", "GET", "/v1/scopes/life/streams/a/scaling", "");
+        expectProblem(412, "not sealed", "DELETE", "/v1/scopes/life/streams/a", "");
+        expectProblem(
+                400, "only become SEALED", "PUT", "/v1/scopes/life/streams/a/state", "{\"streamState\": \"OPEN\"}");
+        expectJson(200, "PUT", "/v1/scopes/life/streams/a/state", "{\"streamState\": \"SEALED\"}");
+        expectNoContent("DELETE", "/v1/scopes/life/streams/a");
+        expectProblem(404, "no stream life/a", "GET", "/v1/scopes/life/streams/a", "");
+        expectProblem(404, "no stream life/a", "DELETE", "/v1/scopes/life/streams/a", "");
+        expectProblem(404, "no stream life/a", "GET", "/v1/scopes/life/streams/a/scaling", "");
     }
 
     /** Pravega's model classes reject unknown fields. */
     @Test
-    void aReaderGroupHasTheFieldsThatPravegaGivesIt() throws Exception {
-        scope("groups");
-        answer(201, "POST", "/v1/scopes/groups/streams", FIXED);
+    void returnsReaderGroupInPravegaFormat() throws Exception {
+        createScope("groups");
+        expectJson(201, "POST", "/v1/scopes/groups/streams", FIXED);
         String path = "/v1/scopes/groups/readergroups";
         try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://" + controller))) {
             ReaderGroups groups = client.readerGroups("groups");
@@ -186,13 +188,13 @@ final class AdminApiIT {
         }
         assertThat(names(get(path).getJsonArray("readerGroups"), "readerGroupName"))
                 .containsExactly("g");
-        nothing("DELETE", path + "/g");
-        problem(404, "no reader group groups/g", "DELETE", path + "/g", "");
+        expectNoContent("DELETE", path + "/g");
+        expectProblem(404, "no reader group groups/g", "DELETE", path + "/g", "");
         assertThat(get(path).getJsonArray("readerGroups")).isEmpty();
     }
 
     @Test
-    void programsForPravegaLearnThatTheServerIsThere() throws Exception {
+    void servesPravegaHealthEndpoints() throws Exception {
         assertThat(send("GET", "/ping", "").statusCode()).isEqualTo(200);
         assertThat(send("GET", "/v1/health/liveness", "").body()).isEqualTo("true");
         assertThat(send("GET", "/v1/health/readiness", "").body()).isEqualTo("true");
@@ -201,25 +203,25 @@ final class AdminApiIT {
     }
 
     @Test
-    void scalingsAreToldAsPravegaTellsThem() throws Exception {
-        scope("scaled");
-        answer(201, "POST", "/v1/scopes/scaled/streams", FIXED);
+    void returnsScalingEventsInPravegaFormat() throws Exception {
+        createScope("scaled");
+        expectJson(201, "POST", "/v1/scopes/scaled/streams", FIXED);
         String path = "/v1/scopes/scaled/streams/a/scaling-events";
         JsonArray events = new JsonArray(
                 send("GET", path + "?from=0&to=" + Long.MAX_VALUE, "").body());
         assertThat(events).hasSize(1);
         assertThat(events.getJsonObject(0).getJsonArray("segments")).hasSize(2);
         assertThat(send("GET", path + "?from=0&to=1", "").body()).startsWith("[ ]");
-        problem(400, "from must be a time", "GET", path + "?to=1", "");
-        problem(400, "from must not be behind to", "GET", path + "?from=2&to=1", "");
-        problem(404, "no stream scaled/b", "GET", "/v1/scopes/scaled/streams/b/scaling-events?from=0&to=1", "");
+        expectProblem(400, "from must be a time", "GET", path + "?to=1", "");
+        expectProblem(400, "from must not be behind to", "GET", path + "?from=2&to=1", "");
+        expectProblem(404, "no stream scaled/b", "GET", "/v1/scopes/scaled/streams/b/scaling-events?from=0&to=1", "");
     }
 
     @Test
-    void listsOfStreams() throws Exception {
-        scope("lists");
+    void listsAndFiltersStreams() throws Exception {
+        createScope("lists");
         for (String name : List.of("a", "b", "c")) {
-            answer(
+            expectJson(
                     201,
                     "POST",
                     "/v1/scopes/lists/streams",
@@ -238,42 +240,42 @@ final class AdminApiIT {
         assertThat(names(tagged, "streamName")).containsExactly("b");
         assertThat(get("/v1/scopes/lists/readergroups").getJsonArray("readerGroups"))
                 .isEmpty();
-        problem(404, "no reader group lists/g", "GET", "/v1/scopes/lists/readergroups/g", "");
-        problem(400, "filter_type", "GET", path + "?filter_type=colour", "");
-        problem(404, "no scope none", "GET", "/v1/scopes/none/streams", "");
-        problem(404, "no scope none", "GET", "/v1/scopes/none/readergroups", "");
+        expectProblem(404, "no reader group lists/g", "GET", "/v1/scopes/lists/readergroups/g", "");
+        expectProblem(400, "filter_type", "GET", path + "?filter_type=colour", "");
+        expectProblem(404, "no scope none", "GET", "/v1/scopes/none/streams", "");
+        expectProblem(404, "no scope none", "GET", "/v1/scopes/none/readergroups", "");
     }
 
     @Test
-    void mistakesAreTold() throws Exception {
-        scope("mistakes");
+    void rejectsInvalidRequestsWithDetails() throws Exception {
+        createScope("mistakes");
         String path = "/v1/scopes/mistakes/streams";
-        problem(400, "not a JSON object", "POST", path, "{");
-        problem(400, "not a JSON object", "POST", path, "[]");
-        problem(400, "streamName must be a string", "POST", path, "{}");
-        problem(400, "scalingPolicy is missing", "POST", path, "{\"streamName\": \"a\"}");
-        problem(400, "known are", "POST", path, "{\"streamNmae\": \"a\"}");
+        expectProblem(400, "not a JSON object", "POST", path, "{");
+        expectProblem(400, "not a JSON object", "POST", path, "[]");
+        expectProblem(400, "streamName must be a string", "POST", path, "{}");
+        expectProblem(400, "scalingPolicy is missing", "POST", path, "{\"streamName\": \"a\"}");
+        expectProblem(400, "known are", "POST", path, "{\"streamNmae\": \"a\"}");
         String policy = "{\"streamName\": \"a\", \"scalingPolicy\": {\"type\": ";
-        problem(400, "scalingPolicy.type is \"X\"; it can be", "POST", path, policy + "\"X\"}}");
-        problem(
+        expectProblem(400, "scalingPolicy.type is \"X\"; it can be", "POST", path, policy + "\"X\"}}");
+        expectProblem(
                 400,
                 "scalingPolicy.minSegments",
                 "POST",
                 path,
                 policy + "\"FIXED_NUM_SEGMENTS\", \"minSegments\": -1}}");
-        problem(
+        expectProblem(
                 400,
                 "scalingPolicy.minSegments",
                 "POST",
                 path,
                 policy + "\"FIXED_NUM_SEGMENTS\", \"minSegments\": 1.5}}");
-        problem(400, "from 1 to 10000", "POST", path, policy + "\"FIXED_NUM_SEGMENTS\"}}");
+        expectProblem(400, "from 1 to 10000", "POST", path, policy + "\"FIXED_NUM_SEGMENTS\"}}");
         String retention =
                 "\"FIXED_NUM_SEGMENTS\", \"minSegments\": 1}, \"retentionPolicy\": {\"type\": \"LIMITED_SIZE_MB\"";
-        problem(400, "not below", "POST", path, policy + retention + ", \"value\": 2, \"maxValue\": 1}}");
-        problem(413, "at most 65536 bytes", "POST", path, " ".repeat(70_000));
-        problem(405, "PATCH", "PATCH", path, "");
-        problem(404, "no resource exists at this path", "GET", "/v2", "");
+        expectProblem(400, "not below", "POST", path, policy + retention + ", \"value\": 2, \"maxValue\": 1}}");
+        expectProblem(413, "at most 65536 bytes", "POST", path, " ".repeat(70_000));
+        expectProblem(405, "PATCH", "PATCH", path, "");
+        expectProblem(404, "no resource exists at this path", "GET", "/v2", "");
         assertThat(statusLine("/v1/scopes/s/streams/%5/scaling")).isEqualTo("HTTP/1.1 400 Bad Request");
         assertThat(get(path).getJsonArray("streams")).isEmpty();
     }
@@ -284,8 +286,8 @@ final class AdminApiIT {
         try (Socket socket = new Socket(uri.getHost(), uri.getPort())) {
             String request = "GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n";
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-            InputStreamReader answer = new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII);
-            return new BufferedReader(answer).readLine();
+            InputStreamReader reader = new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII);
+            return new BufferedReader(reader).readLine();
         }
     }
 }

@@ -86,7 +86,7 @@ final class ArchitectureTest {
             .mayOnlyBeAccessedByLayers("engine", "persistence", "mirror", "server");
 
     @ArchTest
-    static final ArchRule ENGINE_IS_FREE_OF_PLATFORMS = noClasses()
+    static final ArchRule ENGINE_HAS_NO_FRAMEWORK_DEPENDENCIES = noClasses()
             .that()
             .resideInAnyPackage("io.headrace.engine..", "io.headrace.codecs..")
             .and()
@@ -97,7 +97,7 @@ final class ArchitectureTest {
 
     /** The security module contains only rules and tokens; the listeners apply them to connections. */
     @ArchTest
-    static final ArchRule SECURITY_IS_FREE_OF_PLATFORMS = noClasses()
+    static final ArchRule SECURITY_HAS_NO_FRAMEWORK_DEPENDENCIES = noClasses()
             .that()
             .resideInAnyPackage("io.headrace.security..")
             .should()
@@ -133,7 +133,7 @@ final class ArchitectureTest {
             .resideInAnyPackage("org.apache.hadoop..");
 
     @ArchTest
-    static final ArchRule THE_CLIENT_OF_AWS_STAYS_BEHIND_ITS_ADAPTER = noClasses()
+    static final ArchRule AWS_SDK_STAYS_BEHIND_ITS_ADAPTER = noClasses()
             .that()
             .resideOutsideOfPackage("io.headrace.tiering.s3..")
             .should()
@@ -142,7 +142,7 @@ final class ArchitectureTest {
 
     /** The public client API exposes only client, JDK and RxJava types. */
     @ArchTest
-    static final ArchRule THE_CLIENT_SHOWS_NO_TRANSPORT = noCodeUnits()
+    static final ArchRule CLIENT_API_EXPOSES_NO_TRANSPORT_TYPES = noCodeUnits()
             .that()
             .areDeclaredInClassesThat()
             .resideInAPackage("io.headrace.client")
@@ -161,7 +161,7 @@ final class ArchitectureTest {
 
     /** The storage implementation is selected by URI, so other modules use only the interface. */
     @ArchTest
-    static final ArchRule OTHERS_KNOW_THE_PORT_TO_STORAGES_ONLY = noClasses()
+    static final ArchRule STORAGE_IMPLEMENTATIONS_ARE_INTERNAL = noClasses()
             .that()
             .resideOutsideOfPackage("io.headrace.tiering..")
             .should()
@@ -187,7 +187,7 @@ final class ArchitectureTest {
 
     /** Budgets are shared between threads, so state machines must not use them. */
     @ArchTest
-    static final ArchRule ENGINE_KNOWS_NO_THREADS = noClasses()
+    static final ArchRule ENGINE_USES_NO_CONCURRENCY = noClasses()
             .that()
             .resideInAnyPackage("io.headrace.engine..", "io.headrace.codecs..")
             .and()
@@ -211,12 +211,12 @@ final class ArchitectureTest {
             .haveModifier(SYNCHRONIZED);
 
     @ArchTest
-    static final ArchRule NOBODY_READS_SERIALIZED_OBJECTS =
+    static final ArchRule NO_JAVA_DESERIALIZATION =
             noClasses().should().dependOnClassesThat().haveFullyQualifiedName("java.io.ObjectInputStream");
 
     /** Time and randomness are injected into state machines so that they can run in the simulator. */
     @ArchTest
-    static final ArchRule ENGINE_ASKS_NO_CLOCK = noClasses()
+    static final ArchRule ENGINE_USES_NO_SYSTEM_CLOCK_OR_RANDOMNESS = noClasses()
             .that()
             .resideInAPackage("io.headrace.engine..")
             .should()
@@ -248,7 +248,7 @@ final class ArchitectureTest {
             .collect(Collectors.toSet());
 
     @ArchTest
-    static void noOtherNameIsUsedTwice(JavaClasses all) {
+    static void requiresUniqueClassNames(JavaClasses all) {
         Map<String, Long> counts = all.stream()
                 .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
                 .filter(not(resideInAnyPackage(GENERATED, "io.headrace.testkit..")))
@@ -259,7 +259,7 @@ final class ArchitectureTest {
 
     /** The compiler checks nullness only in packages that opt in through package-info.java. */
     @ArchTest
-    static void everyPackageSaysWhatLivesInIt(JavaClasses all) {
+    static void requiresNullMarkedPackageInfo(JavaClasses all) {
         classes()
                 .that()
                 .resideOutsideOfPackage(GENERATED)
@@ -275,12 +275,13 @@ final class ArchitectureTest {
 
     private static DescribedPredicate<JavaCall<?>> blocks() {
         return new DescribedPredicate<>("blocks") {
-            private final Set<String> waits = Set.of("join", "get", "await", "sleep", "wait", "take", "acquire");
+            private final Set<String> blockingMethods =
+                    Set.of("join", "get", "await", "sleep", "wait", "take", "acquire");
 
             @Override
             public boolean test(JavaCall<?> call) {
                 JavaClass owner = call.getTargetOwner();
-                return waits.contains(call.getName())
+                return blockingMethods.contains(call.getName())
                         && (owner.isAssignableTo(Future.class)
                                 || owner.isAssignableTo(Thread.class)
                                 // Match exact packages, because get() on atomics does not block.

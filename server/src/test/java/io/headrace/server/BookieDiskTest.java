@@ -20,27 +20,27 @@ final class BookieDiskTest {
     private static final int SESSION_MILLIS = 30_000;
 
     /** Less than one eighth of the 200 MiB disk. */
-    private static final int LITTLE = 15 << 20;
+    private static final int LOW_FREE_BYTES = 15 << 20;
 
     @Test
     @Timeout(180)
-    void aBookieTakesNoEntriesWhileItsDiskIsFull(@TempDir Path directory) throws Exception {
+    void becomesReadOnlyWhileDiskIsFull(@TempDir Path directory) throws Exception {
         try (SmallDisk disk = SmallDisk.mount(directory.resolve("disk"), 200);
                 TestEnsemble ensemble = TestEnsemble.start(directory.resolve("ensemble"))) {
             ZooKeeper client = new ZooKeeper(ensemble.connectString(), SESSION_MILLIS, event -> {});
-            Path others = disk.path().resolve("others");
+            Path filler = disk.path().resolve("others");
             try (BookieMember bookie = ensemble.startBookie(disk.path().resolve("bookie"))) {
                 assertThat(bookie).isNotNull();
-                assertThat(readOnly(client)).isEmpty();
+                assertThat(readOnlyBookies(client)).isEmpty();
                 long free = Files.getFileStore(disk.path()).getUsableSpace();
-                Files.write(others, new byte[Math.toIntExact(free - LITTLE)]);
+                Files.write(filler, new byte[Math.toIntExact(free - LOW_FREE_BYTES)]);
                 awaitReadOnly(client, 1);
-                Files.delete(others);
+                Files.delete(filler);
                 awaitReadOnly(client, 0);
             } finally {
                 client.close();
             }
-            disk.fill(others);
+            disk.fill(filler);
             assertThatThrownBy(() -> ensemble.startBookie(disk.path().resolve("bookie")))
                     .isInstanceOf(EnsembleException.class)
                     .hasMessageContaining("is full");
@@ -48,13 +48,13 @@ final class BookieDiskTest {
     }
 
     private static void awaitReadOnly(ZooKeeper client, int bookies) throws Exception {
-        while (readOnly(client).size() != bookies) {
+        while (readOnlyBookies(client).size() != bookies) {
             TimeUnit.MILLISECONDS.sleep(20);
         }
     }
 
     /** Returns the read-only bookies. */
-    private static List<String> readOnly(ZooKeeper client) throws Exception {
+    private static List<String> readOnlyBookies(ZooKeeper client) throws Exception {
         return client.getChildren("/ledgers/available/readonly", false);
     }
 }

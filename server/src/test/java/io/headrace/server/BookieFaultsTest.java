@@ -7,7 +7,7 @@ import io.headrace.persistence.ensemble.BookieMember;
 import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.persistence.ensemble.TestZooKeeper;
 import io.headrace.server.node.ClusterNode;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import java.io.IOException;
 import java.net.URI;
@@ -68,14 +68,14 @@ final class BookieFaultsTest {
         SmallDisk storage = closeLater(SmallDisk.mount(directory.resolve("tier2"), 16));
         SmallDisk disk = closeLater(SmallDisk.mount(directory.resolve("disk"), 384));
         startBookie("disk/bookie");
-        Server<Addresses> first = startNode("1/1/1");
-        AtomicReference<Addresses> node = new AtomicReference<>(first.addresses());
+        Server<ServerAddresses> first = startNode("1/1/1");
+        AtomicReference<ServerAddresses> node = new AtomicReference<>(first.addresses());
         Supplier<String> store = () -> Objects.requireNonNull(node.get()).store();
-        PersistentWriter small = closeLater(new PersistentWriter(store, 0, 0, 64 << 10, 10));
+        ReconnectingWriter small = closeLater(new ReconnectingWriter(store, 0, 0, 64 << 10, 10));
         await(() -> small.acknowledged() > 0);
         small.stop();
         small.join();
-        PersistentWriter writer = closeLater(new PersistentWriter(store, 1, 0, 64 << 10, 1));
+        ReconnectingWriter writer = closeLater(new ReconnectingWriter(store, 1, 0, 64 << 10, 1));
         await(() -> health(first).contains("bookies_full"));
         try (StoreClient client = new StoreClient(store.get())) {
             writer.assertStored(client);
@@ -83,8 +83,8 @@ final class BookieFaultsTest {
             small.delete(client);
         }
 
-        first.end();
-        Server<Addresses> second = startNode("1/1/1");
+        first.stop();
+        Server<ServerAddresses> second = startNode("1/1/1");
         await(() -> health(second).split("serving", -1).length > PARTITIONS);
         node.set(second.addresses());
         try (StoreClient client = new StoreClient(store.get())) {
@@ -116,7 +116,7 @@ final class BookieFaultsTest {
     void reportsMissingBookiesUntilTheyReturn() throws Exception {
         BookieMember first = startBookie("first");
         BookieMember second = startBookie("second");
-        Server<Addresses> node = startNode("2/2/2");
+        Server<ServerAddresses> node = startNode("2/2/2");
         await(() -> !health(node).contains("not ready"));
 
         first.close();
@@ -136,8 +136,8 @@ final class BookieFaultsTest {
         return closeLater(TestEnsemble.startBookie(directory.resolve(name), zooKeeper.connectString()));
     }
 
-    private Server<Addresses> startNode(String quorums) {
-        Server<Addresses> node = ClusterNode.start(Settings.resolve(
+    private Server<ServerAddresses> startNode(String quorums) {
+        Server<ServerAddresses> node = ClusterNode.start(Settings.resolve(
                 Map.of(
                         "data", directory.resolve("node").toString(),
                         "zookeeper", zooKeeper.connectString(),
@@ -150,7 +150,7 @@ final class BookieFaultsTest {
                         "bus-port", "0"),
                 Map.of(),
                 null));
-        resources.push(node::end);
+        resources.push(node::stop);
         return node;
     }
 
@@ -159,11 +159,11 @@ final class BookieFaultsTest {
         return resource;
     }
 
-    private static String health(Server<Addresses> node) throws IOException, InterruptedException {
+    private static String health(Server<ServerAddresses> node) throws IOException, InterruptedException {
         return get(node, "/health");
     }
 
-    private static String get(Server<Addresses> node, String path) throws IOException, InterruptedException {
+    private static String get(Server<ServerAddresses> node, String path) throws IOException, InterruptedException {
         URI uri = URI.create("http://" + node.addresses().http() + path);
         return HTTP.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString())
                 .body();

@@ -17,13 +17,13 @@ import org.junit.jupiter.api.Test;
 /** Checks documentation links and page sizes. */
 final class DocumentationTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    private static final int MOST_README_BYTES = 10 * 1024;
-    private static final int MOST_ARCHITECTURE_BYTES = 20 * 1024;
+    private static final int MAX_README_BYTES = 10 * 1024;
+    private static final int MAX_ARCHITECTURE_BYTES = 20 * 1024;
     private static final Pattern LINK = Pattern.compile("\\]\\((?!https?://)([^)#\\s]*)(?:#([^)\\s]+))?\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
 
     @Test
-    void linksLeadSomewhere() throws IOException {
+    void hasNoBrokenLinks() throws IOException {
         List<String> broken = new ArrayList<>();
         for (Path page : pages()) {
             Matcher link = LINK.matcher(Files.readString(page));
@@ -31,9 +31,9 @@ final class DocumentationTest {
                 Path target = link.group(1).isEmpty()
                         ? page
                         : page.resolveSibling(link.group(1)).normalize();
-                boolean isThere = Files.exists(target)
+                boolean exists = Files.exists(target)
                         && (link.group(2) == null || anchors(target).contains(link.group(2)));
-                if (!isThere) {
+                if (!exists) {
                     broken.add(ROOT.relativize(page) + ": " + link.group());
                 }
             }
@@ -43,14 +43,14 @@ final class DocumentationTest {
 
     /** The entry pages must stay easy to scan and not grow into manuals. */
     @Test
-    void theFrontPagesAreShort() throws IOException {
-        assertThat(Files.size(ROOT.resolve("README.md"))).isLessThanOrEqualTo(MOST_README_BYTES);
-        assertThat(Files.size(ROOT.resolve("docs/ARCHITECTURE.md"))).isLessThanOrEqualTo(MOST_ARCHITECTURE_BYTES);
+    void keepsEntryPagesShort() throws IOException {
+        assertThat(Files.size(ROOT.resolve("README.md"))).isLessThanOrEqualTo(MAX_README_BYTES);
+        assertThat(Files.size(ROOT.resolve("docs/ARCHITECTURE.md"))).isLessThanOrEqualTo(MAX_ARCHITECTURE_BYTES);
     }
 
     private static List<Path> pages() throws IOException {
         List<Path> pages = new ArrayList<>();
-        for (String folder : List.of(
+        for (String directory : List.of(
                 "",
                 "docs",
                 "docs/guides",
@@ -60,7 +60,7 @@ final class DocumentationTest {
                 "server/compatibility",
                 "server/conf",
                 "findings")) {
-            try (Stream<Path> files = Files.list(ROOT.resolve(folder))) {
+            try (Stream<Path> files = Files.list(ROOT.resolve(directory))) {
                 files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
             }
         }

@@ -10,7 +10,7 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.reactivex.rxjava3.core.Flowable;
 import java.net.URI;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ final class DurabilityIT {
     Path temporary;
 
     private ServerProcess server;
-    private volatile Addresses addresses;
+    private volatile ServerAddresses addresses;
 
     @BeforeEach
     void start() throws Exception {
@@ -54,14 +54,14 @@ final class DurabilityIT {
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         server.close();
     }
 
     @Test
-    void whatIsAcknowledgedSurvivesKills() throws Exception {
-        try (PersistentWriter large =
-                new PersistentWriter(() -> addresses.store(), 0, 0, LARGE_BYTES, LARGE_PAUSE_MILLIS)) {
+    void keepsAcknowledgedEventsAcrossKills() throws Exception {
+        try (ReconnectingWriter large =
+                new ReconnectingWriter(() -> addresses.store(), 0, 0, LARGE_BYTES, LARGE_PAUSE_MILLIS)) {
             createStream();
             List<String> stored = List.of();
             for (int kill = 0; kill < KILLS; kill++) {
@@ -81,12 +81,12 @@ final class DurabilityIT {
                     }
                 }
                 start();
-                List<String> now = read();
-                List<String> added = now.subList(stored.size(), now.size());
-                assertThat(now.subList(0, stored.size())).isEqualTo(stored);
+                List<String> recovered = read();
+                List<String> added = recovered.subList(stored.size(), recovered.size());
+                assertThat(recovered.subList(0, stored.size())).isEqualTo(stored);
                 assertThat(added).hasSizeGreaterThanOrEqualTo(acknowledged.get());
                 assertThat(added).isEqualTo(events.subList(0, added.size()));
-                stored = now;
+                stored = recovered;
             }
             // The writer can resume only if the segment ends with a complete append.
             long before = large.acknowledged();

@@ -3,8 +3,8 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.server.node.Health;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.node.HealthReporter;
+import io.headrace.server.ports.ServerAddresses;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -30,13 +30,13 @@ final class FaultyDiskIT {
 
     /** Uses a file system that does not support preallocation. */
     @Test
-    void whileNoWriteReturnsTheServerSaysSoAndServesReaders() throws Exception {
+    void reportsStalledDiskAndKeepsServingReads() throws Exception {
         try (SmallDisk disk = SmallDisk.mountExt2(temporary.resolve("disk"), MEBIBYTES)) {
             Path data = disk.path().resolve("data");
             try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
-                Addresses addresses = server.awaitReady();
-                try (PersistentWriter writer = new PersistentWriter(addresses::store, 0)) {
-                    awaitMore(writer);
+                ServerAddresses addresses = server.awaitReady();
+                try (ReconnectingWriter writer = new ReconnectingWriter(addresses::store, 0)) {
+                    awaitProgress(writer);
                     disk.freeze();
                     try {
                         JsonObject health = health(addresses);
@@ -45,14 +45,14 @@ final class FaultyDiskIT {
                             health = health(addresses);
                         }
                         assertThat(health.getJsonObject("disk").getLong("unansweredSeconds"))
-                                .isGreaterThanOrEqualTo(Health.SILENT_SECONDS);
+                                .isGreaterThanOrEqualTo(HealthReporter.DISK_STALL_SECONDS);
                         try (StoreClient reader = new StoreClient(addresses.store())) {
                             writer.assertStored(reader);
                         }
                     } finally {
                         disk.thaw();
                     }
-                    awaitMore(writer);
+                    awaitProgress(writer);
                     assertThat(health(addresses).getString("status")).isEqualTo("ready");
                     writer.stop();
                     writer.join();
@@ -69,15 +69,15 @@ final class FaultyDiskIT {
 
     /** Writes succeed in the page cache, but unsynced data is lost when the disk is remounted. */
     @Test
-    void aFailedSyncEndsTheProcessAndNothingAcknowledgedIsLost() throws Exception {
+    void haltsOnSyncFailureWithoutLosingAcknowledgedData() throws Exception {
         try (SmallDisk pool = SmallDisk.mount(temporary.resolve("pool"), POOL_MEBIBYTES);
                 SmallDisk disk = SmallDisk.mountThin(temporary.resolve("disk"), pool, MEBIBYTES)) {
             Path data = disk.path().resolve("data");
             try (ServerProcess server = ServerProcess.standalone(temporary, data);
-                    PersistentWriter writer = new PersistentWriter(server.awaitReady()::store, 0)) {
-                awaitMore(writer);
+                    ReconnectingWriter writer = new ReconnectingWriter(server.awaitReady()::store, 0)) {
+                awaitProgress(writer);
                 pool.fill(pool.path().resolve("filler"));
-                assertThat(server.awaitEnd()).as(server.toString()).isEqualTo(FatalErrors.EXIT_CODE);
+                assertThat(server.awaitExit()).as(server.toString()).isEqualTo(FatalErrorHandler.EXIT_CODE);
                 // Occasionally the file system's journal hits the failure first, which makes the file system read-only.
                 assertThat(server.errorLines())
                         .anyMatch(line -> line.matches(".*(SyncFailedException|Read-only).*halting the process.*"));
@@ -85,7 +85,7 @@ final class FaultyDiskIT {
                 writer.join();
 
                 pool.resize(2 * POOL_MEBIBYTES);
-                disk.mountAgain();
+                disk.remount();
                 try (ServerProcess next = ServerProcess.standalone(temporary, data);
                         StoreClient reader = new StoreClient(next.awaitReady().store())) {
                     writer.assertStored(reader);
@@ -94,19 +94,19 @@ final class FaultyDiskIT {
         }
     }
 
-    private static void awaitMore(PersistentWriter writer) throws InterruptedException {
+    private static void awaitProgress(ReconnectingWriter writer) throws InterruptedException {
         long before = writer.acknowledged();
         while (writer.acknowledged() < before + MORE_EVENTS) {
             TimeUnit.MILLISECONDS.sleep(5);
         }
     }
 
-    private JsonObject health(Addresses addresses) throws Exception {
+    private JsonObject health(ServerAddresses addresses) throws Exception {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + addresses.http() + "/health"))
                 .build();
-        HttpResponse<String> answer = http.send(request, HttpResponse.BodyHandlers.ofString());
-        JsonObject health = new JsonObject(answer.body());
-        assertThat(answer.statusCode()).isEqualTo(health.getString("status").equals("ready") ? 200 : 503);
+        HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+        JsonObject health = new JsonObject(response.body());
+        assertThat(response.statusCode()).isEqualTo(health.getString("status").equals("ready") ? 200 : 503);
         return health;
     }
 }

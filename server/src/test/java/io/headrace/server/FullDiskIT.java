@@ -4,7 +4,7 @@ package io.headrace.server;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;
@@ -28,46 +28,46 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(600)
 final class FullDiskIT {
-    private static final int SMALL = 300;
-    private static final int LARGER = 1200;
-    private static final int LARGEST = 4 * LARGER;
+    private static final int SMALL_MIB = 300;
+    private static final int MEDIUM_MIB = 1200;
+    private static final int LARGE_MIB = 4 * MEDIUM_MIB;
     private static final int WRITERS = 4;
 
     /** Enough events to prove progress: roughly a writer's in-flight window. */
     private static final int MORE_EVENTS = 40;
 
     /** Just enough free space for the server to start. */
-    private static final int LITTLE = 20 << 20;
+    private static final int MIN_FREE_BYTES = 20 << 20;
 
     @TempDir
     Path temporary;
 
     private final HttpClient http = HttpClient.newHttpClient();
-    private final List<PersistentWriter> writers = new ArrayList<>();
+    private final List<ReconnectingWriter> writers = new ArrayList<>();
     private SmallDisk disk;
     private ServerProcess server;
-    private volatile Addresses addresses;
+    private volatile ServerAddresses addresses;
 
     @BeforeEach
     void start() throws Exception {
-        disk = SmallDisk.mount(temporary.resolve("disk"), SMALL);
+        disk = SmallDisk.mount(temporary.resolve("disk"), SMALL_MIB);
         startServer();
     }
 
     private void startWriters() {
         for (int i = 0; i < WRITERS; i++) {
-            writers.add(new PersistentWriter(() -> addresses.store(), i));
+            writers.add(new ReconnectingWriter(() -> addresses.store(), i));
         }
     }
 
     /** Creates a rate-limited writer that cannot fill the disk before the test stops it. */
-    private PersistentWriter paced(int number) {
-        return new PersistentWriter(() -> addresses.store(), number, 0, 64 << 10, 5);
+    private ReconnectingWriter throttledWriter(int number) {
+        return new ReconnectingWriter(() -> addresses.store(), number, 0, 64 << 10, 5);
     }
 
     @AfterEach
-    void end() throws Exception {
-        writers.forEach(PersistentWriter::stop);
+    void tearDown() throws Exception {
+        writers.forEach(ReconnectingWriter::stop);
         if (server != null) {
             server.close();
         }
@@ -82,28 +82,28 @@ final class FullDiskIT {
     }
 
     @Test
-    void writersWaitWhileReadersAreServedAndGoOnWhenThereIsSpace() throws Exception {
+    void pausesWritersButServesReadsUntilSpaceIsFreed() throws Exception {
         startWriters();
-        eventually(server, () -> writersWait());
+        eventually(server, () -> areWritersPaused());
         try (StoreClient reader = new StoreClient(addresses.store())) {
             writers.get(0).assertStored(reader);
         }
-        disk.resize(LARGER);
-        eventually(server, () -> !writersWait());
-        awaitMore();
+        disk.resize(MEDIUM_MIB);
+        eventually(server, () -> !areWritersPaused());
+        awaitProgress();
         assertThat(server.isAlive()).as(server.toString()).isTrue();
         assertNothingLost();
     }
 
     @Test
-    void dataStaysInTheJournalUntilThatHasATenthOfTheDisk() throws Exception {
+    void keepsDataInJournalUpToOneTenthOfDisk() throws Exception {
         long tenth = Files.getFileStore(disk.path()).getTotalSpace() / 10;
         assertThat(storage().getLong("staysInLogBytes")).isEqualTo(tenth);
         server.kill();
-        disk.resize(LARGEST);
+        disk.resize(LARGE_MIB);
         startServer();
         // Write more than the flush threshold for remote storage, but far less than the new journal limit.
-        try (PersistentWriter deleted = paced(0);
+        try (ReconnectingWriter deleted = throttledWriter(0);
                 StoreClient client = new StoreClient(addresses.store())) {
             eventually(server, () -> storage().getLong("logBytes") > tenth);
             deleted.stop();
@@ -117,47 +117,47 @@ final class FullDiskIT {
 
         server.kill();
         startServer("--journal-mib", "64");
-        writers.add(new PersistentWriter(() -> addresses.store(), 1));
+        writers.add(new ReconnectingWriter(() -> addresses.store(), 1));
         eventually(server, () -> storage().getInteger("chunks") > 0);
         assertNothingLost();
     }
 
     /** The journal never reaches its size limit in this test, and the live data is in its oldest file. */
     @Test
-    void whatIsDeletedInTheJournalBecomesFree() throws Exception {
+    void reclaimsJournalSpaceAfterDeletion() throws Exception {
         server.kill();
         startServer("--journal-mib", "256");
-        writers.add(paced(0));
-        awaitMore();
+        writers.add(throttledWriter(0));
+        awaitProgress();
         writers.get(0).stop();
-        try (PersistentWriter deleted = new PersistentWriter(() -> addresses.store(), 1);
+        try (ReconnectingWriter deleted = new ReconnectingWriter(() -> addresses.store(), 1);
                 StoreClient client = new StoreClient(addresses.store())) {
-            eventually(server, () -> writersWait());
+            eventually(server, () -> areWritersPaused());
             deleted.stop();
             deleted.delete(client);
-            eventually(server, () -> !writersWait());
+            eventually(server, () -> !areWritersPaused());
         }
         assertNothingLost();
     }
 
     /** Another process suddenly consumes all free space, so writes fail. */
     @Test
-    void aDiskThatIsFullToTheLastByteLosesNothing() throws Exception {
+    void losesNoDataOnCompletelyFullDisk() throws Exception {
         startWriters();
-        disk.resize(LARGER);
-        awaitMore();
+        disk.resize(MEDIUM_MIB);
+        awaitProgress();
         Path filler = disk.path().resolve("filler");
         disk.fill(filler);
-        eventually(server, () -> !server.isAlive() || writersWait());
+        eventually(server, () -> !server.isAlive() || areWritersPaused());
         Files.delete(filler);
         // Prevent the other writers from filling the disk again while one reconnects.
-        disk.resize(LARGEST);
-        for (PersistentWriter writer : writers) {
+        disk.resize(LARGE_MIB);
+        for (ReconnectingWriter writer : writers) {
             long before = writer.acknowledged();
             eventually(server, () -> {
                 if (!server.isAlive()) {
                     // After a failed write the server halts, because its storage cannot be trusted until recovery.
-                    assertThat(server.awaitEnd()).isEqualTo(FatalErrors.EXIT_CODE);
+                    assertThat(server.awaitExit()).isEqualTo(FatalErrorHandler.EXIT_CODE);
                     startServer();
                 }
                 return writer.acknowledged() > before + MORE_EVENTS;
@@ -167,10 +167,10 @@ final class FullDiskIT {
     }
 
     @Test
-    void aStartOnANearlyFullDiskServesReadersOrSaysWhatItNeeds() throws Exception {
+    void startsOnNearlyFullDiskOrReportsRequiredSpace() throws Exception {
         // Run the writers sequentially, or the fast ones may fill the disk before the slowest writes anything.
         for (int i = 0; i < WRITERS; i++) {
-            PersistentWriter writer = paced(i);
+            ReconnectingWriter writer = throttledWriter(i);
             writers.add(writer);
             eventually(server, () -> writer.acknowledged() > MORE_EVENTS);
             writer.stop();
@@ -178,10 +178,10 @@ final class FullDiskIT {
         }
         server.kill();
         Path filler = disk.path().resolve("filler");
-        disk.fill(filler, LITTLE);
+        disk.fill(filler, MIN_FREE_BYTES);
         startServer();
-        assertThat(writersWait()).isTrue();
-        PersistentWriter deleted = writers.remove(0);
+        assertThat(areWritersPaused()).isTrue();
+        ReconnectingWriter deleted = writers.remove(0);
         try (StoreClient client = new StoreClient(addresses.store())) {
             deleted.assertStored(client);
             deleted.delete(client);
@@ -190,7 +190,7 @@ final class FullDiskIT {
 
         disk.fill(disk.path().resolve("more"));
         server = ServerProcess.standalone(temporary, disk.path().resolve("data"));
-        assertThat(server.awaitEnd()).isEqualTo(1);
+        assertThat(server.awaitExit()).isEqualTo(1);
         assertThat(server.errorLines()).singleElement().asString().contains("is full", "MiB needed");
         Files.delete(filler);
         startServer();
@@ -200,8 +200,8 @@ final class FullDiskIT {
         assertNothingLost();
     }
 
-    private void awaitMore() throws Exception {
-        for (PersistentWriter writer : writers) {
+    private void awaitProgress() throws Exception {
+        for (ReconnectingWriter writer : writers) {
             long before = writer.acknowledged();
             eventually(server, () -> writer.acknowledged() > before + MORE_EVENTS);
         }
@@ -210,9 +210,9 @@ final class FullDiskIT {
     private void assertNothingLost() throws Exception {
         server.kill();
         startServer();
-        writers.forEach(PersistentWriter::stop);
+        writers.forEach(ReconnectingWriter::stop);
         try (StoreClient reader = new StoreClient(addresses.store())) {
-            for (PersistentWriter writer : writers) {
+            for (ReconnectingWriter writer : writers) {
                 writer.assertStored(reader);
             }
         }
@@ -229,14 +229,14 @@ final class FullDiskIT {
         return new JsonObject(health().body()).getJsonObject("longTermStorage");
     }
 
-    private boolean writersWait() throws Exception {
+    private boolean areWritersPaused() throws Exception {
         try {
             HttpResponse<String> health = health();
-            boolean wait = new JsonObject(health.body()).getJsonObject("disk").getBoolean("writersWait");
-            assertThat(wait && health.statusCode() != 503).isFalse();
-            return wait;
+            boolean paused = new JsonObject(health.body()).getJsonObject("disk").getBoolean("writersWait");
+            assertThat(paused && health.statusCode() != 503).isFalse();
+            return paused;
         } catch (IOException e) {
-            assertThat(server.awaitEnd()).as(server.toString()).isEqualTo(FatalErrors.EXIT_CODE);
+            assertThat(server.awaitExit()).as(server.toString()).isEqualTo(FatalErrorHandler.EXIT_CODE);
             return false;
         }
     }

@@ -3,10 +3,10 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.codecs.wire.AppendBlocks;
+import io.headrace.codecs.wire.AppendBlockEncoder;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.codecs.wire.WireEncoder;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.headrace.verticles.net.Endpoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -43,14 +43,14 @@ final class HostilePeersIT {
     Path temporary;
 
     @Test
-    void aMistakeCostsOneConnection() throws Exception {
+    void closesOnlyOffendingConnectionOnProtocolError() throws Exception {
         try (ServerProcess server = ServerProcess.standalone(temporary, temporary.resolve("data"))) {
-            Addresses addresses = server.awaitReady();
-            try (PersistentWriter bystander = new PersistentWriter(addresses::store, 1)) {
-                awaitMore(bystander, server);
-                for (Map.Entry<String, byte[]> mistake : mistakes().entrySet()) {
-                    assertClosed(addresses.store(), mistake.getValue());
-                    awaitLine(server, mistake.getKey());
+            ServerAddresses addresses = server.awaitReady();
+            try (ReconnectingWriter bystander = new ReconnectingWriter(addresses::store, 1)) {
+                awaitProgress(bystander, server);
+                for (Map.Entry<String, byte[]> input : invalidInputs().entrySet()) {
+                    assertClosed(addresses.store(), input.getValue());
+                    awaitLine(server, input.getKey());
                 }
                 for (int i = 0; i < 20; i++) {
                     assertClosed(addresses.controller(), garbage(i));
@@ -64,7 +64,7 @@ final class HostilePeersIT {
                 assertThat(get(HttpClient.Version.HTTP_1_1, "http://" + addresses.http() + "/health")
                                 .statusCode())
                         .isEqualTo(200);
-                awaitMore(bystander, server);
+                awaitProgress(bystander, server);
                 assertThat(bystander.connections()).isEqualTo(1);
                 bystander.stop();
                 try (StoreClient reader = new StoreClient(addresses.store())) {
@@ -80,12 +80,12 @@ final class HostilePeersIT {
 
     /** Existing connections are unaffected, and closing one frees capacity. */
     @Test
-    void tooManyConnectionsAreRefused() throws Exception {
+    void rejectsConnectionsAboveLimit() throws Exception {
         try (ServerProcess server =
                 ServerProcess.standalone(temporary, temporary.resolve("data"), "--connections", "3")) {
-            Addresses addresses = server.awaitReady();
-            try (PersistentWriter bystander = new PersistentWriter(addresses::store, 1)) {
-                awaitMore(bystander, server);
+            ServerAddresses addresses = server.awaitReady();
+            try (ReconnectingWriter bystander = new ReconnectingWriter(addresses::store, 1)) {
+                awaitProgress(bystander, server);
                 for (String address : List.of(addresses.store(), addresses.http())) {
                     List<Socket> sockets = new ArrayList<>();
                     for (int i = 0; i < 5; i++) {
@@ -96,7 +96,7 @@ final class HostilePeersIT {
                         socket.close();
                     }
                 }
-                awaitMore(bystander, server);
+                awaitProgress(bystander, server);
                 assertThat(bystander.connections()).isEqualTo(1);
             }
             assertThat(server.errorLines())
@@ -111,7 +111,7 @@ final class HostilePeersIT {
     }
 
     /** Returns invalid inputs, keyed by the expected log message. */
-    private static Map<String, byte[]> mistakes() {
+    private static Map<String, byte[]> invalidInputs() {
         return Map.of(
                 "unknown command", garbage(0),
                 "it looks like HTTP:", ascii("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"),
@@ -119,7 +119,7 @@ final class HostilePeersIT {
                 "16777216", header(3, 16 << 20),
                 "-1", header(3, -1),
                 "it speaks versions 98 to 99", bytes(new WireCommand.Hello(99, 98)),
-                "was not set up", appendOfAStranger());
+                "was not set up", appendFromUnknownWriter());
     }
 
     private static byte[] garbage(int seed) {
@@ -141,8 +141,8 @@ final class HostilePeersIT {
         return bytes(WireEncoder.encode(command, UnpooledByteBufAllocator.DEFAULT));
     }
 
-    private static byte[] appendOfAStranger() {
-        return bytes(AppendBlocks.encode(
+    private static byte[] appendFromUnknownWriter() {
+        return bytes(AppendBlockEncoder.encode(
                 UnpooledByteBufAllocator.DEFAULT, new UUID(8, 8), List.of(Unpooled.wrappedBuffer(new byte[10])), 1, 1));
     }
 
@@ -165,7 +165,7 @@ final class HostilePeersIT {
         }
     }
 
-    private static void awaitMore(PersistentWriter writer, ServerProcess server) throws Exception {
+    private static void awaitProgress(ReconnectingWriter writer, ServerProcess server) throws Exception {
         long before = writer.acknowledged();
         while (writer.acknowledged() < before + 10) {
             assertThat(server.isAlive()).as(server.toString()).isTrue();

@@ -3,7 +3,7 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,9 +34,9 @@ final class KilledServerIT {
     @TempDir
     Path temporary;
 
-    private final List<PersistentWriter> writers = new ArrayList<>();
+    private final List<ReconnectingWriter> writers = new ArrayList<>();
     private ServerProcess server;
-    private volatile Addresses addresses;
+    private volatile ServerAddresses addresses;
 
     @BeforeEach
     void start() throws Exception {
@@ -45,23 +45,23 @@ final class KilledServerIT {
     }
 
     @AfterEach
-    void end() {
-        writers.forEach(PersistentWriter::stop);
+    void tearDown() {
+        writers.forEach(ReconnectingWriter::stop);
         server.close();
     }
 
     /** On each reconnect, the writers check the stored data against their acknowledgements. */
     @Test
-    void nothingAcknowledgedIsEverLost() throws Exception {
+    void keepsAcknowledgedEventsAcrossRepeatedKills() throws Exception {
         for (int i = 0; i < WRITERS; i++) {
-            writers.add(new PersistentWriter(() -> addresses.store(), i));
+            writers.add(new ReconnectingWriter(() -> addresses.store(), i));
         }
-        awaitMore();
+        awaitProgress();
         Random random = new Random();
         long[] millis = new long[KILLS];
         for (int kill = 0; kill < KILLS; kill++) {
             try (StoreClient client = new StoreClient(addresses.store())) {
-                for (PersistentWriter writer : writers.subList(1, WRITERS)) {
+                for (ReconnectingWriter writer : writers.subList(1, WRITERS)) {
                     writer.truncate(client, KEPT_EVENTS);
                 }
             }
@@ -69,23 +69,23 @@ final class KilledServerIT {
             server.kill();
             long killed = System.nanoTime();
             start();
-            awaitMore();
+            awaitProgress();
             millis[kill] = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - killed);
         }
-        for (PersistentWriter writer : writers) {
+        for (ReconnectingWriter writer : writers) {
             writer.stop();
             writer.join();
         }
         try (StoreClient reader = new StoreClient(addresses.store())) {
-            for (PersistentWriter writer : writers) {
+            for (ReconnectingWriter writer : writers) {
                 writer.assertStored(reader);
             }
         }
         report(millis);
     }
 
-    private void awaitMore() throws Exception {
-        for (PersistentWriter writer : writers) {
+    private void awaitProgress() throws Exception {
+        for (ReconnectingWriter writer : writers) {
             long before = writer.acknowledged();
             while (writer.acknowledged() < before + MORE_EVENTS) {
                 assertThat(server.isAlive()).as(server.toString()).isTrue();
@@ -97,7 +97,7 @@ final class KilledServerIT {
     private void report(long[] millis) throws Exception {
         Arrays.sort(millis);
         long events = 0;
-        for (PersistentWriter writer : writers) {
+        for (ReconnectingWriter writer : writers) {
             events += writer.acknowledged();
         }
         Files.writeString(Path.of("target/kills.md"), """

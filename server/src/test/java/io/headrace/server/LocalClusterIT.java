@@ -19,7 +19,7 @@ final class LocalClusterIT {
     Path temporary;
 
     @Test
-    void goesOnWithoutOneOfItsNodesAndEndsAsAWhole() throws Exception {
+    void survivesNodeLossAndStopsAllProcessesOnShutdown() throws Exception {
         List<ProcessHandle> members;
         try (ServerProcess cluster = start()) {
             String controllers = cluster.awaitReady().controller();
@@ -45,7 +45,7 @@ final class LocalClusterIT {
             node.onExit().get(30, TimeUnit.SECONDS);
             run("bench", "write", "--stream", "s/t", "--seconds", "1", "--controller", controllers);
             cluster.terminate();
-            cluster.awaitEnd();
+            cluster.awaitExit();
         }
         assertThat(members).noneMatch(ProcessHandle::isAlive);
     }
@@ -69,7 +69,7 @@ final class LocalClusterIT {
 
     private void run(String... command) throws Exception {
         try (ServerProcess client = ServerProcess.start(temporary, command)) {
-            assertThat(client.awaitEnd()).as(client.toString()).isZero();
+            assertThat(client.awaitExit()).as(client.toString()).isZero();
         }
     }
 }

@@ -4,7 +4,7 @@ package io.headrace.server;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;
@@ -47,10 +47,10 @@ final class LongTermStorageIT {
     static Path temporary;
 
     private static ServerProcess server;
-    private static volatile Addresses addresses;
+    private static volatile ServerAddresses addresses;
     private static int segments;
 
-    private final List<PersistentWriter> writers = new ArrayList<>();
+    private final List<ReconnectingWriter> writers = new ArrayList<>();
 
     @BeforeAll
     static void start() throws Exception {
@@ -60,7 +60,7 @@ final class LongTermStorageIT {
     }
 
     @AfterAll
-    static void end() {
+    static void stopServer() {
         server.close();
     }
 
@@ -71,13 +71,13 @@ final class LongTermStorageIT {
         }
     }
 
-    private static PersistentWriter writer() {
-        return new PersistentWriter(() -> addresses.store(), segments++, ROLLOVER_BYTES, EVENT_BYTES, PAUSE_MILLIS);
+    private static ReconnectingWriter writer() {
+        return new ReconnectingWriter(() -> addresses.store(), segments++, ROLLOVER_BYTES, EVENT_BYTES, PAUSE_MILLIS);
     }
 
     @AfterEach
     void stopWriters() throws Exception {
-        for (PersistentWriter writer : writers) {
+        for (ReconnectingWriter writer : writers) {
             writer.stop();
             writer.join();
         }
@@ -86,52 +86,52 @@ final class LongTermStorageIT {
     /** Kills the server during flushes, chunk rollovers, merges and deletions, and segment deletions. */
     @Test
     @Tag("long")
-    void killsAtAnyMomentLoseNothing() throws Exception {
+    void losesNoDataWhenKilledDuringTiering() throws Exception {
         Random random = new Random();
-        List<PersistentWriter> deleted = new ArrayList<>();
-        ChunkFiles chunks = new ChunkFiles(temporary.resolve("data/tier2"));
+        List<ReconnectingWriter> deleted = new ArrayList<>();
+        ChunkFileTracker chunks = new ChunkFileTracker(temporary.resolve("data/tier2"));
         for (int i = 0; i < KILLS; i++) {
-            chunks.forget();
-            PersistentWriter brief = writer();
-            awaitMore();
-            awaitMore(brief);
-            brief.stop();
-            brief.join();
+            chunks.reset();
+            ReconnectingWriter shortLived = writer();
+            awaitProgress();
+            awaitProgress(shortLived);
+            shortLived.stop();
+            shortLived.join();
             try (StoreClient client = new StoreClient(addresses.store())) {
-                eventually(server, () -> chunks.look().haveGrown() && chunks.wereJoined(2 * ROLLOVER_BYTES));
-                for (PersistentWriter writer : writers) {
+                eventually(server, () -> chunks.poll().hasNewChunks() && chunks.hasMergedChunk(2 * ROLLOVER_BYTES));
+                for (ReconnectingWriter writer : writers) {
                     writer.truncate(client, KEPT_EVENTS);
                 }
-                brief.delete(client);
-                deleted.add(brief);
+                shortLived.delete(client);
+                deleted.add(shortLived);
             }
-            eventually(server, () -> chunks.look().wereDeleted());
+            eventually(server, () -> chunks.poll().hasDeletedChunks());
             TimeUnit.MILLISECONDS.sleep(random.nextInt(100));
             server.kill();
             start();
         }
-        awaitMore();
+        awaitProgress();
         stopWriters();
         eventually(server, () -> report().getLong("waitingBytes") == 0);
         assertStored();
         try (StoreClient reader = new StoreClient(addresses.store())) {
-            for (PersistentWriter brief : deleted) {
-                brief.assertDeleted(reader);
+            for (ReconnectingWriter shortLived : deleted) {
+                shortLived.assertDeleted(reader);
             }
         }
         // The killed servers must not leave orphaned chunks.
-        eventually(server, () -> chunks.look().count() == report().getInteger("chunks"));
+        eventually(server, () -> chunks.poll().count() == report().getInteger("chunks"));
     }
 
     @Test
-    void anotherDirectoryIsRefused() throws Exception {
-        awaitMore();
+    void rejectsWrongStorageDirectory() throws Exception {
+        awaitProgress();
         eventually(server, () -> report().getInteger("chunks") > 0);
         server.kill();
         Path other = Files.createDirectory(temporary.resolve("other"));
         try (ServerProcess wrong = ServerProcess.standalone(
                 temporary, temporary.resolve("data"), "--tier2", other.toUri().toString())) {
-            assertThat(wrong.awaitEnd()).as(wrong.toString()).isEqualTo(1);
+            assertThat(wrong.awaitExit()).as(wrong.toString()).isEqualTo(1);
             assertThat(wrong.errorLines())
                     .last()
                     .asString()
@@ -139,22 +139,22 @@ final class LongTermStorageIT {
                     .contains("--tier2", "does not hold this server's data", "mount the right directory");
         }
         start();
-        awaitMore();
+        awaitProgress();
     }
 
     @Test
-    void writersWaitWhileTheFilesAreAwayAndEverythingDrainsAfterwards() throws Exception {
-        awaitMore();
+    void pausesWritersDuringOutageAndDrainsBacklogAfterwards() throws Exception {
+        awaitProgress();
         eventually(server, () -> report().getInteger("chunks") > 0);
         Path directory = temporary.resolve("data/tier2");
-        Path away = temporary.resolve("away");
-        Files.move(directory, away);
+        Path moved = temporary.resolve("away");
+        Files.move(directory, moved);
         eventually(server, () -> report().getBoolean("writersWait"));
         assertThat(report().getString("state")).isEqualTo("failing");
         assertThat(report().getString("problem")).isNotEmpty();
-        Files.move(away, directory);
+        Files.move(moved, directory);
         eventually(server, () -> !report().getBoolean("writersWait"));
-        awaitMore();
+        awaitProgress();
         stopWriters();
         eventually(server, () -> report().getLong("waitingBytes") == 0);
         assertStored();
@@ -162,19 +162,19 @@ final class LongTermStorageIT {
 
     private void assertStored() throws IOException {
         try (StoreClient reader = new StoreClient(addresses.store())) {
-            for (PersistentWriter writer : writers) {
+            for (ReconnectingWriter writer : writers) {
                 writer.assertStored(reader);
             }
         }
     }
 
-    private void awaitMore() throws Exception {
-        for (PersistentWriter writer : writers) {
-            awaitMore(writer);
+    private void awaitProgress() throws Exception {
+        for (ReconnectingWriter writer : writers) {
+            awaitProgress(writer);
         }
     }
 
-    private static void awaitMore(PersistentWriter writer) throws Exception {
+    private static void awaitProgress(ReconnectingWriter writer) throws Exception {
         long before = writer.acknowledged();
         eventually(server, () -> writer.acknowledged() > before + MORE_EVENTS);
     }

@@ -30,7 +30,7 @@ final class ManySegmentsIT {
     private static final int SEGMENTS = 10_000;
 
     /** Segments per connection, because the number of writers per connection is limited. */
-    private static final int GROUP = 2_500;
+    private static final int SEGMENTS_PER_CONNECTION = 2_500;
 
     private static final int IN_FLIGHT = 250;
     private static final int EVENT_BYTES = 1_000;
@@ -40,23 +40,23 @@ final class ManySegmentsIT {
     Path temporary;
 
     @Test
-    void tenThousandSegmentsFitIntoAHeapOf256MiBAndSurviveKills() throws Exception {
+    void storesAndRecoversTenThousandSegmentsWith256MiBHeap() throws Exception {
         try (ServerProcess server = start()) {
-            inGroups(server.awaitReady().store(), group -> {
+            forEachGroup(server.awaitReady().store(), group -> {
                 group.create();
                 group.append(1, Long.MIN_VALUE);
             });
             server.kill();
         }
         try (ServerProcess server = start()) {
-            inGroups(server.awaitReady().store(), group -> {
+            forEachGroup(server.awaitReady().store(), group -> {
                 group.assertEvent(1);
                 group.append(2, 1);
             });
             server.kill();
         }
         try (ServerProcess server = start()) {
-            inGroups(server.awaitReady().store(), group -> {
+            forEachGroup(server.awaitReady().store(), group -> {
                 group.assertEvent(1);
                 group.assertEvent(2);
             });
@@ -70,13 +70,13 @@ final class ManySegmentsIT {
     }
 
     private interface Step<T> {
-        void take(T what) throws IOException;
+        void run(T value) throws IOException;
     }
 
-    private static void inGroups(String store, Step<Group> step) throws IOException {
-        for (int first = 0; first < SEGMENTS; first += GROUP) {
+    private static void forEachGroup(String store, Step<Group> step) throws IOException {
+        for (int first = 0; first < SEGMENTS; first += SEGMENTS_PER_CONNECTION) {
             try (StoreClient client = new StoreClient(store)) {
-                step.take(new Group(client, first));
+                step.run(new Group(client, first));
             }
         }
     }
@@ -107,7 +107,7 @@ final class ManySegmentsIT {
 
         void assertEvent(long number) throws IOException {
             int bytes = EventFrames.HEADER_BYTES + EVENT_BYTES;
-            BitSet answered = new BitSet();
+            BitSet received = new BitSet();
             forEach(
                     segment -> client.send(new ReadSegment(name(segment), (number - 1) * bytes, bytes, "", segment)),
                     inAnyOrder -> {
@@ -116,18 +116,18 @@ final class ManySegmentsIT {
                         assertThat(read.segment()).isEqualTo(name(segment));
                         assertThat(EventFrames.read(read.data(), EVENT_BYTES))
                                 .isEqualTo(Unpooled.wrappedBuffer(event(segment, number)));
-                        answered.set(segment);
+                        received.set(segment);
                     });
-            assertThat(answered.cardinality()).isEqualTo(GROUP);
+            assertThat(received.cardinality()).isEqualTo(SEGMENTS_PER_CONNECTION);
         }
 
-        private void forEach(Step<Integer> ask, Step<Integer> answer) throws IOException {
-            for (int from = first; from < first + GROUP; from += IN_FLIGHT) {
+        private void forEach(Step<Integer> sendRequest, Step<Integer> readResponse) throws IOException {
+            for (int from = first; from < first + SEGMENTS_PER_CONNECTION; from += IN_FLIGHT) {
                 for (int segment = from; segment < from + IN_FLIGHT; segment++) {
-                    ask.take(segment);
+                    sendRequest.run(segment);
                 }
                 for (int segment = from; segment < from + IN_FLIGHT; segment++) {
-                    answer.take(segment);
+                    readResponse.run(segment);
                 }
             }
         }

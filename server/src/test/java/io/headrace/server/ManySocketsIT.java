@@ -9,7 +9,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.headrace.verticles.net.Endpoint;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.disposables.Disposable;
@@ -61,8 +61,8 @@ final class ManySocketsIT {
     private static final Pattern TOTAL = Pattern.compile("(?m)^Total +\\d+ +(\\d+)");
     private static final Pattern RESIDENT = Pattern.compile("(?m)^VmRSS:\\s+(\\d+) kB");
 
-    private static final StreamName WAITED_FOR = StreamName.of("sockets/idle");
-    private static final StreamName WRITTEN = StreamName.of("sockets/busy");
+    private static final StreamName IDLE_STREAM = StreamName.of("sockets/idle");
+    private static final StreamName BUSY_STREAM = StreamName.of("sockets/busy");
 
     @TempDir
     Path temporary;
@@ -78,12 +78,12 @@ final class ManySocketsIT {
     }
 
     @Test
-    void whatWaitsAndWhatIsSlowTakesNoMoreAndMore() throws Exception {
+    void boundsMemoryOfIdleAndSlowSubscribers() throws Exception {
         Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
         assumeTrue(Files.isExecutable(jcmd) && Files.exists(Path.of("/proc/self/status")), "requires jcmd and Linux");
         try (ServerProcess server = ServerProcess.standalone(
                 JAVA_OPTIONS, temporary, temporary.resolve("data"), "--connections", "6000", "--cache-mib", "64")) {
-            Addresses addresses = server.awaitReady();
+            ServerAddresses addresses = server.awaitReady();
             try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://" + addresses.controller()));
                     Writer writer = new Writer(client)) {
                 writer.await(STEP_BYTES);
@@ -91,26 +91,26 @@ final class ManySocketsIT {
                 for (int i = 0; i < IDLE + SLOW; i++) {
                     subscribers.add(
                             i < IDLE
-                                    ? new Subscriber(addresses.http(), WAITED_FOR, 1 << 16)
-                                    : new Subscriber(addresses.http(), WRITTEN, 1 << 12));
+                                    ? new Subscriber(addresses.http(), IDLE_STREAM, 1 << 16)
+                                    : new Subscriber(addresses.http(), BUSY_STREAM, 1 << 12));
                 }
                 for (Subscriber subscriber : subscribers.subList(IDLE, IDLE + SLOW)) {
                     subscriber.awaitAny();
                 }
                 writer.await(2 * STEP_BYTES);
-                Memory with = memory(jcmd, server);
+                Memory connected = memory(jcmd, server);
                 writer.await(STEP_BYTES);
                 Memory after = memory(jcmd, server);
-                String seen = "%s; with %d idle and %d slow sockets: %s; later: %s"
-                        .formatted(before, IDLE, SLOW, with, after);
-                Files.writeString(Path.of("target", "sockets.txt"), seen + "\n");
-                assertThat(with.live - before.live)
-                        .as(seen)
+                String summary = "%s; with %d idle and %d slow sockets: %s; later: %s"
+                        .formatted(before, IDLE, SLOW, connected, after);
+                Files.writeString(Path.of("target", "sockets.txt"), summary + "\n");
+                assertThat(connected.live - before.live)
+                        .as(summary)
                         .isLessThan(IDLE * IDLE_BYTES + SLOW * SLOW_BYTES + 8 * MIB);
-                assertThat(after.live - with.live).as(seen).isLessThan(24 * MIB);
-                assertThat(after.resident - with.resident).as(seen).isLessThan(64 * MIB);
+                assertThat(after.live - connected.live).as(summary).isLessThan(24 * MIB);
+                assertThat(after.resident - connected.resident).as(summary).isLessThan(64 * MIB);
                 // Verify that the idle subscribers are still connected.
-                client.writer(WAITED_FOR, Serializers.utf8())
+                client.writer(IDLE_STREAM, Serializers.utf8())
                         .write("k", "at last")
                         .ignoreElement()
                         .blockingAwait();
@@ -128,11 +128,11 @@ final class ManySocketsIT {
 
     private static Memory memory(Path jcmd, ServerProcess server) throws IOException, InterruptedException {
         String pid = Long.toString(server.pid());
-        Process asking = new ProcessBuilder(jcmd.toString(), pid, "GC.class_histogram")
+        Process process = new ProcessBuilder(jcmd.toString(), pid, "GC.class_histogram")
                 .redirectErrorStream(true)
                 .start();
-        String histogram = new String(asking.getInputStream().readAllBytes(), US_ASCII);
-        assertThat(asking.waitFor()).as(histogram).isZero();
+        String histogram = new String(process.getInputStream().readAllBytes(), US_ASCII);
+        assertThat(process.waitFor()).as(histogram).isZero();
         return new Memory(
                 find(TOTAL, histogram), find(RESIDENT, Files.readString(Path.of("/proc", pid, "status"))) << 10);
     }
@@ -150,15 +150,18 @@ final class ManySocketsIT {
         private final Disposable writing;
 
         Writer(HeadraceClient client) {
-            client.administration().createScope(WRITTEN.scope()).ignoreElement().blockingAwait();
-            for (StreamName stream : List.of(WAITED_FOR, WRITTEN)) {
+            client.administration()
+                    .createScope(BUSY_STREAM.scope())
+                    .ignoreElement()
+                    .blockingAwait();
+            for (StreamName stream : List.of(IDLE_STREAM, BUSY_STREAM)) {
                 client.administration()
                         .createStream(stream, StreamConfiguration.fixed(1))
                         .ignoreElement()
                         .blockingAwait();
             }
             byte[] event = "x".repeat(EVENT_BYTES).getBytes(US_ASCII);
-            writing = client.writer(WRITTEN, Serializers.bytes())
+            writing = client.writer(BUSY_STREAM, Serializers.bytes())
                     .writeAll(
                             Flowable.fromSupplier(() -> event).repeat().doOnNext(one -> written.addAndGet(one.length)))
                     .subscribe(() -> {}, failure::set);

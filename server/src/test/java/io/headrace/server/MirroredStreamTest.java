@@ -20,12 +20,12 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Transaction;
-import io.headrace.client.internal.control.Controller;
+import io.headrace.client.internal.control.ControllerRpcClient;
 import io.headrace.client.internal.control.MirrorCalls;
 import io.headrace.client.internal.control.MirrorCalls.Epoch;
 import io.headrace.client.internal.control.MirrorCalls.State;
-import io.headrace.client.internal.loop.Loop;
-import io.headrace.client.internal.loop.Loops;
+import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.loop.ClientLoopGroup;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.AppendCommand.ConditionalBlockEnd;
 import io.headrace.codecs.wire.AppendCommand.SetupAppend;
@@ -79,7 +79,7 @@ final class MirroredStreamTest {
     private TestServer server;
     private HeadraceClient client;
     private Administration admin;
-    private Loops loops;
+    private ClientLoopGroup loops;
     private MirrorCalls mirror;
 
     @BeforeEach
@@ -88,9 +88,9 @@ final class MirroredStreamTest {
         client = HeadraceClient.connect(server.controller());
         admin = client.administration();
         admin.createScope("s").ignoreElement().blockingAwait();
-        loops = Loops.start(1);
+        loops = ClientLoopGroup.start(1);
         URI controller = server.controller();
-        Controller calls = new Controller(
+        ControllerRpcClient calls = new ControllerRpcClient(
                 loops.all().get(0),
                 GrpcClient.client(loops.vertx()),
                 List.of(SocketAddress.inetSocketAddress(controller.getPort(), controller.getHost())),
@@ -100,14 +100,14 @@ final class MirroredStreamTest {
     }
 
     @AfterEach
-    void end() {
-        loops.end().toCompletionStage().toCompletableFuture().join();
+    void tearDown() {
+        loops.close().toCompletionStage().toCompletableFuture().join();
         client.close();
         server.close();
     }
 
-    private State take(Function<MirrorCalls, Future<State>> step) {
-        Loop loop = loops.all().get(0);
+    private State call(Function<MirrorCalls, Future<State>> step) {
+        ClientLoop loop = loops.all().get(0);
         return loop.single(() -> step.apply(mirror)).blockingGet();
     }
 
@@ -136,11 +136,11 @@ final class MirroredStreamTest {
     }
 
     @Test
-    void aMirroredStreamTakesOverWhereItsSourceEnds() throws Exception {
+    void continuesFromSourceOffsetsAfterRelease() throws Exception {
         StreamConfiguration settings = StreamConfiguration.fixed(1);
-        assertThat(take(calls -> calls.begin(STREAM, settings, List.of(FIRST, SPLIT))))
+        assertThat(call(calls -> calls.begin(STREAM, settings, List.of(FIRST, SPLIT))))
                 .isEqualTo(new State(Optional.of(MIRROR), 1));
-        take(calls -> calls.truncate(new StreamCut(STREAM, Map.of(LOW, START, HIGH, 0L))));
+        call(calls -> calls.truncate(new StreamCut(STREAM, Map.of(LOW, START, HIGH, 0L))));
         assertThat(admin.head(STREAM).blockingGet().offsets()).isEqualTo(Map.of(LOW, START, HIGH, 0L));
 
         EventWriter<String> writer = client.writer(STREAM, Serializers.utf8());
@@ -160,20 +160,20 @@ final class MirroredStreamTest {
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContaining("only its mirror can change it");
 
-            assertThat(take(calls -> calls.release(STREAM))).isEqualTo(new State(Optional.empty(), 1));
+            assertThat(call(calls -> calls.release(STREAM))).isEqualTo(new State(Optional.empty(), 1));
             assertThat(other.read(AppendSetup.class).requestId()).isEqualTo(7);
         }
         assertThat(early.timeout(60, TimeUnit.SECONDS).blockingGet()).isEqualTo("early");
         subscription.dispose();
         assertThat(readAll()).containsExactlyInAnyOrder("copied", "copied too", "early");
-        assertThatThrownBy(() -> take(calls -> calls.seal(STREAM)))
+        assertThatThrownBy(() -> call(calls -> calls.seal(STREAM)))
                 .isInstanceOf(ConflictException.class)
                 .hasMessageContaining("no mirror changes it");
-        livesOn(writer);
+        assertBehavesLikeOrdinaryStream(writer);
     }
 
     /** Verifies that scaling, transactions, watermarks and retention work after the release. */
-    private void livesOn(EventWriter<String> writer) {
+    private void assertBehavesLikeOrdinaryStream(EventWriter<String> writer) {
         admin.scale(STREAM, Set.of(HIGH), List.of(new KeyRange(0.5, 0.75), new KeyRange(0.75, 1)))
                 .blockingAwait();
         assertThat(admin.currentSegments(STREAM).blockingGet())

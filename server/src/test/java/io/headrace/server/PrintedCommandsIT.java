@@ -3,7 +3,7 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -28,8 +28,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class PrintedCommandsIT {
     private static final Path ROOT = Path.of("..");
     private static final Pattern SESSION = Pattern.compile("(?s)\n```\n(\\$ .*?)```\n");
-    private static final String ANYTHING = "…|\\d{5,}";
-    private static final long SECONDS = 60;
+    private static final String WILDCARD = "…|\\d{5,}";
+    private static final long TIMEOUT_SECONDS = 60;
 
     /** Matches commands that run until interrupted. */
     private static final Pattern ENDLESS = Pattern.compile("curl -N .*|./headrace mirror --from old.*", Pattern.DOTALL);
@@ -40,7 +40,7 @@ final class PrintedCommandsIT {
     private static final String OTHER = "new:9090";
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private record Command(String text, String output) {}
 
@@ -48,9 +48,9 @@ final class PrintedCommandsIT {
     @ValueSource(
             strings = {"reference/command-line.md", "guides/http.md", "guides/mirror.md", "operations/administration.md"
             })
-    void commandsPrintWhatThePageSays(String page) throws Exception {
+    void printsDocumentedOutput(String page) throws Exception {
         Files.createSymbolicLink(
-                folder.resolve("headrace"),
+                directory.resolve("headrace"),
                 Path.of(System.getProperty("headrace.distribution"))
                         .resolve("headrace")
                         .toAbsolutePath());
@@ -58,9 +58,10 @@ final class PrintedCommandsIT {
         assertThat(commands).isNotEmpty();
         boolean needsOther =
                 commands.stream().anyMatch(command -> command.text().contains(OTHER));
-        try (ServerProcess server = ServerProcess.standalone(folder, folder.resolve("data"));
-                ServerProcess other = needsOther ? ServerProcess.standalone(folder, folder.resolve("other")) : null) {
-            Addresses addresses = server.awaitReady();
+        try (ServerProcess server = ServerProcess.standalone(directory, directory.resolve("data"));
+                ServerProcess other =
+                        needsOther ? ServerProcess.standalone(directory, directory.resolve("other")) : null) {
+            ServerAddresses addresses = server.awaitReady();
             String otherController = other == null ? "" : other.awaitReady().controller();
             for (Command command : commands) {
                 run(command, addresses, otherController);
@@ -68,27 +69,27 @@ final class PrintedCommandsIT {
         }
     }
 
-    private void run(Command command, Addresses addresses, String other) throws Exception {
+    private void run(Command command, ServerAddresses addresses, String other) throws Exception {
         String text = command.text()
                 .replace("127.0.0.1:10081", addresses.http())
                 .replace(SERVER, addresses.controller())
                 .replace(OTHER, other);
-        Path output = Files.createTempFile(folder, "command", ".out");
+        Path output = Files.createTempFile(directory, "command", ".out");
         ProcessBuilder builder = new ProcessBuilder("bash", "-c", text)
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
         builder.environment().put("HEADRACE_CONTROLLER", addresses.controller());
         builder.environment().put("HEADRACE_HTTP", addresses.http());
         // Suppress the progress meter, which curl prints when its output is not a terminal.
-        Files.writeString(folder.resolve(".curlrc"), "silent\nshow-error\n");
-        builder.environment().put("CURL_HOME", folder.toString());
+        Files.writeString(directory.resolve(".curlrc"), "silent\nshow-error\n");
+        builder.environment().put("CURL_HOME", directory.toString());
         Process process = builder.start();
         try {
             Pattern expected = pattern(
                     command.output().replace(SERVER, addresses.controller()).replace(OTHER, other));
             boolean endless = ENDLESS.matcher(command.text()).matches();
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
             while (!process.waitFor(20, TimeUnit.MILLISECONDS)) {
                 if (endless && expected.matcher(read(output)).matches()) {
                     return;
@@ -114,13 +115,13 @@ final class PrintedCommandsIT {
 
     private static Pattern pattern(String output) {
         StringBuilder pattern = new StringBuilder();
-        Matcher anything = Pattern.compile(ANYTHING).matcher(withoutBlankLines(output));
+        Matcher wildcard = Pattern.compile(WILDCARD).matcher(withoutBlankLines(output));
         int from = 0;
         String text = withoutBlankLines(output);
-        while (anything.find()) {
-            pattern.append(Pattern.quote(text.substring(from, anything.start())))
+        while (wildcard.find()) {
+            pattern.append(Pattern.quote(text.substring(from, wildcard.start())))
                     .append(".*?");
-            from = anything.end();
+            from = wildcard.end();
         }
         return Pattern.compile(
                 pattern.append(Pattern.quote(text.substring(from))).toString(), Pattern.DOTALL);
@@ -142,14 +143,14 @@ final class PrintedCommandsIT {
     /** Splits lines into a command and its output. The command extends until it is syntactically complete. */
     private static Command command(List<String> lines) throws Exception {
         int end = 1;
-        while (end < lines.size() && !isWhole(String.join("\n", lines.subList(0, end)))) {
+        while (end < lines.size() && !isComplete(String.join("\n", lines.subList(0, end)))) {
             end++;
         }
         return new Command(
                 String.join("\n", lines.subList(0, end)), String.join("\n", lines.subList(end, lines.size())));
     }
 
-    private static boolean isWhole(String command) throws Exception {
+    private static boolean isComplete(String command) throws Exception {
         Process shell = new ProcessBuilder("bash", "-n", "-c", command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)

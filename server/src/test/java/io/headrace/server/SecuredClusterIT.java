@@ -3,7 +3,7 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.security.Certificates;
+import io.headrace.security.GeneratedCertificates;
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
@@ -47,12 +47,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 @Tag("long")
 final class SecuredClusterIT {
-    private static final String HERE = "127.0.0.1";
+    private static final String LOOPBACK = "127.0.0.1";
 
     private final Vertx vertx = Vertx.vertx();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @AfterEach
     void close() {
@@ -67,10 +67,10 @@ final class SecuredClusterIT {
     }
 
     @Test
-    void aClusterFromOneCommandServesItsUsersAndGoesOnWithoutANode() throws Exception {
-        Path data = folder.resolve("data");
+    void servesAuthenticatedUsersAndSurvivesNodeLoss() throws Exception {
+        Path data = directory.resolve("data");
         try (ServerProcess cluster = ServerProcess.start(
-                folder,
+                directory,
                 "cluster",
                 "start",
                 "--security",
@@ -86,19 +86,19 @@ final class SecuredClusterIT {
             JsonObject ready = cluster.awaitReadyLine();
             assertThat(ready.getString("controller")).startsWith("tls://").contains(",");
             // On a busy machine, a slow response may cause the client to retry.
-            succeed(ready, "scope", "create", "s", "--if-absent");
+            assertSucceeds(ready, "scope", "create", "s", "--if-absent");
             // Spread segments over all nodes, so that each must accept tokens issued by the others.
-            succeed(ready, "stream", "create", "s/t", "--segments", "16", "--if-absent");
-            succeed(ready, "bench", "write", "--stream", "s/t", "--seconds", "1");
-            try (ServerProcess nobody = ServerProcess.start(
-                    folder,
+            assertSucceeds(ready, "stream", "create", "s/t", "--segments", "16", "--if-absent");
+            assertSucceeds(ready, "bench", "write", "--stream", "s/t", "--seconds", "1");
+            try (ServerProcess anonymous = ServerProcess.start(
+                    directory,
                     "scope",
                     "list",
                     "--controller",
                     ready.getString("controller"),
                     "--trust",
                     ready.getString("trust"))) {
-                assertThat(nobody.awaitEnd()).as(nobody.toString()).isEqualTo(1);
+                assertThat(anonymous.awaitExit()).as(anonymous.toString()).isEqualTo(1);
             }
 
             // The most recently started process is a node.
@@ -109,8 +109,8 @@ final class SecuredClusterIT {
                     .orElseThrow();
             node.destroyForcibly();
             node.onExit().get(30, TimeUnit.SECONDS);
-            succeed(ready, "bench", "write", "--stream", "s/t", "--seconds", "1");
-            succeed(ready, "bench", "read", "--stream", "s/t");
+            assertSucceeds(ready, "bench", "write", "--stream", "s/t", "--seconds", "1");
+            assertSucceeds(ready, "bench", "read", "--stream", "s/t");
 
             for (String log : List.of("zookeeper", "bookie-1", "node-1")) {
                 assertThat(data.resolve(log + ".log"))
@@ -120,27 +120,27 @@ final class SecuredClusterIT {
                         .doesNotContain("ERROR");
             }
             cluster.terminate();
-            cluster.awaitEnd();
+            cluster.awaitExit();
         }
     }
 
     @Test
-    void serversOfZooKeeperTalkToNobodyWithoutACertificateOfTheirAuthorityAndTakeANewOne() throws Exception {
-        Path security = folder.resolve("security");
-        succeed("cluster", "certificate", HERE, "--folder", security.toString());
+    void enforcesMutualTlsAndReloadsCertificateInZooKeeper() throws Exception {
+        Path security = directory.resolve("security");
+        assertSucceeds("cluster", "certificate", LOOPBACK, "--folder", security.toString());
         String certificate = mountAsSecret(security).toString();
         List<Integer> ports = freePorts(9);
         String servers = IntStream.range(0, 3)
-                .mapToObj(i -> (i + 1) + "=" + HERE + ":" + ports.get(i) + ":" + ports.get(i + 3))
+                .mapToObj(i -> (i + 1) + "=" + LOOPBACK + ":" + ports.get(i) + ":" + ports.get(i + 3))
                 .collect(Collectors.joining(","));
         List<ServerProcess> started = new ArrayList<>();
         try {
             for (int i = 0; i < 3; i++) {
                 started.add(ServerProcess.start(
-                        folder,
+                        directory,
                         "zookeeper",
                         "--data",
-                        folder.resolve("zk" + i).toString(),
+                        directory.resolve("zk" + i).toString(),
                         "--port",
                         ports.get(i + 6).toString(),
                         "--id",
@@ -155,22 +155,23 @@ final class SecuredClusterIT {
             for (ServerProcess server : started) {
                 server.awaitReadyLine();
             }
-            String clients =
-                    ports.subList(6, 9).stream().map(port -> HERE + ":" + port).collect(Collectors.joining(","));
+            String clients = ports.subList(6, 9).stream()
+                    .map(port -> LOOPBACK + ":" + port)
+                    .collect(Collectors.joining(","));
             try (ServerProcess status = ServerProcess.start(
-                    folder, "cluster", "status", "--zookeeper", clients, "--cluster-certificate", certificate)) {
-                status.awaitEnd();
+                    directory, "cluster", "status", "--zookeeper", clients, "--cluster-certificate", certificate)) {
+                status.awaitExit();
                 // This response proves that the ensemble has elected a leader.
                 assertThat(status.errorLines()).singleElement().asString().contains("no node has ever started");
             }
-            awaitRefusals(ports.get(3), security);
-            awaitRefusals(ports.get(6), security);
+            assertRejectsUntrustedClients(ports.get(3), security);
+            assertRejectsUntrustedClients(ports.get(6), security);
 
-            Files.delete(security.resolve(HERE + ".pem"));
-            succeed("cluster", "certificate", HERE, "--folder", security.toString());
+            Files.delete(security.resolve(LOOPBACK + ".pem"));
+            assertSucceeds("cluster", "certificate", LOOPBACK, "--folder", security.toString());
             Path renewed = mountAsSecret(security);
-            awaitShown(ports.get(3), renewed);
-            awaitShown(ports.get(6), renewed);
+            awaitCertificate(ports.get(3), renewed);
+            awaitCertificate(ports.get(6), renewed);
         } finally {
             started.forEach(ServerProcess::close);
         }
@@ -181,9 +182,9 @@ final class SecuredClusterIT {
      * certificate path.
      */
     private Path mountAsSecret(Path security) throws IOException {
-        Path secret = Files.createDirectories(folder.resolve("secret"));
+        Path secret = Files.createDirectories(directory.resolve("secret"));
         Path version = Files.createTempDirectory(secret, "..");
-        for (String name : List.of(HERE + ".pem", Certificates.AUTHORITY_FILE)) {
+        for (String name : List.of(LOOPBACK + ".pem", GeneratedCertificates.CA_FILE)) {
             Files.copy(security.resolve(name), version.resolve(name));
             if (!Files.isSymbolicLink(secret.resolve(name))) {
                 Files.createSymbolicLink(secret.resolve(name), Path.of("..data", name));
@@ -191,56 +192,57 @@ final class SecuredClusterIT {
         }
         Path link = Files.createSymbolicLink(secret.resolve("..data_tmp"), version);
         Files.move(link, secret.resolve("..data"), StandardCopyOption.ATOMIC_MOVE);
-        return secret.resolve(HERE + ".pem");
+        return secret.resolve(LOOPBACK + ".pem");
     }
 
     /** Waits until the port presents the certificate in {@code file}. */
-    private void awaitShown(int port, Path file) throws Exception {
-        Certificate wanted = CertificateFactory.getInstance("X.509")
+    private void awaitCertificate(int port, Path file) throws Exception {
+        Certificate expected = CertificateFactory.getInstance("X.509")
                 .generateCertificate(new ByteArrayInputStream(Files.readAllBytes(file)));
         NetClientOptions options = new NetClientOptions()
                 .setSsl(true)
                 .setHostnameVerificationAlgorithm("")
                 .setTrustOptions(new PemTrustOptions()
-                        .addCertPath(
-                                file.resolveSibling(Certificates.AUTHORITY_FILE).toString()))
+                        .addCertPath(file.resolveSibling(GeneratedCertificates.CA_FILE)
+                                .toString()))
                 .setKeyCertOptions(
                         new PemKeyCertOptions().addCertPath(file.toString()).addKeyPath(file.toString()));
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        Certificate shown;
+        Certificate presented;
         do {
             assertThat(deadline - System.nanoTime())
                     .as("time left for port %d to present the new certificate", port)
                     .isPositive();
             // Use a new client each time, because a resumed session does not receive the certificate again.
             NetClient client = vertx.createNetClient(options);
-            shown = await(client.connect(port, HERE)).peerCertificates().get(0);
+            presented = await(client.connect(port, LOOPBACK)).peerCertificates().get(0);
             await(client.close());
-        } while (!shown.equals(wanted));
+        } while (!presented.equals(expected));
     }
 
     /** A store-only node writes to the audit stream even though it serves no controller requests. */
     @Test
-    void whatHappensAtANodeThatOnlyStoresIsInTheAuditToo() throws Exception {
-        Path security = folder.resolve("security");
-        succeed("cluster", "certificate", HERE, "--folder", security.toString());
+    void auditsEventsOnStoreOnlyNode() throws Exception {
+        Path security = directory.resolve("security");
+        assertSucceeds("cluster", "certificate", LOOPBACK, "--folder", security.toString());
         List<Integer> ports = freePorts(2);
-        String zooKeeper = HERE + ":" + ports.get(0);
+        String zooKeeper = LOOPBACK + ":" + ports.get(0);
         List<ServerProcess> started = new ArrayList<>();
         try {
-            started.add(begin(security, "zookeeper", "--port", ports.get(0).toString()));
+            started.add(
+                    startSecured(security, "zookeeper", "--port", ports.get(0).toString()));
             started.get(0).awaitReadyLine();
-            started.add(begin(security, "bookie", "--port", ports.get(1).toString(), "--zookeeper", zooKeeper));
+            started.add(startSecured(security, "bookie", "--port", ports.get(1).toString(), "--zookeeper", zooKeeper));
             started.get(1).awaitReadyLine();
-            started.add(node(security, zooKeeper, "controller", HERE));
-            started.add(node(security, zooKeeper, "store", "localhost"));
+            started.add(startNode(security, zooKeeper, "controller", LOOPBACK));
+            started.add(startNode(security, zooKeeper, "store", "localhost"));
             JsonObject ready = started.get(2).awaitReadyLine();
             int http = Endpoint.parse(started.get(3).awaitReadyLine().getString("http"))
                     .port();
-            assertThat(status(http, security)).isEqualTo(401);
+            assertThat(anonymousStatus(http, security)).isEqualTo(401);
 
             long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
-            while (audit(ready)
+            while (readAuditEvents(ready)
                     .noneMatch(event -> event.getString("event").equals("login-refused")
                             && event.getString("server").equals("localhost"))) {
                 assertThat(System.nanoTime()).isLessThan(deadline);
@@ -251,21 +253,21 @@ final class SecuredClusterIT {
         }
     }
 
-    private ServerProcess begin(Path security, String... command) throws Exception {
+    private ServerProcess startSecured(Path security, String... command) throws Exception {
         List<String> all = new ArrayList<>(Arrays.asList(command));
         all.addAll(List.of(
                 "--data",
-                Files.createTempDirectory(folder, command[0]).toString(),
+                Files.createTempDirectory(directory, command[0]).toString(),
                 "--security",
                 "on",
                 "--cluster-certificate",
-                security.resolve(HERE + ".pem").toString()));
-        return ServerProcess.start(folder, all.toArray(new String[0]));
+                security.resolve(LOOPBACK + ".pem").toString()));
+        return ServerProcess.start(directory, all.toArray(new String[0]));
     }
 
-    private ServerProcess node(Path security, String zooKeeper, String role, String advertised) throws Exception {
+    private ServerProcess startNode(Path security, String zooKeeper, String role, String advertised) throws Exception {
         List<Integer> ports = freePorts(4);
-        return begin(
+        return startSecured(
                 security,
                 "server",
                 "--node",
@@ -281,7 +283,7 @@ final class SecuredClusterIT {
                 "--session-timeout",
                 "30s",
                 "--tier2",
-                folder.resolve("tier2").toUri().toString(),
+                directory.resolve("tier2").toUri().toString(),
                 "--controller-port",
                 ports.get(0).toString(),
                 "--store-port",
@@ -293,12 +295,12 @@ final class SecuredClusterIT {
     }
 
     /** Returns the HTTP status of an unauthenticated request. */
-    private int status(int port, Path security) {
+    private int anonymousStatus(int port, Path security) {
         HttpClientOptions options = new HttpClientOptions()
                 .setSsl(true)
                 .setTrustOptions(new PemTrustOptions()
                         .addCertPath(
-                                security.resolve(Certificates.AUTHORITY_FILE).toString()));
+                                security.resolve(GeneratedCertificates.CA_FILE).toString()));
         HttpClient client = vertx.createHttpClient(options);
         int status = await(client.request(HttpMethod.GET, port, "localhost", "/metrics")
                 .compose(HttpClientRequest::send)
@@ -307,16 +309,16 @@ final class SecuredClusterIT {
         return status;
     }
 
-    private Stream<JsonObject> audit(JsonObject ready) throws Exception {
+    private Stream<JsonObject> readAuditEvents(JsonObject ready) throws Exception {
         try (ServerProcess audit = asAdministrator(ready, "audit", "--output", "json")) {
-            assertThat(audit.awaitEnd()).as(audit.toString()).isZero();
+            assertThat(audit.awaitExit()).as(audit.toString()).isZero();
             return audit.output().lines().map(JsonObject::new);
         }
     }
 
-    private void succeed(JsonObject ready, String... command) throws Exception {
+    private void assertSucceeds(JsonObject ready, String... command) throws Exception {
         try (ServerProcess client = asAdministrator(ready, command)) {
-            assertThat(client.awaitEnd()).as(client.toString()).isZero();
+            assertThat(client.awaitExit()).as(client.toString()).isZero();
         }
     }
 
@@ -331,12 +333,12 @@ final class SecuredClusterIT {
                 ready.getString("user"),
                 "--password-file",
                 ready.getString("passwordFile")));
-        return ServerProcess.start(folder, all.toArray(new String[0]));
+        return ServerProcess.start(directory, all.toArray(new String[0]));
     }
 
-    private void succeed(String... command) throws Exception {
-        try (ServerProcess client = ServerProcess.start(folder, command)) {
-            assertThat(client.awaitEnd()).as(client.toString()).isZero();
+    private void assertSucceeds(String... command) throws Exception {
+        try (ServerProcess client = ServerProcess.start(directory, command)) {
+            assertThat(client.awaitExit()).as(client.toString()).isZero();
         }
     }
 
@@ -348,34 +350,34 @@ final class SecuredClusterIT {
      * Verifies that the port disconnects a plaintext client, a client without a certificate, and a client with an
      * untrusted certificate.
      */
-    private void awaitRefusals(int port, Path security) throws Exception {
-        Certificates foreign =
-                Certificates.ofMachine(Files.createTempDirectory(folder, "foreign"), "foreign.pem", List.of(HERE));
+    private void assertRejectsUntrustedClients(int port, Path security) throws Exception {
+        GeneratedCertificates untrusted = GeneratedCertificates.forMachine(
+                Files.createTempDirectory(directory, "foreign"), "foreign.pem", List.of(LOOPBACK));
         NetClientOptions encrypted = new NetClientOptions()
                 .setSsl(true)
                 .setHostnameVerificationAlgorithm("")
                 .setTrustOptions(new PemTrustOptions()
                         .addCertPath(
-                                security.resolve(Certificates.AUTHORITY_FILE).toString()));
-        awaitHungUp(new Endpoint(HERE, port), new NetClientOptions());
-        awaitHungUp(new Endpoint(HERE, port), encrypted);
-        awaitHungUp(
-                new Endpoint(HERE, port),
+                                security.resolve(GeneratedCertificates.CA_FILE).toString()));
+        awaitDisconnect(new Endpoint(LOOPBACK, port), new NetClientOptions());
+        awaitDisconnect(new Endpoint(LOOPBACK, port), encrypted);
+        awaitDisconnect(
+                new Endpoint(LOOPBACK, port),
                 encrypted.setKeyCertOptions(new PemKeyCertOptions()
-                        .addCertPath(foreign.certificate().toString())
-                        .addKeyPath(foreign.key().toString())));
+                        .addCertPath(untrusted.certificate().toString())
+                        .addKeyPath(untrusted.key().toString())));
     }
 
-    private void awaitHungUp(Endpoint at, NetClientOptions options) {
-        NetClient stranger = vertx.createNetClient(options);
-        Future<Void> closed = stranger.connect(at.port(), at.host()).compose(socket -> {
+    private void awaitDisconnect(Endpoint endpoint, NetClientOptions options) {
+        NetClient client = vertx.createNetClient(options);
+        Future<Void> closed = client.connect(endpoint.port(), endpoint.host()).compose(socket -> {
             Promise<Void> end = Promise.promise();
-            socket.closeHandler(nothing -> end.tryComplete());
+            socket.closeHandler(ignored -> end.tryComplete());
             // Send only the length prefix of a message.
             var unused = socket.write(Buffer.buffer().appendInt(1_000));
             return end.future();
         });
         await(closed.otherwiseEmpty());
-        await(stranger.close());
+        await(client.close());
     }
 }

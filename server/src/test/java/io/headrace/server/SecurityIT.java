@@ -4,7 +4,7 @@ package io.headrace.server;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.security.Certificates;
+import io.headrace.security.GeneratedCertificates;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -30,17 +30,17 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 final class SecurityIT {
     @TempDir
-    Path folder;
+    Path directory;
 
     private record Outcome(int code, String output, String errors) {}
 
     private Outcome run(String... command) throws Exception {
-        try (ServerProcess process = ServerProcess.start(folder, command)) {
-            return new Outcome(process.awaitEnd(), process.output(), String.join("\n", process.errorLines()));
+        try (ServerProcess process = ServerProcess.start(directory, command)) {
+            return new Outcome(process.awaitExit(), process.output(), String.join("\n", process.errorLines()));
         }
     }
 
-    private Outcome as(JsonObject ready, String user, Path password, String... command) throws Exception {
+    private Outcome runAs(JsonObject ready, String user, Path password, String... command) throws Exception {
         List<String> all = new ArrayList<>(List.of(command));
         all.addAll(List.of(
                 "--controller",
@@ -57,38 +57,46 @@ final class SecurityIT {
     }
 
     @Test
-    void theFirstStartMakesWhatItNeedsAndFromThenOnNobodyElseGetsIn() throws Exception {
-        Path data = folder.resolve("data");
-        try (ServerProcess server = ServerProcess.standalone(folder, data, "--security", "on")) {
+    void generatesCredentialsOnFirstStartAndEnforcesAccessControl() throws Exception {
+        Path data = directory.resolve("data");
+        try (ServerProcess server = ServerProcess.standalone(directory, data, "--security", "on")) {
             JsonObject ready = server.awaitReadyLine();
             Path password = Path.of(ready.getString("passwordFile"));
-            assertThat(as(ready, "admin", password, "scope", "create", "plant").output())
+            assertThat(runAs(ready, "admin", password, "scope", "create", "plant")
+                            .output())
                     .isEqualTo("created the scope plant\n");
-            assertThat(as(ready, "admin", password, "stream", "create", "plant/raw")
+            assertThat(runAs(ready, "admin", password, "stream", "create", "plant/raw")
                             .code())
                     .isZero();
 
-            Path wrong = Files.writeString(folder.resolve("wrong"), "wrong\n");
-            Outcome refused = as(ready, "admin", wrong, "scope", "list");
-            assertThat(refused.code()).isEqualTo(1);
-            assertThat(refused.errors()).contains("Authentication failed");
+            Path wrong = Files.writeString(directory.resolve("wrong"), "wrong\n");
+            Outcome denied = runAs(ready, "admin", wrong, "scope", "list");
+            assertThat(denied.code()).isEqualTo(1);
+            assertThat(denied.errors()).contains("Authentication failed");
 
             String accounts = data.resolve("security/accounts").toString();
-            Path own = Files.writeString(folder.resolve("own"), "sensor's\n");
-            assertThat(run("user", "add", "sensor", "--accounts", accounts, "--password-file", own.toString())
+            Path sensorPassword = Files.writeString(directory.resolve("own"), "sensor's\n");
+            assertThat(run(
+                                    "user",
+                                    "add",
+                                    "sensor",
+                                    "--accounts",
+                                    accounts,
+                                    "--password-file",
+                                    sensorPassword.toString())
                             .code())
                     .isZero();
             assertThat(run("user", "grant", "sensor", "prn::/scope:plant/stream:raw", "READ", "--accounts", accounts)
                             .output())
                     .isEqualTo("sensor has READ on prn::/scope:plant/stream:raw\n");
             // The server reloads the accounts file periodically.
-            Outcome read = as(ready, "sensor", own, "read", "plant/raw");
+            Outcome read = runAs(ready, "sensor", sensorPassword, "read", "plant/raw");
             long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
             while (read.code() != 0 && System.nanoTime() < deadline) {
-                read = as(ready, "sensor", own, "read", "plant/raw");
+                read = runAs(ready, "sensor", sensorPassword, "read", "plant/raw");
             }
             assertThat(read.code()).as(read.errors()).isZero();
-            assertThat(as(ready, "sensor", own, "stream", "delete", "plant/raw", "--force")
+            assertThat(runAs(ready, "sensor", sensorPassword, "stream", "delete", "plant/raw", "--force")
                             .code())
                     .isEqualTo(1);
 
@@ -99,11 +107,11 @@ final class SecurityIT {
                                     data.resolve("security/signing-keys").toString())
                             .code())
                     .isZero();
-            assertThat(as(ready, "admin", password, "bench", "write", "--stream", "plant/raw", "--seconds", "1")
+            assertThat(runAs(ready, "admin", password, "bench", "write", "--stream", "plant/raw", "--seconds", "1")
                             .code())
                     .isZero();
-            Path bundle = folder.resolve("bundle.zip");
-            Outcome written = as(
+            Path bundle = directory.resolve("bundle.zip");
+            Outcome written = runAs(
                     ready,
                     "admin",
                     password,
@@ -139,9 +147,9 @@ final class SecurityIT {
     }
 
     @Test
-    void aStartSaysWhatIsWrongWithTheCertificate() throws Exception {
-        Certificates other = Certificates.in(folder, List.of("other.example.org"));
-        Path data = folder.resolve("data");
+    void reportsCertificateProblemsAtStartup() throws Exception {
+        GeneratedCertificates other = GeneratedCertificates.loadOrGenerate(directory, List.of("other.example.org"));
+        Path data = directory.resolve("data");
         String[] options = {
             "--security",
             "on",
@@ -150,15 +158,15 @@ final class SecurityIT {
             "--tls-key",
             other.key().toString()
         };
-        try (ServerProcess server = ServerProcess.standalone(folder, data, options)) {
+        try (ServerProcess server = ServerProcess.standalone(directory, data, options)) {
             var unused = server.awaitReadyLine();
             eventually(() -> String.join("\n", server.errorLines())
                     .contains("is for other.example.org, but others are sent to 127.0.0.1"));
         }
         String key = Files.readString(other.key());
         Files.writeString(other.key(), key.substring(0, key.length() / 2));
-        try (ServerProcess server = ServerProcess.standalone(folder, data, options)) {
-            assertThat(server.awaitEnd()).isEqualTo(1);
+        try (ServerProcess server = ServerProcess.standalone(directory, data, options)) {
+            assertThat(server.awaitExit()).isEqualTo(1);
             assertThat(String.join("\n", server.errorLines()))
                     .contains("failed to initialize access control", "the private key is damaged")
                     .doesNotContain(key.lines().toList().get(1));
@@ -167,30 +175,30 @@ final class SecurityIT {
 
     /** A mismatched key and certificate are ignored. */
     @Test
-    void aNewCertificateCountsWithoutARestart() throws Exception {
-        Path data = folder.resolve("data");
-        Path other = Files.createDirectory(folder.resolve("other"));
-        Certificates next = Certificates.in(other, List.of("127.0.0.1"));
-        try (ServerProcess server = ServerProcess.standalone(folder, data, "--security", "on")) {
+    void reloadsCertificateWithoutRestart() throws Exception {
+        Path data = directory.resolve("data");
+        Path other = Files.createDirectory(directory.resolve("other"));
+        GeneratedCertificates next = GeneratedCertificates.loadOrGenerate(other, List.of("127.0.0.1"));
+        try (ServerProcess server = ServerProcess.standalone(directory, data, "--security", "on")) {
             int port = Integer.parseInt(server.awaitReady().http().replaceFirst(".*:", ""));
             Path certificate = data.resolve("security/certificate.pem");
             Path key = data.resolve("security/key.pem");
-            String first = issuerKey(port);
-            byte[] formerKey = Files.readAllBytes(key);
+            String first = serverCertificate(port);
+            byte[] previousKey = Files.readAllBytes(key);
             Files.copy(next.key(), key, StandardCopyOption.REPLACE_EXISTING);
             eventually(() -> String.join("\n", server.errorLines()).contains("keeping the previous certificate"));
-            assertThat(issuerKey(port)).isEqualTo(first);
-            Files.write(key, formerKey);
+            assertThat(serverCertificate(port)).isEqualTo(first);
+            Files.write(key, previousKey);
             Files.copy(next.certificate(), certificate, StandardCopyOption.REPLACE_EXISTING);
             Files.copy(next.key(), key, StandardCopyOption.REPLACE_EXISTING);
-            eventually(() -> !issuerKey(port).equals(first));
+            eventually(() -> !serverCertificate(port).equals(first));
         }
     }
 
     /** Returns the server's encoded certificate as a string. */
-    private static String issuerKey(int port) throws Exception {
+    private static String serverCertificate(int port) throws Exception {
         SSLContext trusting = SSLContext.getInstance("TLS");
-        trusting.init(null, new TrustManager[] {new Everybody()}, null);
+        trusting.init(null, new TrustManager[] {new TrustAllManager()}, null);
         try (SSLSocket socket = (SSLSocket) trusting.getSocketFactory().createSocket("127.0.0.1", port)) {
             socket.startHandshake();
             return new String(socket.getSession().getPeerCertificates()[0].getEncoded(), StandardCharsets.ISO_8859_1);
@@ -198,7 +206,7 @@ final class SecurityIT {
     }
 
     /** Trusts all certificates, because the test inspects them itself. */
-    private static final class Everybody implements X509TrustManager {
+    private static final class TrustAllManager implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type) {}
 

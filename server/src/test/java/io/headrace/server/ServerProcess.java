@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -23,10 +23,10 @@ public final class ServerProcess implements AutoCloseable {
     private static final String JAVA_OPTIONS = "-Xms64m -Xmx512m";
 
     /** The JIT compiler options of the test JVM. */
-    private static final String COMPILERS = System.getProperty("headrace.compilers", "");
+    private static final String JIT_OPTIONS = System.getProperty("headrace.compilers", "");
 
-    private static final long READY_SECONDS = 180;
-    private static final long END_SECONDS = 180;
+    private static final long READY_TIMEOUT_SECONDS = 180;
+    private static final long EXIT_TIMEOUT_SECONDS = 180;
 
     private final Process process;
     private final Path output;
@@ -52,19 +52,20 @@ public final class ServerProcess implements AutoCloseable {
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectOutput(output.toFile()).redirectError(errors.toFile());
         // Without the C2 compiler, hashing a password takes seconds.
-        String compilers = command.contains("--security") || command.contains("user") ? "" : COMPILERS;
+        String jitOptions = command.contains("--security") || command.contains("user") ? "" : JIT_OPTIONS;
         builder.environment()
-                .put("HEADRACE_JAVA_OPTS", javaOptions + " " + compilers + " -Djava.net.preferIPv4Stack=true");
+                .put("HEADRACE_JAVA_OPTS", javaOptions + " " + jitOptions + " -Djava.net.preferIPv4Stack=true");
         return new ServerProcess(builder.start(), output, errors);
     }
 
     /** Starts a standalone server on ephemeral ports. */
-    public static ServerProcess standalone(Path logs, Path data, String... more) throws IOException {
-        return standalone(JAVA_OPTIONS, logs, data, more);
+    public static ServerProcess standalone(Path logs, Path data, String... extraArguments) throws IOException {
+        return standalone(JAVA_OPTIONS, logs, data, extraArguments);
     }
 
     /** Starts a standalone server on ephemeral ports with the given JVM options. */
-    static ServerProcess standalone(String javaOptions, Path logs, Path data, String... more) throws IOException {
+    static ServerProcess standalone(String javaOptions, Path logs, Path data, String... extraArguments)
+            throws IOException {
         List<String> arguments = new ArrayList<>(List.of(
                 "standalone",
                 "--data",
@@ -75,18 +76,18 @@ public final class ServerProcess implements AutoCloseable {
                 "0",
                 "--http-port",
                 "0"));
-        arguments.addAll(Arrays.asList(more));
+        arguments.addAll(Arrays.asList(extraArguments));
         return start(javaOptions, logs, arguments.toArray(new String[0]));
     }
 
-    Addresses awaitReady() throws IOException, InterruptedException {
+    ServerAddresses awaitReady() throws IOException, InterruptedException {
         JsonObject json = awaitReadyLine();
-        return new Addresses(json.getString("controller"), json.getString("store"), json.getString("http"));
+        return new ServerAddresses(json.getString("controller"), json.getString("store"), json.getString("http"));
     }
 
     /** Waits for the READY line and returns its JSON payload. */
     public JsonObject awaitReadyLine() throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(READY_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(READY_TIMEOUT_SECONDS);
         while (System.nanoTime() < deadline) {
             String text = output();
             if (text.startsWith("READY ") && text.endsWith("\n")) {
@@ -97,7 +98,7 @@ public final class ServerProcess implements AutoCloseable {
                         "process exited with code " + process.exitValue() + " before becoming ready:\n" + this);
             }
         }
-        throw new AssertionError("not ready after " + READY_SECONDS + " s:\n" + this);
+        throw new AssertionError("not ready after " + READY_TIMEOUT_SECONDS + " s:\n" + this);
     }
 
     /** Waits until the server is ready and returns its controller address. */
@@ -106,9 +107,9 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     /** Waits for the process to exit and returns its exit code. */
-    public int awaitEnd() throws InterruptedException {
-        if (!process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
-            throw new AssertionError("still running after " + END_SECONDS + " s:\n" + this);
+    public int awaitExit() throws InterruptedException {
+        if (!process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            throw new AssertionError("still running after " + EXIT_TIMEOUT_SECONDS + " s:\n" + this);
         }
         return process.exitValue();
     }

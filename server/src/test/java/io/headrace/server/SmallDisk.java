@@ -58,7 +58,7 @@ public final class SmallDisk implements AutoCloseable {
     }
 
     /** Simulates a reboot: discards the page cache, repairs the file system and remounts it. */
-    void mountAgain() throws IOException {
+    void remount() throws IOException {
         String file = Objects.requireNonNull(image).toString();
         if (!run("umount", path.toString())) {
             throw new IOException("cannot unmount " + path);

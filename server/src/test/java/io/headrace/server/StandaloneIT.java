@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.headrace.server.node.PartitionCounts;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -40,10 +40,10 @@ final class StandaloneIT {
 
     /** Also restarts the server on the same data directory. */
     @Test
-    void saysReadyOnOneLineServesAndEndsOnSigterm() throws Exception {
+    void printsReadyLineServesRequestsAndExitsOnSigterm() throws Exception {
         Path data = temporary.resolve("data");
         try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
-            Addresses addresses = server.awaitReady();
+            ServerAddresses addresses = server.awaitReady();
             assertThat(List.of(addresses.controller(), addresses.store(), addresses.http()))
                     .allSatisfy(address -> assertThat(address).matches("127\\.0\\.0\\.1:[1-9][0-9]*"))
                     .doesNotHaveDuplicates();
@@ -55,7 +55,7 @@ final class StandaloneIT {
             HttpResponse<String> scaling = get("http://" + addresses.http() + "/v1/scopes/s/streams/none/scaling");
             assertThat(scaling.statusCode()).isEqualTo(404);
             assertThat(new JsonObject(scaling.body()).getString("detail")).isEqualTo("there is no stream s/none");
-            assertRefused(ServerProcess.standalone(temporary, data), 1, data + " is in use by another server");
+            assertFails(ServerProcess.standalone(temporary, data), 1, data + " is in use by another server");
             assertPrints("created the scope s\n", addresses, "scope", "create", "s");
             assertPrints("{\"scope\":\"s\"}\n", addresses, "scope", "list", "-o", "json");
 
@@ -68,11 +68,11 @@ final class StandaloneIT {
                     .filteredOn(line -> !line.contains("BlockedThreadChecker") && !line.contains("fsync-ing"))
                     .noneMatch(line -> line.contains("WARN") || line.contains("ERROR"));
         }
-        try (ServerProcess again = ServerProcess.standalone(temporary, data, "--log-format", "json")) {
-            Addresses addresses = again.awaitReady();
-            garbageOnAPortHurtsNobodyElse(again, addresses);
-            endsOnSigtermUnderLoad(again, addresses.store());
-            assertThat(again.errorLines().stream().map(JsonObject::new))
+        try (ServerProcess restarted = ServerProcess.standalone(temporary, data, "--log-format", "json")) {
+            ServerAddresses addresses = restarted.awaitReady();
+            assertToleratesGarbageInput(restarted, addresses);
+            assertTerminatesUnderLoad(restarted, addresses.store());
+            assertThat(restarted.errorLines().stream().map(JsonObject::new))
                     .isNotEmpty()
                     .allSatisfy(line -> assertThat(line.fieldNames())
                             .contains("timestamp", "level", "threadName", "loggerName", "formattedMessage"));
@@ -80,7 +80,7 @@ final class StandaloneIT {
     }
 
     @Test
-    void aPortThatIsInUseIsNamed() throws Exception {
+    void reportsPortInUse() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String port = Integer.toString(taken.getLocalPort());
             for (String option : PORTS) {
@@ -90,23 +90,23 @@ final class StandaloneIT {
                     arguments.addAll(List.of("--" + each, each.equals(option) ? port : "0"));
                 }
                 ServerProcess server = ServerProcess.start(temporary, arguments.toArray(new String[0]));
-                assertRefused(server, 1, "port " + port, "in use", "--" + option);
+                assertFails(server, 1, "port " + port, "in use", "--" + option);
             }
         }
     }
 
     @Test
-    void aFileInThePlaceOfTheDataDirectoryIsNamed() throws Exception {
+    void rejectsFileAsDataDirectory() throws Exception {
         Path file = Files.writeString(temporary.resolve("file"), "");
-        assertRefused(ServerProcess.standalone(temporary, file), 1, "the data directory " + file + " is a file");
+        assertFails(ServerProcess.standalone(temporary, file), 1, "the data directory " + file + " is a file");
     }
 
     @Test
-    void aDataDirectoryThatCannotBeWrittenIsNamed() throws Exception {
+    void reportsReadOnlyDataDirectory() throws Exception {
         Path directory = temporary.resolve("data");
         try (SmallDisk disk = SmallDisk.mount(directory, 1)) {
             disk.makeReadOnly();
-            assertRefused(
+            assertFails(
                     ServerProcess.standalone(temporary, directory),
                     1,
                     "cannot write to the data directory " + directory,
@@ -115,16 +115,16 @@ final class StandaloneIT {
     }
 
     @Test
-    void aFullDiskIsNamed() throws Exception {
+    void reportsFullDisk() throws Exception {
         Path directory = temporary.resolve("disk");
         try (SmallDisk disk = SmallDisk.mount(directory, 64)) {
             Path filler = directory.resolve("filler");
             disk.fill(filler);
             Path data = directory.resolve("data");
-            assertRefused(ServerProcess.standalone(temporary, data), 1, "the disk of", "is full", "free some space");
+            assertFails(ServerProcess.standalone(temporary, data), 1, "the disk of", "is full", "free some space");
             // Leave just enough space to create files.
             Files.write(filler, new byte[60 << 20]);
-            assertRefused(ServerProcess.standalone(temporary, data), 1, "the disk of", "is full", "free some space");
+            assertFails(ServerProcess.standalone(temporary, data), 1, "the disk of", "is full", "free some space");
             Files.delete(filler);
             try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
                 server.awaitReady();
@@ -132,9 +132,9 @@ final class StandaloneIT {
         }
     }
 
-    private static void endsOnSigtermUnderLoad(ServerProcess server, String store) throws Exception {
-        try (PersistentWriter one = new PersistentWriter(() -> store, 1);
-                PersistentWriter other = new PersistentWriter(() -> store, 2)) {
+    private static void assertTerminatesUnderLoad(ServerProcess server, String store) throws Exception {
+        try (ReconnectingWriter one = new ReconnectingWriter(() -> store, 1);
+                ReconnectingWriter other = new ReconnectingWriter(() -> store, 2)) {
             while (one.acknowledged() < 100 || other.acknowledged() < 100) {
                 TimeUnit.MILLISECONDS.sleep(10);
             }
@@ -145,7 +145,7 @@ final class StandaloneIT {
     /** The timing is randomized for each run. */
     @Test
     @Tag("long")
-    void endsOnSigtermAtAnyMomentOfItsStartAndStartsAgain() throws Exception {
+    void restartsAfterSigtermDuringStartup() throws Exception {
         Path data = temporary.resolve("data");
         Random random = new Random();
         boolean ready = false;
@@ -157,15 +157,15 @@ final class StandaloneIT {
                 assertThat(server.errorLines()).noneMatch(line -> line.contains("ERROR") || line.startsWith("\tat "));
             }
         }
-        try (ServerProcess again = ServerProcess.standalone(temporary, data)) {
-            again.awaitReady();
+        try (ServerProcess restarted = ServerProcess.standalone(temporary, data)) {
+            restarted.awaitReady();
         }
     }
 
     private static void assertTerminates(ServerProcess server) throws Exception {
         long start = System.nanoTime();
         server.terminate();
-        int code = server.awaitEnd();
+        int code = server.awaitExit();
         // A JVM that receives SIGTERM during its own initialization exits with a different code.
         if (!server.output().startsWith("Error occurred during initialization of VM")) {
             assertThat(code).as(server.toString()).isEqualTo(TERMINATED);
@@ -174,17 +174,17 @@ final class StandaloneIT {
     }
 
     @Test
-    void aDamagedClusterFileStopsTheStart() throws Exception {
+    void failsToStartWithCorruptClusterFile() throws Exception {
         Path data = Files.createDirectory(temporary.resolve("data"));
         Files.writeString(data.resolve(PartitionCounts.NAME), "nonsense");
-        assertRefused(ServerProcess.standalone(temporary, data), 1, "cluster.properties is corrupt");
+        assertFails(ServerProcess.standalone(temporary, data), 1, "cluster.properties is corrupt");
         Files.writeString(data.resolve(PartitionCounts.NAME), "format=77");
-        assertRefused(ServerProcess.standalone(temporary, data), 1, "was written by a newer version");
+        assertFails(ServerProcess.standalone(temporary, data), 1, "was written by a newer version");
     }
 
     /** An unreadable journal must not be treated as absent, or the server would overwrite the remaining data. */
     @Test
-    void damagedStorageStopsTheStart() throws Exception {
+    void failsToStartWithCorruptOrMissingJournal() throws Exception {
         Path data = temporary.resolve("data");
         try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
             server.awaitReady();
@@ -199,7 +199,7 @@ final class StandaloneIT {
             Files.write(file, bytes);
         }
         try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
-            assertThat(server.awaitEnd()).as(server.toString()).isEqualTo(1);
+            assertThat(server.awaitExit()).as(server.toString()).isEqualTo(1);
             assertThat(server.output()).isEmpty();
             assertThat(server.errorLines())
                     .noneMatch(line -> line.startsWith("\tat "))
@@ -211,37 +211,37 @@ final class StandaloneIT {
         for (Path file : files) {
             Files.delete(file);
         }
-        assertRefused(ServerProcess.standalone(temporary, data), 1, "journal is missing or empty");
+        assertFails(ServerProcess.standalone(temporary, data), 1, "journal is missing or empty");
     }
 
     @Test
-    void aDirectoryOfABuildWithAnotherLogIsRefused() throws Exception {
+    void rejectsLegacyDataDirectory() throws Exception {
         Path data = temporary.resolve("data");
         try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
             server.awaitReady();
         }
         Files.createDirectories(data.resolve("storage/bookie"));
-        assertRefused(ServerProcess.standalone(temporary, data), 1, "before 0.1.0", "only that build can read it");
+        assertFails(ServerProcess.standalone(temporary, data), 1, "before 0.1.0", "only that build can read it");
     }
 
     @Test
-    void theServerIsNotExposedByAccident() throws Exception {
+    void requiresSecuritySettingForNonLoopbackHost() throws Exception {
         Path data = temporary.resolve("data");
-        assertRefused(ServerProcess.standalone(temporary, data, "--host", "0.0.0.0"), 1, "--security open");
+        assertFails(ServerProcess.standalone(temporary, data, "--host", "0.0.0.0"), 1, "--security open");
     }
 
     @Test
-    void badUsageIsExplained() throws Exception {
+    void reportsUsageErrors() throws Exception {
         Path data = temporary.resolve("data");
-        assertRefused(
+        assertFails(
                 ServerProcess.start(temporary, "standalone", "--store", "x"), 2, "--store", "--store-port", "--help");
-        assertRefused(ServerProcess.standalone(temporary, data, "--log-level", "loud"), 2, "log-level", "info");
-        assertRefused(ServerProcess.start(temporary, "start"), 2, "start");
+        assertFails(ServerProcess.standalone(temporary, data, "--log-level", "loud"), 2, "log-level", "info");
+        assertFails(ServerProcess.start(temporary, "start"), 2, "start");
     }
 
     /** With CDPATH set, {@code cd} prints the target directory. */
     @Test
-    void theLauncherFindsItsFilesWhateverTheShellIsTold() throws Exception {
+    void launchesWithCdpathSet() throws Exception {
         String command = "cd \"$0\"/.. && export CDPATH=. && \"${0##*/}\"/headrace --version";
         Process shell = new ProcessBuilder("bash", "-c", command, System.getProperty("headrace.distribution"))
                 .redirectErrorStream(true)
@@ -251,7 +251,7 @@ final class StandaloneIT {
     }
 
     @Test
-    void argumentsKeepTheirLettersWithoutALocale() throws Exception {
+    void preservesNonAsciiArgumentsInPosixLocale() throws Exception {
         String command = "unset LANG LC_CTYPE && LC_ALL=POSIX \"$0\"/headrace stream create é/à";
         Process shell = new ProcessBuilder("bash", "-c", command, System.getProperty("headrace.distribution")).start();
         String errors = new String(shell.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -261,7 +261,7 @@ final class StandaloneIT {
 
     /** Otherwise a user might rely on incomplete output and delete the source data. */
     @Test
-    void anAnswerThatAFileDoesNotTakeIsAFailure() throws Exception {
+    void failsWhenOutputCannotBeWritten() throws Exception {
         assumeTrue(Files.exists(Path.of("/dev/full")));
         String distribution = System.getProperty("headrace.distribution");
         String command = "\"$0\"/headrace completion > /dev/full";
@@ -273,23 +273,23 @@ final class StandaloneIT {
 
     /** Other commands run with much lower memory limits. */
     @Test
-    void theDoctorHasTheMemoryOfAServer() throws Exception {
+    void runsDoctorWithServerMemoryLimits() throws Exception {
         try (ServerProcess doctor = ServerProcess.start(temporary, "doctor")) {
-            doctor.awaitEnd();
+            doctor.awaitExit();
             assertThat(doctor.output()).containsPattern("OK +memory");
         }
     }
 
     @Test
-    void optionsOfTheJvmMayStandOnSeveralLines() throws Exception {
+    void acceptsMultilineJvmOptions() throws Exception {
         String options = "-Xmx512m\n-XX:MaxDirectMemorySize=64m";
         try (ServerProcess doctor = ServerProcess.start(options, temporary, "doctor")) {
-            doctor.awaitEnd();
+            doctor.awaitExit();
             assertThat(doctor.output()).containsPattern("PROBLEM +memory");
         }
     }
 
-    private void garbageOnAPortHurtsNobodyElse(ServerProcess server, Addresses addresses) throws Exception {
+    private void assertToleratesGarbageInput(ServerProcess server, ServerAddresses addresses) throws Exception {
         Random random = new Random(42);
         for (String address : List.of(addresses.controller(), addresses.store(), addresses.http())) {
             for (int size : new int[] {1, 7, 8, 100, 100_000}) {
@@ -301,49 +301,49 @@ final class StandaloneIT {
         }
         assertThat(get("http://" + addresses.http() + "/health").statusCode()).isEqualTo(200);
         try (ServerProcess demo = ServerProcess.start(temporary, "demo", "--controller", addresses.controller())) {
-            assertThat(demo.awaitEnd()).as(demo.toString()).isZero();
+            assertThat(demo.awaitExit()).as(demo.toString()).isZero();
         }
         assertThat(server.errorLines()).noneMatch(line -> line.contains("ERROR"));
     }
 
     @Test
-    void theDemoRunsWithoutAServer() throws Exception {
+    void runsDemoWithoutExternalServer() throws Exception {
         try (ServerProcess demo = ServerProcess.start(temporary, "demo")) {
-            assertThat(demo.awaitEnd()).as(demo.toString()).isZero();
+            assertThat(demo.awaitExit()).as(demo.toString()).isZero();
             assertThat(demo.output()).contains("Every edit came back once", "39,244 edits");
         }
     }
 
     @Test
-    void theDemoFailsWithoutAController() throws Exception {
+    void failsDemoWhenControllerIsUnreachable() throws Exception {
         // Reserve a port without listening on it.
-        try (Socket silent = new Socket()) {
-            silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-            String address = "127.0.0.1:" + silent.getLocalPort();
-            assertRefused(ServerProcess.start(temporary, "demo", "--controller", address), 1, address);
+        try (Socket reserved = new Socket()) {
+            reserved.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            String address = "127.0.0.1:" + reserved.getLocalPort();
+            assertFails(ServerProcess.start(temporary, "demo", "--controller", address), 1, address);
         }
     }
 
     /** Asserts that the command succeeds with the given output and nothing on standard error. */
-    private void assertPrints(String output, Addresses addresses, String... command) throws Exception {
+    private void assertPrints(String output, ServerAddresses addresses, String... command) throws Exception {
         List<String> arguments = new ArrayList<>(Arrays.asList(command));
         arguments.addAll(List.of("--controller", addresses.controller()));
         try (ServerProcess client = ServerProcess.start(temporary, arguments.toArray(new String[0]))) {
-            assertThat(client.awaitEnd()).as(client.toString()).isZero();
+            assertThat(client.awaitExit()).as(client.toString()).isZero();
             assertThat(client.output()).isEqualTo(output);
             assertThat(client.errorLines()).isEmpty();
         }
     }
 
-    private static void assertRefused(ServerProcess server, int exitCode, String... words) throws Exception {
+    private static void assertFails(ServerProcess server, int exitCode, String... fragments) throws Exception {
         try (server) {
-            assertThat(server.awaitEnd()).as(server.toString()).isEqualTo(exitCode);
+            assertThat(server.awaitExit()).as(server.toString()).isEqualTo(exitCode);
             assertThat(server.output()).doesNotContain("READY");
             assertThat(server.errorLines())
                     .singleElement()
                     .asString()
                     .startsWith("headrace: ")
-                    .contains(words);
+                    .contains(fragments);
         }
     }
 

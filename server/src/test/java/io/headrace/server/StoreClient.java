@@ -3,7 +3,7 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.codecs.wire.AppendBlocks;
+import io.headrace.codecs.wire.AppendBlockEncoder;
 import io.headrace.codecs.wire.FrameHeader;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.codecs.wire.WireDecoder;
@@ -48,7 +48,7 @@ final class StoreClient implements AutoCloseable {
 
     /** Appends one event for a writer that was set up with {@code requestId}. */
     void append(UUID writer, long eventNumber, byte[] event, long requestId) throws IOException {
-        write(AppendBlocks.encode(
+        write(AppendBlockEncoder.encode(
                 UnpooledByteBufAllocator.DEFAULT,
                 writer,
                 List.of(Unpooled.wrappedBuffer(event)),

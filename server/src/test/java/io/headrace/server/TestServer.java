@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
-import io.headrace.server.node.Standalone;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.node.StandaloneServer;
+import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import java.net.URI;
 import java.nio.file.Path;
@@ -12,15 +12,15 @@ import java.util.Map;
 /** An in-process standalone server for client tests, with its data in a directory supplied by the test. */
 public final class TestServer implements AutoCloseable {
     private final Map<String, String> options = new HashMap<>();
-    private Server<Addresses> server;
+    private Server<ServerAddresses> server;
 
-    private TestServer(Path data, Map<String, String> more) {
+    private TestServer(Path data, Map<String, String> overrides) {
         options.put("data", data.toString());
         options.put("controller-port", "0");
         options.put("store-port", "0");
         options.put("http-port", "0");
         options.put("watermark-period", "1s");
-        options.putAll(more);
+        options.putAll(overrides);
         server = start();
     }
 
@@ -58,7 +58,7 @@ public final class TestServer implements AutoCloseable {
     public void pause() {
         options.put("controller-port", Integer.toString(port(server.addresses().controller())));
         options.put("store-port", Integer.toString(storePort()));
-        server.end();
+        server.stop();
     }
 
     public void resume() {
@@ -67,11 +67,11 @@ public final class TestServer implements AutoCloseable {
 
     @Override
     public void close() {
-        server.end();
+        server.stop();
     }
 
-    private Server<Addresses> start() {
-        return Standalone.start(Settings.resolve(options, Map.of(), null));
+    private Server<ServerAddresses> start() {
+        return StandaloneServer.start(Settings.resolve(options, Map.of(), null));
     }
 
     private static int port(String address) {

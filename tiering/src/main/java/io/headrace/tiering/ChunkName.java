@@ -27,7 +27,7 @@ public record ChunkName(String name, List<String> segments) {
     static final int MAX_SEGMENT_LENGTH = 200;
     static final int MAX_LENGTH = 800;
 
-    private static final String PLAIN = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
+    private static final String SAFE_CHARACTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
     private static final String HEX = "0123456789ABCDEF";
 
     public ChunkName {
@@ -40,7 +40,7 @@ public record ChunkName(String name, List<String> segments) {
      * @throws StorageException BAD_REQUEST if the name is invalid
      */
     public static ChunkName of(String name) {
-        return new ChunkName(name, escaped("chunk name", name));
+        return new ChunkName(name, escapeSegments("chunk name", name));
     }
 
     /**
@@ -53,9 +53,9 @@ public record ChunkName(String name, List<String> segments) {
             return List.of();
         }
         if (!prefix.endsWith("/")) {
-            throw bad("prefix", prefix, "must be empty or end with /");
+            throw invalidName("prefix", prefix, "must be empty or end with /");
         }
-        return escaped("prefix", prefix.substring(0, prefix.length() - 1));
+        return escapeSegments("prefix", prefix.substring(0, prefix.length() - 1));
     }
 
     /** Returns the storage path: the escaped segments, separated by {@code /}. */
@@ -101,38 +101,40 @@ public record ChunkName(String name, List<String> segments) {
         return escaped.equals(escape(segment.getBytes(StandardCharsets.UTF_8))) ? segment : "";
     }
 
-    private static List<String> escaped(String what, String name) {
+    private static List<String> escapeSegments(String label, String name) {
         List<String> segments = new ArrayList<>();
         int length = -1;
         for (String segment : name.split("/", -1)) {
             if (segment.isEmpty()) {
-                throw bad(what, name, "path segments must not be empty");
+                throw invalidName(label, name, "path segments must not be empty");
             }
-            String escaped = escape(utf8(what, name, segment));
+            String escaped = escape(utf8(label, name, segment));
             if (escaped.length() > MAX_SEGMENT_LENGTH) {
-                throw bad(
-                        what, name, "path segments must be at most " + MAX_SEGMENT_LENGTH + " characters when escaped");
+                throw invalidName(
+                        label,
+                        name,
+                        "path segments must be at most " + MAX_SEGMENT_LENGTH + " characters when escaped");
             }
             segments.add(escaped);
             length += 1 + escaped.length();
         }
         if (segments.size() > MAX_SEGMENTS) {
-            throw bad(what, name, "must have at most " + MAX_SEGMENTS + " path segments");
+            throw invalidName(label, name, "must have at most " + MAX_SEGMENTS + " path segments");
         }
         if (length > MAX_LENGTH) {
-            throw bad(what, name, "must be at most " + MAX_LENGTH + " characters when escaped");
+            throw invalidName(label, name, "must be at most " + MAX_LENGTH + " characters when escaped");
         }
         return segments;
     }
 
-    private static byte[] utf8(String what, String name, String segment) {
+    private static byte[] utf8(String label, String name, String segment) {
         try {
             var bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(segment));
             byte[] utf8 = new byte[bytes.remaining()];
             bytes.get(utf8);
             return utf8;
         } catch (CharacterCodingException e) {
-            throw bad(what, name, "must not contain unpaired surrogates");
+            throw invalidName(label, name, "must not contain unpaired surrogates");
         }
     }
 
@@ -140,7 +142,7 @@ public record ChunkName(String name, List<String> segments) {
         StringBuilder escaped = new StringBuilder(segment.length);
         for (byte b : segment) {
             char c = (char) (b & 0xFF);
-            if (PLAIN.indexOf(c) >= 0 || (c == '.' && !escaped.isEmpty())) {
+            if (SAFE_CHARACTERS.indexOf(c) >= 0 || (c == '.' && !escaped.isEmpty())) {
                 escaped.append(c);
             } else {
                 escaped.append('%').append(HEX.charAt(c >> 4)).append(HEX.charAt(c & 15));
@@ -149,7 +151,8 @@ public record ChunkName(String name, List<String> segments) {
         return escaped.toString();
     }
 
-    private static StorageException bad(String what, String name, String why) {
-        return new StorageException(StorageException.Kind.BAD_REQUEST, "invalid " + what + " \"" + name + "\": " + why);
+    private static StorageException invalidName(String label, String name, String reason) {
+        return new StorageException(
+                StorageException.Kind.BAD_REQUEST, "invalid " + label + " \"" + name + "\": " + reason);
     }
 }

@@ -51,17 +51,17 @@ public final class ChunkStorages {
             }
             schemes.add(provider.scheme());
         }
-        throw StorageAddress.wrong(address, "must begin with " + String.join(": or ", schemes) + ":");
+        throw StorageAddress.invalid(address, "must begin with " + String.join(": or ", schemes) + ":");
     }
 
     private static Path directory(URI address) {
         StorageAddress.parameters(address, Set.of());
         String host = address.getAuthority();
         if (host != null && !host.equals("localhost")) {
-            throw StorageAddress.wrong(address, "file URI must not have a host; use file:///path with three slashes");
+            throw StorageAddress.invalid(address, "file URI must not have a host; use file:///path with three slashes");
         }
         if (address.getPath() == null || !address.getPath().startsWith("/")) {
-            throw StorageAddress.wrong(address, "path must be absolute, as in file:///var/lib/headrace");
+            throw StorageAddress.invalid(address, "path must be absolute, as in file:///var/lib/headrace");
         }
         return Path.of(address.getPath());
     }

@@ -25,10 +25,10 @@ public final class LargeFiles {
      */
     public static void delete(Path file) throws IOException {
         long size = Files.size(file);
-        if (size > PART_BYTES && hasOneName(file) && file.toFile().setWritable(true)) {
+        if (size > PART_BYTES && hasSingleLink(file) && file.toFile().setWritable(true)) {
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-                for (long left = size - PART_BYTES; left > 0; left -= PART_BYTES) {
-                    channel.truncate(left);
+                for (long remaining = size - PART_BYTES; remaining > 0; remaining -= PART_BYTES) {
+                    channel.truncate(remaining);
                     channel.force(true);
                 }
             }
@@ -36,7 +36,7 @@ public final class LargeFiles {
         Files.delete(file);
     }
 
-    private static boolean hasOneName(Path file) throws IOException {
+    private static boolean hasSingleLink(Path file) throws IOException {
         return file.getFileSystem().supportedFileAttributeViews().contains("unix")
                 && Files.getAttribute(file, "unix:nlink").equals(1);
     }

@@ -16,10 +16,10 @@ public final class StorageAddress {
     /**
      * Returns the decoded query parameters.
      *
-     * @param known the supported parameter names
+     * @param supported the supported parameter names
      * @throws StorageException BAD_REQUEST if a parameter is unknown or has no value
      */
-    public static Map<String, String> parameters(URI address, Set<String> known) {
+    public static Map<String, String> parameters(URI address, Set<String> supported) {
         Map<String, String> parameters = new HashMap<>();
         String query = address.getRawQuery();
         if (query == null || query.isEmpty()) {
@@ -28,11 +28,11 @@ public final class StorageAddress {
         for (String parameter : query.split("&", -1)) {
             int equals = parameter.indexOf('=');
             String name = equals < 0 ? parameter : parameter.substring(0, equals);
-            if (equals < 0 || !known.contains(name)) {
-                throw wrong(
+            if (equals < 0 || !supported.contains(name)) {
+                throw invalid(
                         address,
                         "parameter \"" + name + "\" is unknown or has no value; supported parameters: "
-                                + (known.isEmpty() ? "none" : sorted(known)));
+                                + (supported.isEmpty() ? "none" : sorted(supported)));
             }
             parameters.put(name, URLDecoder.decode(parameter.substring(equals + 1), StandardCharsets.UTF_8));
         }
@@ -44,7 +44,7 @@ public final class StorageAddress {
     }
 
     /** Creates the exception for an invalid address. */
-    public static StorageException wrong(URI address, String why) {
-        return new StorageException(Kind.BAD_REQUEST, "invalid storage address \"" + address + "\": " + why);
+    public static StorageException invalid(URI address, String reason) {
+        return new StorageException(Kind.BAD_REQUEST, "invalid storage address \"" + address + "\": " + reason);
     }
 }

@@ -57,7 +57,7 @@ public final class StorageException extends RuntimeException {
     }
 
     /** Creates a CORRUPT failure for a known range of chunk data. */
-    public static StorageException damaged(String message, long from, long to) {
+    public static StorageException corruptRange(String message, long from, long to) {
         return new StorageException(Kind.CORRUPT, message, null, from, to);
     }
 

@@ -5,19 +5,19 @@ package io.headrace.tiering;
  * Timeouts and resource limits for a storage. All values must be at least 1.
  *
  * @param deadlineMillis the timeout for an operation without data, including time spent in the queue
- * @param slowestBytesPerSecond the minimum expected throughput; the timeout is extended by the time needed to transfer
+ * @param minBytesPerSecond the minimum expected throughput; the timeout is extended by the time needed to transfer
  *     the operation's data at this rate
  * @param maxBytesInFlight the maximum memory held by concurrent operations, and therefore by any single operation
  * @param maxWaiting the maximum number of queued operations; further operations are rejected
  * @param workers the maximum number of concurrent operations
  */
 public record StorageOptions(
-        long deadlineMillis, long slowestBytesPerSecond, long maxBytesInFlight, int maxWaiting, int workers) {
+        long deadlineMillis, long minBytesPerSecond, long maxBytesInFlight, int maxWaiting, int workers) {
 
     public static final StorageOptions DEFAULTS = new StorageOptions(30_000, 1 << 20, 256L << 20, 10_000, 16);
 
     public StorageOptions {
-        if (deadlineMillis < 1 || slowestBytesPerSecond < 1 || maxBytesInFlight < 1 || maxWaiting < 1 || workers < 1) {
+        if (deadlineMillis < 1 || minBytesPerSecond < 1 || maxBytesInFlight < 1 || maxWaiting < 1 || workers < 1) {
             throw new IllegalArgumentException("all storage options must be at least 1");
         }
     }
@@ -25,23 +25,23 @@ public record StorageOptions(
     /** Returns the timeout in milliseconds for an operation that transfers the given number of bytes. */
     public long deadlineMillis(long bytes) {
         return deadlineMillis
-                + bytes / slowestBytesPerSecond * 1_000
-                + bytes % slowestBytesPerSecond * 1_000 / slowestBytesPerSecond;
+                + bytes / minBytesPerSecond * 1_000
+                + bytes % minBytesPerSecond * 1_000 / minBytesPerSecond;
     }
 
     public StorageOptions withDeadlineMillis(long millis) {
-        return new StorageOptions(millis, slowestBytesPerSecond, maxBytesInFlight, maxWaiting, workers);
+        return new StorageOptions(millis, minBytesPerSecond, maxBytesInFlight, maxWaiting, workers);
     }
 
     public StorageOptions withMaxBytesInFlight(long bytes) {
-        return new StorageOptions(deadlineMillis, slowestBytesPerSecond, bytes, maxWaiting, workers);
+        return new StorageOptions(deadlineMillis, minBytesPerSecond, bytes, maxWaiting, workers);
     }
 
     public StorageOptions withMaxWaiting(int operations) {
-        return new StorageOptions(deadlineMillis, slowestBytesPerSecond, maxBytesInFlight, operations, workers);
+        return new StorageOptions(deadlineMillis, minBytesPerSecond, maxBytesInFlight, operations, workers);
     }
 
     public StorageOptions withWorkers(int count) {
-        return new StorageOptions(deadlineMillis, slowestBytesPerSecond, maxBytesInFlight, maxWaiting, count);
+        return new StorageOptions(deadlineMillis, minBytesPerSecond, maxBytesInFlight, maxWaiting, count);
     }
 }

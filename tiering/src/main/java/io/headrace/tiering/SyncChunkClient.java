@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  * on failure.
  */
 public final class SyncChunkClient {
-    private static final int PAGE = 1_000;
+    private static final int PAGE_SIZE = 1_000;
 
     private final ChunkStorage storage;
 
@@ -71,7 +71,7 @@ public final class SyncChunkClient {
         String next = null;
         do {
             String from = next;
-            ChunkPage page = await(callback -> storage.list(prefix, from, PAGE, Runnable::run, callback));
+            ChunkPage page = await(callback -> storage.list(prefix, from, PAGE_SIZE, Runnable::run, callback));
             page.chunks().forEach(info -> names.add(info.chunk().substring(prefix.length())));
             next = page.next();
         } while (next != null);

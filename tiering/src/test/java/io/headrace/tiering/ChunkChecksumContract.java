@@ -13,19 +13,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 abstract class ChunkChecksumContract extends ChunkNamingContract {
     @Test
     void readsAnyRangeOfChecksummedChunk() {
-        Chunks chunks = chunks();
-        int first = block(chunks);
-        Chunks.Writer writer = chunks.create(name("a.rec"));
-        writer.write(0, Bytes.of(1, first));
-        writer.write(first, Bytes.of(1, first, 600_000));
+        TestChunkClient chunks = newClient();
+        int first = writeSize(chunks);
+        TestChunkClient.Writer writer = chunks.create(name("a.rec"));
+        writer.write(0, SeededBytes.of(1, first));
+        writer.write(first, SeededBytes.of(1, first, 600_000));
         if (chunks.storage().traits().readableBeforeSeal()) {
-            assertThat(chunks().read(name("a.rec"), 7, 600_000)).isEqualTo(Bytes.of(1, 7, 600_000));
+            assertThat(newClient().read(name("a.rec"), 7, 600_000)).isEqualTo(SeededBytes.of(1, 7, 600_000));
         }
         assertThat(writer.seal()).isEqualTo(first + 600_000);
 
-        Chunks other = chunks();
-        assertThat(other.read(name("a.rec"), first - 3, 300_000)).isEqualTo(Bytes.of(1, first - 3, 300_000));
-        assertThat(other.read(name("a.rec"), 0, first + 600_000)).isEqualTo(Bytes.of(1, first + 600_000));
+        TestChunkClient other = newClient();
+        assertThat(other.read(name("a.rec"), first - 3, 300_000)).isEqualTo(SeededBytes.of(1, first - 3, 300_000));
+        assertThat(other.read(name("a.rec"), 0, first + 600_000)).isEqualTo(SeededBytes.of(1, first + 600_000));
         assertFails(Kind.CORRUPT, () -> other.read(name("a.rec"), first, 600_001));
         assertFails(Kind.NOT_FOUND, () -> other.read(name("b.rec"), 0, 1));
     }
@@ -33,21 +33,21 @@ abstract class ChunkChecksumContract extends ChunkNamingContract {
     @ParameterizedTest
     @ValueSource(ints = {1_000, 6_000_000})
     void mergesChecksummedChunksAndKeepsSources(int size) {
-        Chunks chunks = chunks();
-        chunks.put(name("a.rec"), Bytes.of(1, 500));
-        chunks.put(name("b.rec"), Bytes.of(2, size));
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a.rec"), SeededBytes.of(1, 500));
+        chunks.put(name("b.rec"), SeededBytes.of(2, size));
 
         chunks.merge(name("c.rec"), List.of(new ChunkSlice(name("a.rec"), 400), new ChunkSlice(name("b.rec"), size)));
 
-        assertThat(chunks().read(name("c.rec"), 0, 400 + size))
-                .isEqualTo(Bytes.concat(Bytes.of(1, 400), Bytes.of(2, size)));
+        assertThat(newClient().read(name("c.rec"), 0, 400 + size))
+                .isEqualTo(SeededBytes.concat(SeededBytes.of(1, 400), SeededBytes.of(2, size)));
         assertThat(chunks.exists(name("a.rec"))).isTrue();
     }
 
     @Test
     void rejectsMergeOfUncheckedDataIntoChecksummedChunk() {
-        Chunks chunks = chunks();
-        chunks.put(name("a"), Bytes.of(1, 5));
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a"), SeededBytes.of(1, 5));
         assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("c.rec"), List.of(new ChunkSlice(name("a"), 5))));
     }
 }

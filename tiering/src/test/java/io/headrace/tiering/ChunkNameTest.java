@@ -11,7 +11,7 @@ final class ChunkNameTest {
 
     /** The escaping is a persistent format: all later versions must be able to find existing chunks. */
     @Test
-    void segmentsAreWrittenSo() {
+    void escapesPathSegments() {
         assertThat(ChunkName.of("segments-3/e12/Az09-_.x").segments()).containsExactly("segments-3", "e12", "Az09-_.x");
         assertThat(ChunkName.of("..").path()).isEqualTo("%2E.");
         assertThat(ChunkName.of("./.a/a.").path()).isEqualTo("%2E/%2Ea/a.");
@@ -25,7 +25,7 @@ final class ChunkNameTest {
     }
 
     @Test
-    void whatIsWrittenOtherwiseIsNoSegment() {
+    void rejectsNonCanonicalEscaping() {
         for (String foreign :
                 List.of("", ".", "..", ".a", "a b", "%", "%2", "%2e", "%41", "%GG", "%2E%2E", "%FF", "\u00e9")) {
             assertThat(ChunkName.unescape(foreign)).as(foreign).isEmpty();
@@ -33,7 +33,7 @@ final class ChunkNameTest {
     }
 
     @Test
-    void anySegmentComesBack() {
+    void roundTripsRandomSegments() {
         Random random = new Random(1);
         for (int i = 0; i < 2_000; i++) {
             String segment = random.ints(1 + random.nextInt(15), 0, i % 2 == 0 ? 128 : 0x11000)
@@ -49,13 +49,13 @@ final class ChunkNameTest {
     }
 
     @Test
-    void lengthsAreThoseOfTheEscapedForm() {
-        assertThat(Outcome.of(() -> ChunkName.of("#".repeat(66)))).isNull();
-        assertThat(Outcome.of(() -> ChunkName.of("#".repeat(67)))).isEqualTo(StorageException.Kind.BAD_REQUEST);
+    void appliesLengthLimitsAfterEscaping() {
+        assertThat(StorageOutcome.of(() -> ChunkName.of("#".repeat(66)))).isNull();
+        assertThat(StorageOutcome.of(() -> ChunkName.of("#".repeat(67)))).isEqualTo(StorageException.Kind.BAD_REQUEST);
         String hundred = "x".repeat(99) + "/";
-        assertThat(Outcome.of(() -> ChunkName.of(hundred.repeat(7) + "x".repeat(100))))
+        assertThat(StorageOutcome.of(() -> ChunkName.of(hundred.repeat(7) + "x".repeat(100))))
                 .isNull();
-        assertThat(Outcome.of(() -> ChunkName.of(hundred.repeat(7) + "x".repeat(101))))
+        assertThat(StorageOutcome.of(() -> ChunkName.of(hundred.repeat(7) + "x".repeat(101))))
                 .isEqualTo(StorageException.Kind.BAD_REQUEST);
     }
 }

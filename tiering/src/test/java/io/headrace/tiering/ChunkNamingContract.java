@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Test;
 /** {@link ChunkStorage} contract tests for naming, lookup, deletion and listing. */
 abstract class ChunkNamingContract extends ChunkWritingContract {
     @Test
-    void nothingIsReadBeyondTheEnd() {
-        Chunks chunks = chunks();
-        chunks.put(name("a"), Bytes.of(1, 100));
+    void rejectsOutOfRangeReads() {
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a"), SeededBytes.of(1, 100));
         assertFails(Kind.INVALID_OFFSET, () -> chunks.read(name("a"), 0, 101));
         assertFails(Kind.INVALID_OFFSET, () -> chunks.read(name("a"), 100, 1));
         assertFails(Kind.INVALID_OFFSET, () -> chunks.read(name("a"), 1L << 40, 10));
@@ -27,41 +27,41 @@ abstract class ChunkNamingContract extends ChunkWritingContract {
     }
 
     @Test
-    void whatIsMissingIsNotFound() {
-        Chunks chunks = chunks();
+    void reportsMissingChunkAsNotFound() {
+        TestChunkClient chunks = newClient();
         assertThat(chunks.exists(name("a"))).isFalse();
         assertFails(Kind.NOT_FOUND, () -> chunks.length(name("a")));
         assertFails(Kind.NOT_FOUND, () -> chunks.read(name("a"), 0, 1));
         assertFails(Kind.NOT_FOUND, () -> chunks.seal(name("a")));
-        chunks.put(name("b/c"), Bytes.of(1, 1));
+        chunks.put(name("b/c"), SeededBytes.of(1, 1));
         assertThat(chunks.exists(name("b"))).isFalse();
         assertFails(Kind.NOT_FOUND, () -> chunks.length(name("b")));
         assertFails(Kind.NOT_FOUND, () -> chunks.read(name("b"), 0, 1));
         chunks.delete(name("b"));
-        assertThat(chunks.read(name("b/c"), 0, 1)).isEqualTo(Bytes.of(1, 1));
+        assertThat(chunks.read(name("b/c"), 0, 1)).isEqualTo(SeededBytes.of(1, 1));
     }
 
     /** Asserts that a name cannot be both a chunk and a directory. Applies to file-based backends. */
-    protected final void assertThatNothingIsBelowAChunk() {
-        Chunks chunks = chunks();
-        chunks.put(name("a/b"), Bytes.of(1, 1));
+    protected final void assertChunkCannotBeDirectory() {
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a/b"), SeededBytes.of(1, 1));
         assertThat(chunks.exists(name("a/b/c"))).isFalse();
         assertFails(Kind.NOT_FOUND, () -> chunks.read(name("a/b/c"), 0, 1));
         assertThat(chunks.list(name("a/b/"), 10)).isEmpty();
         chunks.delete(name("a/b/c"));
         chunks.delete(name("a"));
-        assertFails(Kind.BAD_REQUEST, () -> chunks.put(name("a/b/c"), Bytes.of(1, 1)));
+        assertFails(Kind.BAD_REQUEST, () -> chunks.put(name("a/b/c"), SeededBytes.of(1, 1)));
         assertFails(Kind.BAD_REQUEST, () -> chunks.create(name("a/b/c")));
-        assertFails(Kind.BAD_REQUEST, () -> chunks.put(name("a"), Bytes.of(1, 1)));
+        assertFails(Kind.BAD_REQUEST, () -> chunks.put(name("a"), SeededBytes.of(1, 1)));
         assertFails(Kind.BAD_REQUEST, () -> chunks.create(name("a")));
-        assertThat(chunks.read(name("a/b"), 0, 1)).isEqualTo(Bytes.of(1, 1));
+        assertThat(chunks.read(name("a/b"), 0, 1)).isEqualTo(SeededBytes.of(1, 1));
     }
 
     @Test
-    void badNamesAreRefused() {
-        Chunks chunks = chunks();
+    void rejectsInvalidNames() {
+        TestChunkClient chunks = newClient();
         for (String bad : List.of("", "/", "/a", "a/", "a//b", "x".repeat(201), "a/".repeat(16) + "a", "\ud800")) {
-            assertFails(Kind.BAD_REQUEST, () -> chunks.put(bad, Bytes.of(1, 1)));
+            assertFails(Kind.BAD_REQUEST, () -> chunks.put(bad, SeededBytes.of(1, 1)));
             assertFails(Kind.BAD_REQUEST, () -> chunks.create(bad));
             assertFails(Kind.BAD_REQUEST, () -> chunks.read(bad, 0, 1));
             assertFails(Kind.BAD_REQUEST, () -> chunks.length(bad));
@@ -76,8 +76,8 @@ abstract class ChunkNamingContract extends ChunkWritingContract {
     }
 
     @Test
-    void strangeNamesStayApartAndComeBack() {
-        Chunks chunks = chunks();
+    void roundTripsNamesWithSpecialCharacters() {
+        TestChunkClient chunks = newClient();
         List<String> names = Stream.of(
                         "...",
                         "./here",
@@ -96,10 +96,10 @@ abstract class ChunkNamingContract extends ChunkWritingContract {
                 .map(this::name)
                 .toList();
         for (int i = 0; i < names.size(); i++) {
-            chunks.put(names.get(i), Bytes.of(i, 10 + i));
+            chunks.put(names.get(i), SeededBytes.of(i, 10 + i));
         }
         for (int i = 0; i < names.size(); i++) {
-            assertThat(chunks.read(names.get(i), 0, 10 + i)).isEqualTo(Bytes.of(i, 10 + i));
+            assertThat(chunks.read(names.get(i), 0, 10 + i)).isEqualTo(SeededBytes.of(i, 10 + i));
         }
         assertThat(chunks.list(directory + "/", 5))
                 .extracting(ChunkInfo::chunk)
@@ -107,11 +107,11 @@ abstract class ChunkNamingContract extends ChunkWritingContract {
     }
 
     @Test
-    void deletingCanBeRepeated() {
-        Chunks chunks = chunks();
-        chunks.put(name("x/a"), Bytes.of(1, 10));
-        Chunks.Writer writer = chunks.create(name("x/b"));
-        writer.write(0, Bytes.of(2, block(chunks)));
+    void deletesIdempotently() {
+        TestChunkClient chunks = newClient();
+        chunks.put(name("x/a"), SeededBytes.of(1, 10));
+        TestChunkClient.Writer writer = chunks.create(name("x/b"));
+        writer.write(0, SeededBytes.of(2, writeSize(chunks)));
         for (int i = 0; i < 2; i++) {
             chunks.delete(name("x/a"));
             chunks.delete(name("x/b"));
@@ -121,32 +121,32 @@ abstract class ChunkNamingContract extends ChunkWritingContract {
         writer.close();
         assertThat(chunks.list(directory + "/", 10)).isEmpty();
         assertFails(Kind.NOT_FOUND, () -> chunks.read(name("x/a"), 0, 1));
-        chunks.put(name("x/c"), Bytes.of(3, 10));
-        assertThat(chunks.read(name("x/c"), 0, 10)).isEqualTo(Bytes.of(3, 10));
+        chunks.put(name("x/c"), SeededBytes.of(3, 10));
+        assertThat(chunks.read(name("x/c"), 0, 10)).isEqualTo(SeededBytes.of(3, 10));
     }
 
     @Test
-    void chunksComeAndGoInOneDirectoryAtTheSameTime() {
-        List<Chunks> clients = List.of(chunks(), chunks());
-        List<CompletableFuture<Done>> ends = new ArrayList<>();
+    void createsAndDeletesConcurrentlyInSameDirectory() {
+        List<TestChunkClient> clients = List.of(newClient(), newClient());
+        List<CompletableFuture<Done>> results = new ArrayList<>();
         for (int i = 0; i < 60; i++) {
-            Chunks client = clients.get(i % 2);
+            TestChunkClient client = clients.get(i % 2);
             String chunk = name("deep/er/" + i);
-            ends.add(client.putting(chunk, Bytes.of(i, 100))
+            results.add(client.putAsync(chunk, SeededBytes.of(i, 100))
                     .thenCompose(done ->
                             client.<Done>call(callback -> client.storage().delete(chunk, loop, callback))));
         }
-        ends.forEach(Chunks::await);
+        results.forEach(TestChunkClient::await);
         assertThat(clients.get(0).list(directory + "/", 10)).isEmpty();
     }
 
     @Test
-    void listingsHavePages() {
-        Chunks chunks = chunks();
+    void paginatesListings() {
+        TestChunkClient chunks = newClient();
         Map<String, Long> expected = new TreeMap<>();
         for (int i = 0; i < 25; i++) {
             String chunk = name((i % 5) + "/" + (i % 2 == 0 ? "sub/" : "") + "chunk-" + i);
-            chunks.put(chunk, Bytes.of(1, i));
+            chunks.put(chunk, SeededBytes.of(1, i));
             expected.put(chunk, (long) i);
         }
         for (int limit : List.of(1, 7, 24, 25, 1_000)) {
@@ -170,10 +170,10 @@ abstract class ChunkNamingContract extends ChunkWritingContract {
     }
 
     @Test
-    void aListingGoesOnWhereAChunkWasDeleted() {
-        Chunks chunks = chunks();
+    void resumesListingAfterDeletedChunk() {
+        TestChunkClient chunks = newClient();
         for (int i = 0; i < 10; i++) {
-            chunks.put(name("d" + i / 2 + "/c" + i), Bytes.of(1, 1));
+            chunks.put(name("d" + i / 2 + "/c" + i), SeededBytes.of(1, 1));
         }
         ChunkPage page = chunks.page(directory + "/", null, 3);
         List<String> names =

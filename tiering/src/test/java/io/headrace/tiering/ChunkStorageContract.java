@@ -23,20 +23,20 @@ public abstract class ChunkStorageContract extends ChunkChecksumContract {
     private static final int MIB = 1 << 20;
 
     @Test
-    void chunksCanBeMerged() {
-        Chunks chunks = chunks();
+    void mergesChunks() {
+        TestChunkClient chunks = newClient();
         assumeThat(chunks.storage().traits().merges()).isTrue();
-        int unit = block(chunks);
+        int unit = writeSize(chunks);
         int[] lengths = {1_000, unit + unit / 4, 0, 100, unit / 2, unit, 7};
-        int[] counted = {1_000, unit + unit / 4 - 5, 0, 99, unit / 2, unit, 0};
+        int[] sliceLengths = {1_000, unit + unit / 4 - 5, 0, 99, unit / 2, unit, 0};
         List<ChunkSlice> sources = new ArrayList<>();
         byte[][] parts = new byte[lengths.length][];
         for (int i = 0; i < lengths.length; i++) {
-            chunks.put(name("source #" + i), Bytes.of(i, lengths[i]));
-            sources.add(new ChunkSlice(name("source #" + i), counted[i]));
-            parts[i] = Bytes.of(i, counted[i]);
+            chunks.put(name("source #" + i), SeededBytes.of(i, lengths[i]));
+            sources.add(new ChunkSlice(name("source #" + i), sliceLengths[i]));
+            parts[i] = SeededBytes.of(i, sliceLengths[i]);
         }
-        byte[] expected = Bytes.concat(parts);
+        byte[] expected = SeededBytes.concat(parts);
         assertThat(chunks.merge(name("target"), sources)).isEqualTo(expected.length);
         assertThat(chunks.read(name("target"), 0, expected.length)).isEqualTo(expected);
         assertThat(chunks.length(name("target"))).isEqualTo(expected.length);
@@ -45,30 +45,30 @@ public abstract class ChunkStorageContract extends ChunkChecksumContract {
             assertThat(chunks.exists(source.chunk())).isNotEqualTo(consumed);
         }
         // Retry as if the response had been lost, then attempt a different merge with the same target name.
-        assertThat(chunks().merge(name("target"), sources)).isEqualTo(expected.length);
-        chunks.put(name("other"), Bytes.of(9, 50));
+        assertThat(newClient().merge(name("target"), sources)).isEqualTo(expected.length);
+        chunks.put(name("other"), SeededBytes.of(9, 50));
         assertFails(
                 Kind.ALREADY_EXISTS, () -> chunks.merge(name("target"), List.of(new ChunkSlice(name("other"), 50))));
         assertThat(chunks.read(name("target"), 0, expected.length)).isEqualTo(expected);
     }
 
     @Test
-    void mergingNothingMakesAnEmptyChunk() {
-        Chunks chunks = chunks();
+    void mergesEmptySliceIntoEmptyChunk() {
+        TestChunkClient chunks = newClient();
         assumeThat(chunks.storage().traits().merges()).isTrue();
-        chunks.put(name("a"), Bytes.of(1, 10));
+        chunks.put(name("a"), SeededBytes.of(1, 10));
         assertThat(chunks.merge(name("empty"), List.of(new ChunkSlice(name("a"), 0))))
                 .isZero();
         assertThat(chunks.length(name("empty"))).isZero();
     }
 
     @Test
-    void whatCannotBeMergedIsRefused() {
-        Chunks chunks = chunks();
+    void rejectsInvalidMerges() {
+        TestChunkClient chunks = newClient();
         assumeThat(chunks.storage().traits().merges()).isTrue();
-        chunks.put(name("a"), Bytes.of(1, 10));
-        chunks.put(name("b"), Bytes.of(2, 10));
-        chunks.put(name("x/c"), Bytes.of(3, 10));
+        chunks.put(name("a"), SeededBytes.of(1, 10));
+        chunks.put(name("b"), SeededBytes.of(2, 10));
+        chunks.put(name("x/c"), SeededBytes.of(3, 10));
         ChunkSlice a = new ChunkSlice(name("a"), 10);
         assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("t"), List.of()));
         assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("t"), List.of(a, a)));
@@ -77,45 +77,45 @@ public abstract class ChunkStorageContract extends ChunkChecksumContract {
         assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("t"), List.of(a, new ChunkSlice(name("b"), -1))));
         assertFails(Kind.NOT_FOUND, () -> chunks.merge(name("t"), List.of(a, new ChunkSlice(name("none"), 1))));
         assertFails(Kind.INVALID_OFFSET, () -> chunks.merge(name("t"), List.of(a, new ChunkSlice(name("b"), 11))));
-        assertThat(chunks.read(name("a"), 0, 10)).isEqualTo(Bytes.of(1, 10));
-        assertThat(chunks.read(name("b"), 0, 10)).isEqualTo(Bytes.of(2, 10));
+        assertThat(chunks.read(name("a"), 0, 10)).isEqualTo(SeededBytes.of(1, 10));
+        assertThat(chunks.read(name("b"), 0, 10)).isEqualTo(SeededBytes.of(2, 10));
         assertThat(chunks.exists(name("t"))).isFalse();
     }
 
     @Test
-    void manyReadAndWriteAtTheSameTime() {
-        Chunks chunks = chunks();
+    void supportsConcurrentReadsAndWrites() {
+        TestChunkClient chunks = newClient();
         int length = 3 * MIB;
-        chunks.put(name("read"), Bytes.of(1, length));
+        chunks.put(name("read"), SeededBytes.of(1, length));
         List<CompletableFuture<Done>> puts = IntStream.range(0, 20)
-                .mapToObj(i -> chunks.putting(name("put-" + i), Bytes.of(i, 50_000)))
+                .mapToObj(i -> chunks.putAsync(name("put-" + i), SeededBytes.of(i, 50_000)))
                 .toList();
         Random random = new Random(1);
         List<CompletableFuture<Void>> reads = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             int offset = random.nextInt(length - 100_000);
-            reads.add(chunks.reading(name("read"), offset, 100_000)
-                    .thenAccept(bytes -> assertThat(bytes).isEqualTo(Bytes.of(1, offset, 100_000))));
+            reads.add(chunks.readAsync(name("read"), offset, 100_000)
+                    .thenAccept(bytes -> assertThat(bytes).isEqualTo(SeededBytes.of(1, offset, 100_000))));
         }
-        puts.forEach(Chunks::await);
-        reads.forEach(Chunks::await);
+        puts.forEach(TestChunkClient::await);
+        reads.forEach(TestChunkClient::await);
         for (int i = 0; i < 20; i++) {
-            assertThat(chunks.read(name("put-" + i), 0, 50_000)).isEqualTo(Bytes.of(i, 50_000));
+            assertThat(chunks.read(name("put-" + i), 0, 50_000)).isEqualTo(SeededBytes.of(i, 50_000));
         }
     }
 
     @Test
-    void randomOperationsAgreeWithAModel() {
-        Chunks chunks = chunks();
+    void matchesModelUnderRandomOperations() {
+        TestChunkClient chunks = newClient();
         for (long seed = 1; seed <= 2; seed++) {
-            new ModelRun(chunks, name("seed-" + seed), seed).run(50);
+            new ChunkStorageModelChecker(chunks, name("seed-" + seed), seed).run(50);
         }
     }
 
     @Test
-    void aKilledWriterLeavesWhatItHasAcknowledged() throws IOException {
-        Chunks chunks = chunks();
-        int block = chunks.storage().traits().readableBeforeSeal() ? 50_000 : block(chunks);
+    void preservesAcknowledgedDataAfterWriterCrash() throws IOException {
+        TestChunkClient chunks = newClient();
+        int block = chunks.storage().traits().readableBeforeSeal() ? 50_000 : writeSize(chunks);
         long acknowledged;
         try (WriterProcess writer = WriterProcess.start(address(), name("a"), block, properties())) {
             writer.awaitAcknowledged(3L * block);
@@ -124,17 +124,17 @@ public abstract class ChunkStorageContract extends ChunkChecksumContract {
         if (!chunks.storage().traits().readableBeforeSeal()) {
             assertThat(chunks.exists(name("a"))).isFalse();
             chunks.delete(name("a"));
-            chunks.put(name("a"), Bytes.of(5, 5));
-            assertThat(chunks.read(name("a"), 0, 5)).isEqualTo(Bytes.of(5, 5));
+            chunks.put(name("a"), SeededBytes.of(5, 5));
+            assertThat(chunks.read(name("a"), 0, 5)).isEqualTo(SeededBytes.of(5, 5));
             return;
         }
         assertThat(chunks.length(name("a"))).isGreaterThanOrEqualTo(acknowledged);
-        assertThat(chunks.read(name("a"), 0, (int) acknowledged)).isEqualTo(Bytes.of(0, (int) acknowledged));
+        assertThat(chunks.read(name("a"), 0, (int) acknowledged)).isEqualTo(SeededBytes.of(0, (int) acknowledged));
         assertFails(Kind.ALREADY_EXISTS, () -> chunks.create(name("a")));
         assertFails(Kind.ALREADY_EXISTS, () -> chunks.put(name("a"), new byte[0]));
 
         assertThat(chunks.seal(name("a"))).isGreaterThanOrEqualTo(acknowledged);
-        assertThat(chunks.read(name("a"), 0, (int) acknowledged)).isEqualTo(Bytes.of(0, (int) acknowledged));
+        assertThat(chunks.read(name("a"), 0, (int) acknowledged)).isEqualTo(SeededBytes.of(0, (int) acknowledged));
         assertThat(chunks.merge(name("merged"), List.of(new ChunkSlice(name("a"), acknowledged - 1))))
                 .isEqualTo(acknowledged - 1);
         assertThat(chunks.length(name("merged"))).isEqualTo(acknowledged - 1);
@@ -143,54 +143,54 @@ public abstract class ChunkStorageContract extends ChunkChecksumContract {
     }
 
     @Test
-    void aFullStorageSaysSo() throws IOException {
-        Chunks chunks = chunks(small());
-        assertFails(Kind.FULL, () -> chunks.put(name("put"), Bytes.of(1, 4 * MIB)));
+    void reportsFullStorage() throws IOException {
+        TestChunkClient chunks = newClient(openSmallStorage());
+        assertFails(Kind.FULL, () -> chunks.put(name("put"), SeededBytes.of(1, 4 * MIB)));
         if (!chunks.storage().traits().readableBeforeSeal()) {
             return;
         }
         assertThat(chunks.exists(name("put"))).isFalse();
-        Chunks.Writer writer = chunks.create(name("a"));
+        TestChunkClient.Writer writer = chunks.create(name("a"));
         assertFails(Kind.FULL, () -> {
             for (int i = 0; i < 40; i++) {
-                writer.write(writer.length(), Bytes.of(1, writer.length(), MIB / 8));
+                writer.write(writer.length(), SeededBytes.of(1, writer.length(), MIB / 8));
             }
         });
         long length = writer.length();
-        assertFails(Kind.FULL, () -> writer.write(length, Bytes.of(1, 1)));
+        assertFails(Kind.FULL, () -> writer.write(length, SeededBytes.of(1, 1)));
         if (length > 0) {
-            assertThat(chunks.read(name("a"), 0, (int) length)).isEqualTo(Bytes.of(1, (int) length));
+            assertThat(chunks.read(name("a"), 0, (int) length)).isEqualTo(SeededBytes.of(1, (int) length));
         }
     }
 
     @Test
-    void aStorageThatDoesNotAnswerFailsEachCallInTime() throws IOException {
+    void timesOutWhenStorageIsUnresponsive() throws IOException {
         StorageOptions options = StorageOptions.DEFAULTS.withDeadlineMillis(500).withWorkers(2);
-        Chunks chunks = chunks(silent(options));
-        List<CompletableFuture<?>> answers = new ArrayList<>();
-        ByteBuf bytes = Chunks.buffer(new byte[10]);
-        answers.add(chunks.<Done>call(callback -> chunks.storage().put("a", bytes, loop, callback)));
-        answers.add(chunks.<ChunkWriter>call(callback -> chunks.storage().create("a", loop, callback)));
-        answers.add(chunks.<Long>call(callback -> chunks.storage().length("a", loop, callback)));
-        answers.add(chunks.<Done>call(callback -> chunks.storage().delete("a", loop, callback)));
-        answers.add(chunks.<ChunkPage>call(callback -> chunks.storage().list("", null, 10, loop, callback)));
-        answers.add(chunks.reading("a", 0, 10));
-        for (CompletableFuture<?> answer : answers) {
-            assertThat(Outcome.of(answer)).isEqualTo(Kind.UNAVAILABLE);
+        TestChunkClient chunks = newClient(openUnresponsiveStorage(options));
+        List<CompletableFuture<?>> results = new ArrayList<>();
+        ByteBuf bytes = TestChunkClient.buffer(new byte[10]);
+        results.add(chunks.<Done>call(callback -> chunks.storage().put("a", bytes, loop, callback)));
+        results.add(chunks.<ChunkWriter>call(callback -> chunks.storage().create("a", loop, callback)));
+        results.add(chunks.<Long>call(callback -> chunks.storage().length("a", loop, callback)));
+        results.add(chunks.<Done>call(callback -> chunks.storage().delete("a", loop, callback)));
+        results.add(chunks.<ChunkPage>call(callback -> chunks.storage().list("", null, 10, loop, callback)));
+        results.add(chunks.readAsync("a", 0, 10));
+        for (CompletableFuture<?> result : results) {
+            assertThat(StorageOutcome.of(result)).isEqualTo(Kind.UNAVAILABLE);
         }
     }
 
     @Test
-    void closingFailsWhatIsUnderWay() throws IOException {
-        ChunkStorage storage = silent(StorageOptions.DEFAULTS.withWorkers(1));
-        Chunks chunks = chunks(storage);
-        List<CompletableFuture<byte[]>> answers =
-                Stream.generate(() -> chunks.reading("a", 0, 10)).limit(3).toList();
-        Chunks.await(chunks.<Done>call(callback -> callback.done(Done.DONE)));
+    void failsInFlightOperationsOnClose() throws IOException {
+        ChunkStorage storage = openUnresponsiveStorage(StorageOptions.DEFAULTS.withWorkers(1));
+        TestChunkClient chunks = newClient(storage);
+        List<CompletableFuture<byte[]>> results =
+                Stream.generate(() -> chunks.readAsync("a", 0, 10)).limit(3).toList();
+        TestChunkClient.await(chunks.<Done>call(callback -> callback.done(Done.DONE)));
         storage.close();
-        for (CompletableFuture<byte[]> answer : answers) {
-            assertThat(Outcome.of(answer)).isEqualTo(Kind.UNAVAILABLE);
+        for (CompletableFuture<byte[]> result : results) {
+            assertThat(StorageOutcome.of(result)).isEqualTo(Kind.UNAVAILABLE);
         }
-        assertThat(Outcome.of(chunks.reading("a", 0, 10))).isEqualTo(Kind.UNAVAILABLE);
+        assertThat(StorageOutcome.of(chunks.readAsync("a", 0, 10))).isEqualTo(Kind.UNAVAILABLE);
     }
 }

@@ -32,10 +32,10 @@ abstract class ChunkStorageFixture {
     }
 
     /** Opens a separate storage with a capacity of about 1 MiB. */
-    protected abstract ChunkStorage small() throws IOException;
+    protected abstract ChunkStorage openSmallStorage() throws IOException;
 
     /** Opens a storage whose backend never responds. */
-    protected abstract ChunkStorage silent(StorageOptions options) throws IOException;
+    protected abstract ChunkStorage openUnresponsiveStorage(StorageOptions options) throws IOException;
 
     @AfterEach
     final void closeStorages() {
@@ -44,13 +44,13 @@ abstract class ChunkStorageFixture {
     }
 
     /** Opens a new storage client. */
-    protected final Chunks chunks() {
-        return chunks(ChunkStorages.open(address(), Chunks.PATIENT));
+    protected final TestChunkClient newClient() {
+        return newClient(ChunkStorages.open(address(), TestChunkClient.LONG_TIMEOUT_OPTIONS));
     }
 
-    protected final Chunks chunks(ChunkStorage storage) {
+    protected final TestChunkClient newClient(ChunkStorage storage) {
         opened.add(storage);
-        return new Chunks(storage, loop);
+        return new TestChunkClient(storage, loop);
     }
 
     protected final String name(String last) {
@@ -58,7 +58,7 @@ abstract class ChunkStorageFixture {
     }
 
     /** Returns a valid size for a non-final write. */
-    static int block(Chunks chunks) {
+    static int writeSize(TestChunkClient chunks) {
         return Math.max(1_000, chunks.storage().traits().minimumWriteBytes());
     }
 
@@ -68,7 +68,7 @@ abstract class ChunkStorageFixture {
                 .isEqualTo(kind));
     }
 
-    static byte[] part(byte[] bytes, long offset, int length) {
+    static byte[] slice(byte[] bytes, long offset, int length) {
         return Arrays.copyOfRange(bytes, (int) offset, (int) offset + length);
     }
 }

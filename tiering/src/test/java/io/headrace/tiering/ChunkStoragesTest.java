@@ -14,7 +14,7 @@ final class ChunkStoragesTest {
     Path temporary;
 
     @Test
-    void addressesOfDirectoriesAreOpened() {
+    void opensFileAddresses() {
         for (String address : new String[] {
             temporary.resolve("a").toUri().toString(),
             "file:" + temporary.resolve("a"),
@@ -27,19 +27,19 @@ final class ChunkStoragesTest {
     }
 
     @Test
-    void wrongAddressesAreExplained() {
-        assertExplained("/var/lib/chunks", "must begin with file:");
-        assertExplained("ftp://host/path", "must begin with file:");
-        assertExplained("file://host/path", "three slashes");
-        assertExplained("file:relative", "path must be absolute");
-        assertExplained("file:///tmp/x?workers=3", "supported parameters: none");
+    void rejectsInvalidAddresses() {
+        assertRejected("/var/lib/chunks", "must begin with file:");
+        assertRejected("ftp://host/path", "must begin with file:");
+        assertRejected("file://host/path", "three slashes");
+        assertRejected("file:relative", "path must be absolute");
+        assertRejected("file:///tmp/x?workers=3", "supported parameters: none");
     }
 
-    private static void assertExplained(String address, String explanation) {
+    private static void assertRejected(String address, String expectedMessage) {
         assertThatThrownBy(() -> ChunkStorages.open(URI.create(address)).close())
                 .isInstanceOfSatisfying(
                         StorageException.class,
                         e -> assertThat(e.kind()).as(e.getMessage()).isEqualTo(StorageException.Kind.BAD_REQUEST))
-                .hasMessageContaining(explanation);
+                .hasMessageContaining(expectedMessage);
     }
 }

@@ -16,33 +16,33 @@ import org.junit.jupiter.api.Test;
 /** {@link ChunkStorage} contract tests for creating and writing chunks. */
 abstract class ChunkWritingContract extends ChunkStorageFixture {
     @Test
-    void aStorageHasAnIdentity() {
-        Chunks chunks = chunks();
+    void returnsStableIdentity() {
+        TestChunkClient chunks = newClient();
         String identity = chunks.identity();
         assertThat(UUID.fromString(identity)).hasToString(identity);
         assertThat(chunks.identity()).isEqualTo(identity);
-        assertThat(chunks().identity()).isEqualTo(identity);
+        assertThat(newClient().identity()).isEqualTo(identity);
         assertThat(chunks.list("", 1_000)).extracting(ChunkInfo::chunk).doesNotContain(".headrace-chunks");
     }
 
     @Test
-    void whatIsPutIsReadBack() {
-        Chunks chunks = chunks();
-        byte[] bytes = Bytes.of(1, 100_000);
+    void readsDataAfterPut() {
+        TestChunkClient chunks = newClient();
+        byte[] bytes = SeededBytes.of(1, 100_000);
         chunks.put(name("a"), bytes);
 
         assertThat(chunks.length(name("a"))).isEqualTo(bytes.length);
         assertThat(chunks.exists(name("a"))).isTrue();
         assertThat(chunks.read(name("a"), 0, bytes.length)).isEqualTo(bytes);
-        assertThat(chunks.read(name("a"), 77_777, 22_223)).isEqualTo(Bytes.of(1, 77_777, 22_223));
-        assertThat(chunks.read(name("a"), 99_999, 1)).isEqualTo(Bytes.of(1, 99_999, 1));
-        assertThat(chunks().read(name("a"), 5, 5)).isEqualTo(Bytes.of(1, 5, 5));
+        assertThat(chunks.read(name("a"), 77_777, 22_223)).isEqualTo(SeededBytes.of(1, 77_777, 22_223));
+        assertThat(chunks.read(name("a"), 99_999, 1)).isEqualTo(SeededBytes.of(1, 99_999, 1));
+        assertThat(newClient().read(name("a"), 5, 5)).isEqualTo(SeededBytes.of(1, 5, 5));
         assertThat(chunks.seal(name("a"))).isEqualTo(bytes.length);
     }
 
     @Test
-    void anEmptyChunkCanBeMade() {
-        Chunks chunks = chunks();
+    void createsEmptyChunk() {
+        TestChunkClient chunks = newClient();
         chunks.put(name("put"), new byte[0]);
         assertThat(chunks.create(name("created")).seal()).isZero();
 
@@ -54,45 +54,45 @@ abstract class ChunkWritingContract extends ChunkStorageFixture {
     }
 
     @Test
-    void aChunkIsNeverReplaced() {
-        Chunks chunks = chunks();
-        chunks.put(name("a"), Bytes.of(1, 10));
+    void neverOverwritesChunk() {
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a"), SeededBytes.of(1, 10));
 
-        assertFails(Kind.ALREADY_EXISTS, () -> chunks.put(name("a"), Bytes.of(2, 20)));
+        assertFails(Kind.ALREADY_EXISTS, () -> chunks.put(name("a"), SeededBytes.of(2, 20)));
         assertFails(Kind.ALREADY_EXISTS, () -> chunks.create(name("a")));
-        assertFails(Kind.ALREADY_EXISTS, () -> chunks().put(name("a"), new byte[0]));
-        assertThat(chunks.read(name("a"), 0, 10)).isEqualTo(Bytes.of(1, 10));
+        assertFails(Kind.ALREADY_EXISTS, () -> newClient().put(name("a"), new byte[0]));
+        assertThat(chunks.read(name("a"), 0, 10)).isEqualTo(SeededBytes.of(1, 10));
     }
 
     @Test
-    void whatIsWrittenIsReadBack() {
-        Chunks chunks = chunks();
-        Chunks.Writer writer = chunks.create(name("a"));
-        int block = block(chunks);
+    void readsAppendedData() {
+        TestChunkClient chunks = newClient();
+        TestChunkClient.Writer writer = chunks.create(name("a"));
+        int block = writeSize(chunks);
         assertThat(writer.length()).isZero();
-        assertThat(writer.write(0, Bytes.of(1, 0, block))).isEqualTo(block);
-        assertThat(writer.write(block, Bytes.of(1, block, block))).isEqualTo(2L * block);
-        assertThat(writer.write(2L * block, Bytes.of(1, 2L * block, 1))).isEqualTo(2L * block + 1);
+        assertThat(writer.write(0, SeededBytes.of(1, 0, block))).isEqualTo(block);
+        assertThat(writer.write(block, SeededBytes.of(1, block, block))).isEqualTo(2L * block);
+        assertThat(writer.write(2L * block, SeededBytes.of(1, 2L * block, 1))).isEqualTo(2L * block + 1);
         assertThat(writer.length()).isEqualTo(2L * block + 1);
         assertThat(writer.seal()).isEqualTo(2L * block + 1);
 
         assertThat(chunks.length(name("a"))).isEqualTo(2L * block + 1);
-        assertThat(chunks.read(name("a"), 0, 2 * block + 1)).isEqualTo(Bytes.of(1, 2 * block + 1));
-        assertThat(chunks().seal(name("a"))).isEqualTo(2L * block + 1);
+        assertThat(chunks.read(name("a"), 0, 2 * block + 1)).isEqualTo(SeededBytes.of(1, 2 * block + 1));
+        assertThat(newClient().seal(name("a"))).isEqualTo(2L * block + 1);
     }
 
     @Test
-    void whatIsAcknowledgedCanBeReadAtOnce() {
-        Chunks chunks = chunks();
+    void readsAcknowledgedDataImmediately() {
+        TestChunkClient chunks = newClient();
         assumeThat(chunks.storage().traits().readableBeforeSeal()).isTrue();
-        Chunks.Writer writer = chunks.create(name("a"));
-        assertThat(chunks().length(name("a"))).isZero();
+        TestChunkClient.Writer writer = chunks.create(name("a"));
+        assertThat(newClient().length(name("a"))).isZero();
         long length = 0;
         for (int i = 0; i < 20; i++) {
-            length = writer.write(length, Bytes.of(1, length, 100_000));
-            Chunks other = chunks();
+            length = writer.write(length, SeededBytes.of(1, length, 100_000));
+            TestChunkClient other = newClient();
             assertThat(other.length(name("a"))).isEqualTo(length);
-            assertThat(other.read(name("a"), length - 150, 150)).isEqualTo(Bytes.of(1, length - 150, 150));
+            assertThat(other.read(name("a"), length - 150, 150)).isEqualTo(SeededBytes.of(1, length - 150, 150));
             assertFails(Kind.INVALID_OFFSET, () -> other.read(name("a"), writer.length(), 1));
         }
         writer.close();
@@ -101,11 +101,11 @@ abstract class ChunkWritingContract extends ChunkStorageFixture {
     }
 
     @Test
-    void nothingExistsBeforeItIsSealedWhereItCannotBeRead() {
-        Chunks chunks = chunks();
+    void hidesOpenChunkUnlessReadableBeforeSeal() {
+        TestChunkClient chunks = newClient();
         assumeThat(chunks.storage().traits().readableBeforeSeal()).isFalse();
-        Chunks.Writer writer = chunks.create(name("a"));
-        writer.write(0, Bytes.of(1, block(chunks)));
+        TestChunkClient.Writer writer = chunks.create(name("a"));
+        writer.write(0, SeededBytes.of(1, writeSize(chunks)));
         assertThat(chunks.exists(name("a"))).isFalse();
         assertThat(chunks.list(directory + "/", 10)).isEmpty();
         writer.close();
@@ -113,43 +113,43 @@ abstract class ChunkWritingContract extends ChunkStorageFixture {
     }
 
     @Test
-    void aWriteMustBeginWhereTheChunkEnds() {
-        Chunks chunks = chunks();
-        Chunks.Writer writer = chunks.create(name("a"));
-        int block = block(chunks);
-        assertFails(Kind.INVALID_OFFSET, () -> writer.write(1, Bytes.of(1, block)));
+    void rejectsWriteAtWrongOffset() {
+        TestChunkClient chunks = newClient();
+        TestChunkClient.Writer writer = chunks.create(name("a"));
+        int block = writeSize(chunks);
+        assertFails(Kind.INVALID_OFFSET, () -> writer.write(1, SeededBytes.of(1, block)));
         assertFails(Kind.BAD_REQUEST, () -> writer.write(0, new byte[0]));
-        writer.write(0, Bytes.of(1, block));
-        assertFails(Kind.INVALID_OFFSET, () -> writer.write(0, Bytes.of(2, block)));
-        assertFails(Kind.INVALID_OFFSET, () -> writer.write(block + 1L, Bytes.of(2, block)));
-        writer.write(block, Bytes.of(1, block, block));
+        writer.write(0, SeededBytes.of(1, block));
+        assertFails(Kind.INVALID_OFFSET, () -> writer.write(0, SeededBytes.of(2, block)));
+        assertFails(Kind.INVALID_OFFSET, () -> writer.write(block + 1L, SeededBytes.of(2, block)));
+        writer.write(block, SeededBytes.of(1, block, block));
         writer.seal();
-        assertThat(chunks.read(name("a"), 0, 2 * block)).isEqualTo(Bytes.of(1, 2 * block));
+        assertThat(chunks.read(name("a"), 0, 2 * block)).isEqualTo(SeededBytes.of(1, 2 * block));
     }
 
     @Test
-    void aWriterIsCalledOnceAtATimeAndNotAfterItsEnd() {
-        Chunks chunks = chunks();
-        Chunks.Writer writer = chunks.create(name("a"));
-        int block = block(chunks);
-        CompletableFuture<Long> first = writer.writing(0, Bytes.of(1, block));
-        CompletableFuture<Long> second = writer.writing(block, Bytes.of(1, block));
-        assertThat(Chunks.await(first)).isEqualTo(block);
+    void rejectsCallsOnBusySealedOrClosedWriter() {
+        TestChunkClient chunks = newClient();
+        TestChunkClient.Writer writer = chunks.create(name("a"));
+        int block = writeSize(chunks);
+        CompletableFuture<Long> first = writer.writeAsync(0, SeededBytes.of(1, block));
+        CompletableFuture<Long> second = writer.writeAsync(block, SeededBytes.of(1, block));
+        assertThat(TestChunkClient.await(first)).isEqualTo(block);
         // The second call races with the completion of the first.
-        assertThat(Outcome.of(second)).isIn(Kind.BAD_REQUEST, null);
+        assertThat(StorageOutcome.of(second)).isIn(Kind.BAD_REQUEST, null);
         writer.seal();
-        assertFails(Kind.BAD_REQUEST, () -> writer.write(writer.length(), Bytes.of(1, block)));
+        assertFails(Kind.BAD_REQUEST, () -> writer.write(writer.length(), SeededBytes.of(1, block)));
         assertFails(Kind.BAD_REQUEST, writer::seal);
         writer.close();
 
-        Chunks.Writer closed = chunks.create(name("b"));
+        TestChunkClient.Writer closed = chunks.create(name("b"));
         closed.close();
-        assertFails(Kind.BAD_REQUEST, () -> closed.write(0, Bytes.of(1, block)));
+        assertFails(Kind.BAD_REQUEST, () -> closed.write(0, SeededBytes.of(1, block)));
     }
 
     @Test
-    void ofSeveralWhoCreateAChunkOneSucceeds() {
-        List<Chunks> clients = List.of(chunks(), chunks());
+    void allowsExactlyOneConcurrentCreate() {
+        List<TestChunkClient> clients = List.of(newClient(), newClient());
         int length = 1_000;
         List<CompletableFuture<ChunkWriter>> creating = IntStream.range(0, 8)
                 .mapToObj(i -> clients.get(i % 2)
@@ -158,7 +158,7 @@ abstract class ChunkWritingContract extends ChunkStorageFixture {
                 .toList();
         List<CompletableFuture<Long>> sealing = new ArrayList<>();
         for (int i = 0; i < creating.size(); i++) {
-            byte[] bytes = Bytes.of(i, length);
+            byte[] bytes = SeededBytes.of(i, length);
             CompletableFuture<Long> sealed = new CompletableFuture<>();
             sealing.add(sealed);
             var unused =
@@ -174,26 +174,29 @@ abstract class ChunkWritingContract extends ChunkStorageFixture {
             return;
         }
         Callback<Long> seal = Callback.of(sealed::complete, sealed::completeExceptionally);
-        writer.write(0, Chunks.buffer(bytes), Callback.of(length -> writer.seal(seal), sealed::completeExceptionally));
+        writer.write(
+                0,
+                TestChunkClient.buffer(bytes),
+                Callback.of(length -> writer.seal(seal), sealed::completeExceptionally));
     }
 
     @Test
-    void ofSeveralWhoPutAChunkOneSucceeds() {
-        List<Chunks> clients = List.of(chunks(), chunks());
+    void allowsExactlyOneConcurrentPut() {
+        List<TestChunkClient> clients = List.of(newClient(), newClient());
         List<CompletableFuture<Done>> putting = IntStream.range(0, 16)
-                .mapToObj(i -> clients.get(i % 2).putting(name("raced"), Bytes.of(i, 10_000)))
+                .mapToObj(i -> clients.get(i % 2).putAsync(name("raced"), SeededBytes.of(i, 10_000)))
                 .toList();
         assertThatOneSucceeded(putting, clients.get(0), "raced", 10_000);
     }
 
     private <T> void assertThatOneSucceeded(
-            List<CompletableFuture<T>> answers, Chunks chunks, String chunk, int length) {
+            List<CompletableFuture<T>> results, TestChunkClient chunks, String chunk, int length) {
         List<Kind> outcomes = new ArrayList<>();
-        answers.forEach(answer -> outcomes.add(Outcome.of(answer)));
+        results.forEach(result -> outcomes.add(StorageOutcome.of(result)));
         int winner = outcomes.indexOf(null);
         assertThat(winner).isNotNegative();
         assertThat(outcomes).containsOnlyOnce((Kind) null);
         assertThat(outcomes.stream().filter(Objects::nonNull)).containsOnly(Kind.ALREADY_EXISTS);
-        assertThat(chunks.read(name(chunk), 0, length)).isEqualTo(Bytes.of(winner, length));
+        assertThat(chunks.read(name(chunk), 0, length)).isEqualTo(SeededBytes.of(winner, length));
     }
 }

@@ -19,19 +19,19 @@ public final class FaultyChunkStorage implements ChunkStorage {
     /** The type of fault to inject. */
     public enum Fault {
         /** Fails with UNAVAILABLE without executing the call. */
-        NOT_DONE,
+        NOT_EXECUTED,
         /** Executes the call, but reports UNAVAILABLE. */
-        ANSWER_LOST,
+        RESPONSE_LOST,
         /** Fails with FULL without executing the call. Calls that use no space fail with UNAVAILABLE. */
         FULL,
         /** Executes the call and delays the result by 500 ms. */
-        LATE
+        DELAYED
     }
 
-    private static final Executor LATER = CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS);
+    private static final Executor DELAYED_EXECUTOR = CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS);
 
-    private final ChunkStorage real;
-    private final int every;
+    private final ChunkStorage delegate;
+    private final int interval;
     private final Fault fault;
     private final AtomicInteger calls = new AtomicInteger();
     private final AtomicInteger failures = new AtomicInteger();
@@ -39,11 +39,11 @@ public final class FaultyChunkStorage implements ChunkStorage {
     /**
      * Wraps a storage.
      *
-     * @param every injects a fault into every n-th call; 0 disables injection
+     * @param interval injects a fault into every n-th call; 0 disables injection
      */
-    public FaultyChunkStorage(ChunkStorage real, int every, Fault fault) {
-        this.real = real;
-        this.every = every;
+    public FaultyChunkStorage(ChunkStorage delegate, int interval, Fault fault) {
+        this.delegate = delegate;
+        this.interval = interval;
         this.fault = fault;
     }
 
@@ -54,17 +54,23 @@ public final class FaultyChunkStorage implements ChunkStorage {
 
     @Override
     public StorageTraits traits() {
-        return real.traits();
+        return delegate.traits();
     }
 
     @Override
     public void identity(CallbackExecutor executor, Callback<String> identity) {
-        call(executor, identity, callback -> real.identity(executor, callback));
+        call(executor, identity, callback -> delegate.identity(executor, callback));
     }
 
     @Override
     public void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> put) {
-        call(true, executor, put, callback -> real.put(chunk, bytes, executor, callback), bytes::release, done -> {});
+        call(
+                true,
+                executor,
+                put,
+                callback -> delegate.put(chunk, bytes, executor, callback),
+                bytes::release,
+                done -> {});
     }
 
     @Override
@@ -73,7 +79,7 @@ public final class FaultyChunkStorage implements ChunkStorage {
                 true,
                 executor,
                 created,
-                callback -> real.create(
+                callback -> delegate.create(
                         chunk,
                         executor,
                         Callback.of(writer -> callback.done(new FaultyWriter(writer, executor)), callback::failed)),
@@ -87,76 +93,76 @@ public final class FaultyChunkStorage implements ChunkStorage {
                 false,
                 executor,
                 read,
-                callback -> real.read(chunk, offset, into, executor, callback),
+                callback -> delegate.read(chunk, offset, into, executor, callback),
                 into::release,
                 ByteBuf::release);
     }
 
     @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
-        call(executor, length, callback -> real.length(chunk, executor, callback));
+        call(executor, length, callback -> delegate.length(chunk, executor, callback));
     }
 
     @Override
     public void seal(String chunk, CallbackExecutor executor, Callback<Long> sealed) {
-        call(executor, sealed, callback -> real.seal(chunk, executor, callback));
+        call(executor, sealed, callback -> delegate.seal(chunk, executor, callback));
     }
 
     @Override
     public void delete(String chunk, CallbackExecutor executor, Callback<Done> deleted) {
-        call(executor, deleted, callback -> real.delete(chunk, executor, callback));
+        call(executor, deleted, callback -> delegate.delete(chunk, executor, callback));
     }
 
     @Override
     public void list(
             String prefix, @Nullable String from, int limit, CallbackExecutor executor, Callback<ChunkPage> listed) {
-        call(executor, listed, callback -> real.list(prefix, from, limit, executor, callback));
+        call(executor, listed, callback -> delegate.list(prefix, from, limit, executor, callback));
     }
 
     @Override
     public void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> merged) {
-        call(executor, merged, callback -> real.merge(target, sources, executor, callback));
+        call(executor, merged, callback -> delegate.merge(target, sources, executor, callback));
     }
 
     @Override
     public void close() {
-        real.close();
+        delegate.close();
     }
 
-    private <T> void call(CallbackExecutor executor, Callback<T> callback, Consumer<Callback<T>> calling) {
-        call(false, executor, callback, calling, () -> {}, value -> {});
+    private <T> void call(CallbackExecutor executor, Callback<T> callback, Consumer<Callback<T>> operation) {
+        call(false, executor, callback, operation, () -> {}, value -> {});
     }
 
     /**
      * Forwards a call or injects a fault.
      *
-     * @param takesRoom whether the call can fail with FULL
+     * @param usesSpace whether the call can fail with FULL
      * @param release releases the input of a call that is not executed
      * @param discard disposes of a dropped result
      */
     private <T> void call(
-            boolean takesRoom,
+            boolean usesSpace,
             CallbackExecutor executor,
             Callback<T> callback,
-            Consumer<Callback<T>> calling,
+            Consumer<Callback<T>> operation,
             Runnable release,
             Consumer<? super T> discard) {
-        if (every == 0 || calls.incrementAndGet() % every != 0) {
-            calling.accept(callback);
+        if (interval == 0 || calls.incrementAndGet() % interval != 0) {
+            operation.accept(callback);
             return;
         }
         int number = failures.incrementAndGet();
-        if (fault == Fault.LATE) {
-            calling.accept(Callback.of(
-                    value -> LATER.execute(() -> executor.execute(() -> callback.done(value))),
-                    late -> LATER.execute(() -> executor.execute(() -> callback.failed(late)))));
+        if (fault == Fault.DELAYED) {
+            operation.accept(Callback.of(
+                    value -> DELAYED_EXECUTOR.execute(() -> executor.execute(() -> callback.done(value))),
+                    error -> DELAYED_EXECUTOR.execute(() -> executor.execute(() -> callback.failed(error)))));
             return;
         }
         StorageException.Kind kind =
-                takesRoom && fault == Fault.FULL ? StorageException.Kind.FULL : StorageException.Kind.UNAVAILABLE;
+                usesSpace && fault == Fault.FULL ? StorageException.Kind.FULL : StorageException.Kind.UNAVAILABLE;
         StorageException failure = new StorageException(kind, "injected failure " + number + ": " + fault);
-        if (fault == Fault.ANSWER_LOST) {
-            calling.accept(Callback.of(
+        if (fault == Fault.RESPONSE_LOST) {
+            operation.accept(Callback.of(
                     value -> {
                         discard.accept(value);
                         callback.failed(failure);
@@ -172,7 +178,7 @@ public final class FaultyChunkStorage implements ChunkStorage {
     private final class FaultyWriter implements ChunkWriter {
         private final ChunkWriter writer;
         private final CallbackExecutor executor;
-        private @Nullable StorageException ended;
+        private @Nullable StorageException terminalFailure;
 
         FaultyWriter(ChunkWriter writer, CallbackExecutor executor) {
             this.writer = writer;
@@ -191,14 +197,14 @@ public final class FaultyChunkStorage implements ChunkStorage {
 
         @Override
         public void write(long offset, ByteBuf bytes, Callback<Long> written) {
-            if (isEnded(written)) {
+            if (failIfTerminated(written)) {
                 bytes.release();
                 return;
             }
             call(
                     true,
                     executor,
-                    ending(written),
+                    terminateOnFailure(written),
                     callback -> writer.write(offset, bytes, callback),
                     bytes::release,
                     length -> {});
@@ -206,8 +212,8 @@ public final class FaultyChunkStorage implements ChunkStorage {
 
         @Override
         public void seal(Callback<Long> sealed) {
-            if (!isEnded(sealed)) {
-                FaultyChunkStorage.this.call(executor, ending(sealed), writer::seal);
+            if (!failIfTerminated(sealed)) {
+                FaultyChunkStorage.this.call(executor, terminateOnFailure(sealed), writer::seal);
             }
         }
 
@@ -216,19 +222,19 @@ public final class FaultyChunkStorage implements ChunkStorage {
             writer.close();
         }
 
-        private boolean isEnded(Callback<Long> callback) {
-            StorageException failure = ended;
+        private boolean failIfTerminated(Callback<Long> callback) {
+            StorageException failure = terminalFailure;
             if (failure != null) {
                 executor.execute(() -> callback.failed(failure));
             }
             return failure != null;
         }
 
-        private Callback<Long> ending(Callback<Long> callback) {
+        private Callback<Long> terminateOnFailure(Callback<Long> callback) {
             return Callback.of(callback::done, failure -> {
                 if (failure.kind() != StorageException.Kind.BAD_REQUEST
                         && failure.kind() != StorageException.Kind.INVALID_OFFSET) {
-                    ended = failure;
+                    terminalFailure = failure;
                     writer.close();
                 }
                 callback.failed(failure);

@@ -19,57 +19,60 @@ final class FaultyChunkStorageTest {
     Path directory;
 
     private final TestLoop loop = new TestLoop();
-    private ChunkStorage real;
+    private ChunkStorage delegate;
 
     @BeforeEach
     void open() {
-        real = ChunkStorages.open(directory.toUri(), Chunks.PATIENT);
+        delegate = ChunkStorages.open(directory.toUri(), TestChunkClient.LONG_TIMEOUT_OPTIONS);
     }
 
     @AfterEach
     void close() {
-        real.close();
+        delegate.close();
         loop.close();
     }
 
-    private Chunks faulty(int every, Fault fault) {
-        return new Chunks(new FaultyChunkStorage(real, every, fault), loop);
+    private TestChunkClient faulty(int interval, Fault fault) {
+        return new TestChunkClient(new FaultyChunkStorage(delegate, interval, fault), loop);
     }
 
     @Test
-    void eachNthCallFailsAndIsNotDone() {
-        Chunks chunks = faulty(3, Fault.NOT_DONE);
+    void failsEveryNthCallWithoutExecutingIt() {
+        TestChunkClient chunks = faulty(3, Fault.NOT_EXECUTED);
         List<@Nullable Kind> outcomes = new ArrayList<>();
         for (int i = 0; i < 7; i++) {
-            outcomes.add(Outcome.of(chunks.putting("chunk-" + i, Bytes.of(i, 10))));
+            outcomes.add(StorageOutcome.of(chunks.putAsync("chunk-" + i, SeededBytes.of(i, 10))));
         }
         assertThat(outcomes).containsExactly(null, null, Kind.UNAVAILABLE, null, null, Kind.UNAVAILABLE, null);
         assertThat(((FaultyChunkStorage) chunks.storage()).failures()).isEqualTo(2);
-        assertThat(new Chunks(real, loop).list("", 10))
+        assertThat(new TestChunkClient(delegate, loop).list("", 10))
                 .extracting(ChunkInfo::chunk)
                 .containsExactly("chunk-0", "chunk-1", "chunk-3", "chunk-4", "chunk-6");
     }
 
     @Test
-    void whatIsLostIsDoneAllTheSame() {
-        Chunks chunks = faulty(1, Fault.ANSWER_LOST);
-        assertThat(Outcome.of(chunks.putting("a", Bytes.of(1, 10)))).isEqualTo(Kind.UNAVAILABLE);
-        assertThat(Outcome.of(chunks.reading("a", 0, 10))).isEqualTo(Kind.UNAVAILABLE);
-        assertThat(Outcome.of(() -> chunks.create("b"))).isEqualTo(Kind.UNAVAILABLE);
-        assertThat(Outcome.of(() -> chunks.delete("none"))).isEqualTo(Kind.UNAVAILABLE);
-        Chunks really = new Chunks(real, loop);
-        assertThat(really.read("a", 0, 10)).isEqualTo(Bytes.of(1, 10));
-        assertThat(really.length("b")).isZero();
+    void executesCallWhenResponseIsLost() {
+        TestChunkClient chunks = faulty(1, Fault.RESPONSE_LOST);
+        assertThat(StorageOutcome.of(chunks.putAsync("a", SeededBytes.of(1, 10))))
+                .isEqualTo(Kind.UNAVAILABLE);
+        assertThat(StorageOutcome.of(chunks.readAsync("a", 0, 10))).isEqualTo(Kind.UNAVAILABLE);
+        assertThat(StorageOutcome.of(() -> chunks.create("b"))).isEqualTo(Kind.UNAVAILABLE);
+        assertThat(StorageOutcome.of(() -> chunks.delete("none"))).isEqualTo(Kind.UNAVAILABLE);
+        TestChunkClient direct = new TestChunkClient(delegate, loop);
+        assertThat(direct.read("a", 0, 10)).isEqualTo(SeededBytes.of(1, 10));
+        assertThat(direct.length("b")).isZero();
     }
 
     @Test
-    void aWriterEndsWithItsFirstFailure() {
-        Chunks chunks = faulty(3, Fault.FULL);
-        Chunks.Writer writer = chunks.create("a");
-        writer.write(0, Bytes.of(1, 10));
-        assertThat(Outcome.of(writer.writing(10, Bytes.of(1, 10)))).isEqualTo(Kind.FULL);
-        assertThat(Outcome.of(writer.writing(10, Bytes.of(1, 10)))).isEqualTo(Kind.FULL);
-        assertThat(Outcome.of(writer::seal)).isEqualTo(Kind.FULL);
+    void terminatesWriterAfterFirstFailure() {
+        TestChunkClient chunks = faulty(3, Fault.FULL);
+        TestChunkClient.Writer writer = chunks.create("a");
+        writer.write(0, SeededBytes.of(1, 10));
+        assertThat(StorageOutcome.of(writer.writeAsync(10, SeededBytes.of(1, 10))))
+                .isEqualTo(Kind.FULL);
+        assertThat(StorageOutcome.of(writer.writeAsync(10, SeededBytes.of(1, 10))))
+                .isEqualTo(Kind.FULL);
+        assertThat(StorageOutcome.of(writer::seal)).isEqualTo(Kind.FULL);
         assertThat(chunks.length("a")).isEqualTo(10);
     }
 }

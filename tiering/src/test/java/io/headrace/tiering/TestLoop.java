@@ -6,11 +6,11 @@ import java.util.concurrent.Executors;
 
 /** A single-threaded executor that stands in for the caller's event loop. */
 public final class TestLoop implements CallbackExecutor, AutoCloseable {
-    private final ThreadLocal<Boolean> mine = ThreadLocal.withInitial(() -> false);
+    private final ThreadLocal<Boolean> isLoopThread = ThreadLocal.withInitial(() -> false);
     private final ExecutorService executor = Executors.newSingleThreadExecutor(task -> {
         Thread thread = new Thread(
                 () -> {
-                    mine.set(true);
+                    isLoopThread.set(true);
                     task.run();
                 },
                 "test-loop");
@@ -24,7 +24,7 @@ public final class TestLoop implements CallbackExecutor, AutoCloseable {
     }
 
     boolean inLoop() {
-        return mine.get();
+        return isLoopThread.get();
     }
 
     @Override

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A writer in a separate process, for crash tests. It appends {@link Bytes} data with seed 0 to a chunk and prints the
+ * A writer in a separate process, for crash tests. It appends {@link SeededBytes} data with seed 0 to a chunk and prints the
  * acknowledged length after each block.
  */
 final class WriterProcess implements AutoCloseable {
@@ -77,11 +77,12 @@ final class WriterProcess implements AutoCloseable {
     public static void main(String[] arguments) {
         int blockBytes = Integer.parseInt(arguments[2]);
         try (TestLoop loop = new TestLoop();
-                ChunkStorage storage = ChunkStorages.open(URI.create(arguments[0]), Chunks.PATIENT)) {
-            Chunks.Writer writer = new Chunks(storage, loop).create(arguments[1]);
+                ChunkStorage storage =
+                        ChunkStorages.open(URI.create(arguments[0]), TestChunkClient.LONG_TIMEOUT_OPTIONS)) {
+            TestChunkClient.Writer writer = new TestChunkClient(storage, loop).create(arguments[1]);
             long length = 0;
             while (true) {
-                length = writer.write(length, Bytes.of(0, length, blockBytes));
+                length = writer.write(length, SeededBytes.of(0, length, blockBytes));
                 System.out.println(length);
                 System.out.flush();
             }

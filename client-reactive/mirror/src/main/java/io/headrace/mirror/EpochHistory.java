@@ -24,7 +24,7 @@ final class EpochHistory {
     private EpochHistory() {}
 
     /** Returns the segments of an epoch that are not part of the next epoch. */
-    static List<StreamSegment> replaced(Epoch epoch, Epoch next) {
+    static List<StreamSegment> replacedSegments(Epoch epoch, Epoch next) {
         return epoch.segments().stream()
                 .filter(segment -> !next.segments().contains(segment))
                 .toList();
@@ -35,12 +35,13 @@ final class EpochHistory {
      *
      * @param successors the successors of every segment in the epoch
      */
-    static Optional<Epoch> after(Epoch epoch, Map<Long, List<Successor>> successors) {
+    static Optional<Epoch> nextEpoch(Epoch epoch, Map<Long, List<Successor>> successors) {
         Map<Long, StreamSegment> segments = new LinkedHashMap<>();
         int number = Integer.MAX_VALUE;
         for (List<Successor> next : successors.values()) {
-            for (Successor one : next) {
-                number = Math.min(number, SegmentName.epochOf(one.segment().id()));
+            for (Successor successor : next) {
+                number =
+                        Math.min(number, SegmentName.epochOf(successor.segment().id()));
             }
         }
         if (number == Integer.MAX_VALUE) {
@@ -51,7 +52,7 @@ final class EpochHistory {
             if (next.isEmpty() || SegmentName.epochOf(next.get(0).segment().id()) != number) {
                 segments.put(segment.id(), segment);
             } else {
-                next.forEach(one -> segments.put(one.segment().id(), one.segment()));
+                next.forEach(successor -> segments.put(successor.segment().id(), successor.segment()));
             }
         }
         List<StreamSegment> ordered = segments.values().stream()
@@ -61,18 +62,18 @@ final class EpochHistory {
     }
 
     /** Returns the epoch with its creation time, if the source provides one. */
-    static Future<Epoch> dated(Source source, StreamName stream, Epoch epoch) {
+    static Future<Epoch> withCreationTime(MirrorSource source, StreamName stream, Epoch epoch) {
         return epoch.segments().stream()
                 .map(StreamSegment::id)
                 .filter(id -> SegmentName.epochOf(id) == epoch.number())
                 .findFirst()
-                .map(id -> source.created(stream, id))
+                .map(id -> source.creationTime(stream, id))
                 .orElse(Future.succeededFuture(0L))
                 .map(millis -> new Epoch(epoch.number(), Math.max(epoch.createdMillis(), millis), epoch.segments()));
     }
 
     /** Fetches the successors of every segment in an epoch. */
-    static Future<Map<Long, List<Successor>>> successors(Source source, StreamName stream, Epoch epoch) {
+    static Future<Map<Long, List<Successor>>> successors(MirrorSource source, StreamName stream, Epoch epoch) {
         Map<Long, List<Successor>> all = new TreeMap<>();
         return Future.all(epoch.segments().stream()
                         .map(segment ->
@@ -82,29 +83,34 @@ final class EpochHistory {
     }
 
     /** Returns all epochs up to and including the oldest one that still has data. */
-    static Future<List<Epoch>> untilData(Source source, StreamName stream) {
+    static Future<List<Epoch>> epochsUpToHead(MirrorSource source, StreamName stream) {
         return source.firstSegments(stream).compose(first -> source.head(stream)
-                .compose(head -> dated(source, stream, new Epoch(0, 0, first)).compose(epoch -> {
-                    List<Epoch> found = new ArrayList<>(List.of(epoch));
-                    return Repetition.until(() -> addNext(source, stream, head, found))
-                            .map(found);
-                })));
+                .compose(head -> withCreationTime(source, stream, new Epoch(0, 0, first))
+                        .compose(epoch -> {
+                            List<Epoch> epochs = new ArrayList<>(List.of(epoch));
+                            return AsyncRepeater.until(() -> addNext(source, stream, head, epochs))
+                                    .map(epochs);
+                        })));
     }
 
     /**
-     * Appends the next epoch to {@code found}. Returns true instead if the last epoch is already the oldest with data.
+     * Appends the next epoch to {@code epochs}. Returns true instead if the last epoch is already the oldest with data.
      */
-    private static Future<Boolean> addNext(Source source, StreamName stream, Map<Long, Long> head, List<Epoch> found) {
-        Epoch last = found.get(found.size() - 1);
+    private static Future<Boolean> addNext(
+            MirrorSource source, StreamName stream, Map<Long, Long> head, List<Epoch> epochs) {
+        Epoch last = epochs.get(epochs.size() - 1);
         if (last.segments().stream().allMatch(segment -> hasData(head, segment))) {
             return Future.succeededFuture(true);
         }
         return successors(source, stream, last).compose(successors -> {
-            Optional<Epoch> next = after(last, successors);
-            if (next.isEmpty() || replaced(last, next.get()).stream().anyMatch(segment -> hasData(head, segment))) {
+            Optional<Epoch> next = nextEpoch(last, successors);
+            if (next.isEmpty()
+                    || replacedSegments(last, next.get()).stream().anyMatch(segment -> hasData(head, segment))) {
                 return Future.succeededFuture(true);
             }
-            return dated(source, stream, next.get()).onSuccess(found::add).map(false);
+            return withCreationTime(source, stream, next.get())
+                    .onSuccess(epochs::add)
+                    .map(false);
         });
     }
 

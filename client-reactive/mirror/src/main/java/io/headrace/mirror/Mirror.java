@@ -6,8 +6,8 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamName;
 import io.headrace.client.TableName;
-import io.headrace.client.internal.Errors;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.codecs.name.Names;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -21,27 +21,27 @@ import java.util.function.Consumer;
 
 /** Replicates a set of scopes from a source until stopped. Confined to the event loop. */
 public final class Mirror {
-    private static final Duration MIN_PAUSE = Duration.ofMillis(250);
-    private static final Duration MAX_PAUSE = Duration.ofSeconds(2);
+    private static final Duration MIN_PASS_INTERVAL = Duration.ofMillis(250);
+    private static final Duration MAX_PASS_INTERVAL = Duration.ofSeconds(2);
 
     /** The interval between lag reports. */
-    private static final Duration REPORTS = Duration.ofSeconds(5);
+    private static final Duration LAG_REPORT_INTERVAL = Duration.ofSeconds(5);
 
     /**
      * Reports that the target has caught up with the source as of the start of a sync pass.
      *
      * @param changed the streams and tables that changed since the previous pass
-     * @param quietFor how long the source has been unchanged
+     * @param idleTime how long the source has been unchanged
      * @param isFinal whether the pass started after {@link #sealSource} completed
      */
-    public record Progress(Set<String> changed, Duration quietFor, boolean isFinal) {}
+    public record Progress(Set<String> changed, Duration idleTime, boolean isFinal) {}
 
-    private final Following following;
+    private final MirrorRegistry registry;
     private final List<String> scopes;
     private final Consumer<Progress> progress;
-    private final Round.Repeated repeated = new Round.Repeated();
-    private Map<StreamName, Mirrored> before = Map.of();
-    private long quietSinceNanos = System.nanoTime();
+    private final SyncPass.AppliedMetadata applied = new SyncPass.AppliedMetadata();
+    private Map<StreamName, TargetSnapshot> previousStates = Map.of();
+    private long idleSinceNanos = System.nanoTime();
     private boolean isStopped;
 
     /** The time at which the source was sealed, or 0 if it is not sealed. */
@@ -54,14 +54,14 @@ public final class Mirror {
      * @param progress notified after each sync pass
      */
     public Mirror(
-            Loop loop,
-            Source source,
-            Target target,
+            ClientLoop loop,
+            MirrorSource source,
+            MirrorTarget target,
             Collection<String> scopes,
             MirrorListener listener,
             boolean keepsOpen,
             Consumer<Progress> progress) {
-        this.following = new Following(loop, source, target, listener, keepsOpen);
+        this.registry = new MirrorRegistry(loop, source, target, listener, keepsOpen);
         this.scopes = List.copyOf(scopes);
         this.progress = progress;
     }
@@ -73,34 +73,35 @@ public final class Mirror {
      */
     public Future<Void> start() {
         List<StreamName> streams = new ArrayList<>();
-        return InParts.each(scopes, scope -> following.source.streams(scope).map(names -> {
-                    names.forEach(name -> streams.add(new StreamName(scope, name)));
-                    return null;
-                }))
-                .compose(listed -> InParts.each(
+        return BoundedFanOut.forEach(
+                        scopes, scope -> registry.source.streams(scope).map(names -> {
+                            names.forEach(name -> streams.add(new StreamName(scope, name)));
+                            return null;
+                        }))
+                .compose(listed -> BoundedFanOut.forEach(
                         streams.stream()
                                 .filter(stream -> !Names.isInternalName(stream.name()))
                                 .toList(),
-                        stream -> following.target.epoch(stream).mapEmpty()))
-                .compose(free -> InParts.each(scopes, following.target::createScope))
-                .compose(created -> InParts.each(scopes, scope -> following.list(scope, following.surplus)))
+                        stream -> registry.target.epoch(stream).mapEmpty()))
+                .compose(checked -> BoundedFanOut.forEach(scopes, registry.target::createScope))
+                .compose(created ->
+                        BoundedFanOut.forEach(scopes, scope -> registry.discover(scope, registry.targetOnly)))
                 .onSuccess(listed -> {
-                    round();
-                    report();
+                    runPass();
+                    reportLag();
                 });
     }
 
-    private void report() {
+    private void reportLag() {
         if (!isStopped) {
             // Failures are ignored because the next report supersedes this one.
-            following
-                    .target
-                    .noteLags(following.followers.values().stream()
-                            .filter(follower -> !follower.isGone())
-                            .map(Follower::lag)
+            registry.target
+                    .reportLags(registry.followers.values().stream()
+                            .filter(follower -> !follower.isDeleted())
+                            .map(StreamFollower::lag)
                             .toList())
                     .onComplete(done -> {
-                        var unused = following.loop.after(REPORTS, this::report);
+                        var unused = registry.loop.schedule(LAG_REPORT_INTERVAL, this::reportLag);
                     });
         }
     }
@@ -108,71 +109,72 @@ public final class Mirror {
     /** Stops mirroring. In-flight operations may still take effect. */
     public void stop() {
         isStopped = true;
-        following.followers.values().forEach(Follower::stop);
+        registry.followers.values().forEach(StreamFollower::stop);
     }
 
-    private void round() {
+    private void runPass() {
         if (isStopped) {
             return;
         }
-        long began = System.nanoTime();
-        new Round(following, repeated)
+        long startNanos = System.nanoTime();
+        new SyncPass(registry, applied)
                 .run(scopes)
                 .onComplete(
                         changedTables -> {
-                            ended(began, changedTables);
-                            var unused = following.loop.after(pauseAfter(began), this::round);
+                            onPassCompleted(startNanos, changedTables);
+                            var unused = registry.loop.schedule(nextPassDelay(startNanos), this::runPass);
                         },
-                        cause -> failed(began, Errors.of(cause)));
+                        cause -> onPassFailed(startNanos, ClientErrors.of(cause)));
     }
 
-    private static Duration pauseAfter(long beganNanos) {
-        Duration took = Duration.ofNanos(System.nanoTime() - beganNanos);
-        Duration pause = took.compareTo(MIN_PAUSE) < 0 ? MIN_PAUSE : took;
-        return pause.compareTo(MAX_PAUSE) < 0 ? pause : MAX_PAUSE;
+    private static Duration nextPassDelay(long startNanos) {
+        Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+        Duration delay = elapsed.compareTo(MIN_PASS_INTERVAL) < 0 ? MIN_PASS_INTERVAL : elapsed;
+        return delay.compareTo(MAX_PASS_INTERVAL) < 0 ? delay : MAX_PASS_INTERVAL;
     }
 
-    private void failed(long beganNanos, HeadraceException cause) {
+    private void onPassFailed(long startNanos, HeadraceException cause) {
         if (isStopped) {
             return;
         }
-        String what = String.join(", ", scopes);
-        boolean passes = Follower.passes(cause);
-        if (passes) {
-            following.listener.trouble(what, String.valueOf(cause.getMessage()));
+        String scopeNames = String.join(", ", scopes);
+        boolean isTransient = StreamFollower.isTransient(cause);
+        if (isTransient) {
+            registry.listener.onTransientFailure(scopeNames, String.valueOf(cause.getMessage()));
         } else {
-            following.listener.stuck(what, String.valueOf(cause.getMessage()));
+            registry.listener.onPersistentFailure(scopeNames, String.valueOf(cause.getMessage()));
         }
-        var unused = following.loop.after(passes ? pauseAfter(beganNanos) : Follower.TROUBLE, this::round);
+        var unused = registry.loop.schedule(
+                isTransient ? nextPassDelay(startNanos) : StreamFollower.PERSISTENT_FAILURE_DELAY, this::runPass);
     }
 
-    private void ended(long beganNanos, Set<String> changed) {
+    private void onPassCompleted(long startNanos, Set<String> changed) {
         if (isStopped) {
             return;
         }
-        Map<StreamName, Mirrored> now = new HashMap<>();
-        for (StreamMirror mirror : following.streams()) {
-            Mirrored known = mirror.known();
-            if (known != null) {
-                now.put(mirror.stream(), known);
-                if (!known.equals(before.get(mirror.stream()))) {
+        Map<StreamName, TargetSnapshot> currentStates = new HashMap<>();
+        for (StreamMirror mirror : registry.streams()) {
+            TargetSnapshot state = mirror.cachedState();
+            if (state != null) {
+                currentStates.put(mirror.stream(), state);
+                if (!state.equals(previousStates.get(mirror.stream()))) {
                     changed.add(mirror.stream().toString());
                 }
             }
         }
-        before = now;
+        previousStates = currentStates;
         if (!changed.isEmpty()) {
-            quietSinceNanos = System.nanoTime();
+            idleSinceNanos = System.nanoTime();
         }
         progress.accept(new Progress(
                 changed,
-                Duration.ofNanos(Math.max(0, beganNanos - quietSinceNanos)),
-                sealedNanos != 0 && beganNanos - sealedNanos > 0));
+                Duration.ofNanos(Math.max(0, startNanos - idleSinceNanos)),
+                sealedNanos != 0 && startNanos - sealedNanos > 0));
     }
 
     /** Seals the source streams. Data written before the seal is still copied. */
     public Future<Void> sealSource() {
-        return InParts.each(following.followers.keySet(), following.source::seal)
+        return BoundedFanOut.forEach(registry.followers.keySet(), registry.source::seal)
                 .onSuccess(done -> sealedNanos = System.nanoTime());
     }
 
@@ -182,27 +184,28 @@ public final class Mirror {
      *
      * @return the released streams
      */
-    public static Future<List<StreamName>> releaseAsIs(Target target, Collection<String> scopes) {
-        List<StreamName> own = new ArrayList<>();
+    public static Future<List<StreamName>> releaseAsIs(MirrorTarget target, Collection<String> scopes) {
+        List<StreamName> owned = new ArrayList<>();
         List<TableName> tables = new ArrayList<>();
-        return InParts.each(scopes, scope -> target.contents()
+        return BoundedFanOut.forEach(scopes, scope -> target.contents()
                         .streams(scope)
-                        .compose(names -> InParts.each(names, name -> add(target, new StreamName(scope, name), own)))
+                        .compose(names -> BoundedFanOut.forEach(
+                                names, name -> addIfOwned(target, new StreamName(scope, name), owned)))
                         .compose(done -> target.contents().tables(scope))
                         .map(names -> {
                             tables.addAll(names);
                             return null;
                         }))
-                .compose(done -> InParts.each(tables, target::release))
-                .compose(done -> InParts.each(own, target::release))
-                .map(own);
+                .compose(done -> BoundedFanOut.forEach(tables, target::release))
+                .compose(done -> BoundedFanOut.forEach(owned, target::release))
+                .map(owned);
     }
 
     /** Adds a stream to the list if this mirror owns it. */
-    private static Future<Void> add(Target target, StreamName stream, List<StreamName> own) {
+    private static Future<Void> addIfOwned(MirrorTarget target, StreamName stream, List<StreamName> owned) {
         return target.epoch(stream)
                 .<Void>map(epoch -> {
-                    own.add(stream);
+                    owned.add(stream);
                     return null;
                 })
                 .recover(cause ->
@@ -215,10 +218,12 @@ public final class Mirror {
      */
     public Future<Void> release() {
         stop();
-        return InParts.each(following.streams(), StreamMirror::compareEnds)
-                .compose(same -> InParts.each(following.internals.keySet(), stream -> following.target.release(stream)))
-                .compose(done -> InParts.each(following.tables.keySet(), table -> following.target.release(table)))
-                .compose(
-                        done -> InParts.each(following.followers.keySet(), stream -> following.target.release(stream)));
+        return BoundedFanOut.forEach(registry.streams(), StreamMirror::verifyTails)
+                .compose(same -> BoundedFanOut.forEach(
+                        registry.internalStreams.keySet(), stream -> registry.target.release(stream)))
+                .compose(done ->
+                        BoundedFanOut.forEach(registry.tables.keySet(), table -> registry.target.release(table)))
+                .compose(done ->
+                        BoundedFanOut.forEach(registry.followers.keySet(), stream -> registry.target.release(stream)));
     }
 }

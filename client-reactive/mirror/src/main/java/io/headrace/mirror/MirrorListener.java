@@ -6,17 +6,17 @@ import io.headrace.client.StreamName;
 /** Receives progress and failure notifications from a mirror. Called on the mirror's event loop and must not block. */
 public interface MirrorListener {
     /** Called when stream data has been copied to the target. */
-    void copied(long bytes);
+    void onCopied(long bytes);
 
     /** Called when data was truncated on the source before it could be copied. */
-    void lost(StreamName stream, long bytes);
+    void onDataLost(StreamName stream, long bytes);
 
     /** Called when a transient failure prevents progress. The mirror retries periodically. */
-    void trouble(String what, String why);
+    void onTransientFailure(String resource, String reason);
 
     /**
      * Called when a non-transient failure prevents progress. A single call is not conclusive, because the mirror's view
      * of the target may have been stale.
      */
-    void stuck(String what, String why);
+    void onPersistentFailure(String resource, String reason);
 }

@@ -12,9 +12,9 @@ import io.headrace.client.Successor;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
 import io.headrace.client.TruncatedException;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.Page;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.Segments;
+import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.control.AdminCalls;
 import io.headrace.client.internal.control.GroupCalls;
 import io.headrace.client.internal.control.ScopeCalls;
@@ -43,22 +43,22 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /** A mirror source backed by a running Headrace or Pravega server or cluster. */
-public final class ServerSource implements Source {
+public final class ServerSource implements MirrorSource {
     /** The maximum number of bytes that a server returns per read. */
-    private static final int MAX_READ = 2 << 20;
+    private static final int MAX_READ_BYTES = 2 << 20;
 
-    private static final int ENTRIES = 256;
+    private static final int ENTRIES_PER_PAGE = 256;
 
     /** The attribute that holds a segment's creation time. */
-    private static final UUID CREATED = new UUID(Long.MIN_VALUE, 0);
+    private static final UUID CREATION_TIME_ATTRIBUTE = new UUID(Long.MIN_VALUE, 0);
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final ScopeCalls scopes;
     private final AdminCalls administration;
     private final GroupCalls groups;
     private final TableCalls tables;
 
-    public ServerSource(Resources resources) {
+    public ServerSource(LoopResources resources) {
         this.resources = resources;
         this.scopes = new ScopeCalls(resources.controller());
         this.administration = new AdminCalls(resources.controller());
@@ -68,15 +68,15 @@ public final class ServerSource implements Source {
 
     @Override
     public Future<List<String>> streams(String scope) {
-        return all(from -> scopes.streams(scope, from), "", new ArrayList<>())
+        return collectPages(from -> scopes.streams(scope, from), "", new ArrayList<>())
                 .map(names -> names.stream().map(StreamName::name).toList());
     }
 
-    private static <T> Future<List<T>> all(
+    private static <T> Future<List<T>> collectPages(
             Function<String, Future<Page<String, T>>> pages, String from, List<T> found) {
         return pages.apply(from).compose(page -> {
             found.addAll(page.items());
-            return page.items().isEmpty() ? Future.succeededFuture(found) : all(pages, page.next(), found);
+            return page.items().isEmpty() ? Future.succeededFuture(found) : collectPages(pages, page.next(), found);
         });
     }
 
@@ -107,36 +107,39 @@ public final class ServerSource implements Source {
 
     @Override
     public Future<Optional<SegmentBounds>> bounds(StreamName stream, long segment) {
-        return ifThere(
-                Segments.info(resources, Segments.nameOf(stream, segment))
+        return defaultIfNotFound(
+                SegmentOperations.info(resources, SegmentOperations.nameOf(stream, segment))
                         .map(info -> Optional.of(
                                 new SegmentBounds(info.startOffset(), info.writeOffset(), info.isSealed()))),
                 Optional.empty());
     }
 
-    private static <T> Future<T> ifThere(Future<T> answer, T absent) {
-        return answer.recover(cause ->
-                cause instanceof NotFoundException ? Future.succeededFuture(absent) : Future.failedFuture(cause));
+    private static <T> Future<T> defaultIfNotFound(Future<T> result, T defaultValue) {
+        return result.recover(cause ->
+                cause instanceof NotFoundException ? Future.succeededFuture(defaultValue) : Future.failedFuture(cause));
     }
 
     @Override
-    public Future<Long> created(StreamName stream, long segment) {
-        return ifThere(Segments.attribute(resources, Segments.nameOf(stream, segment), CREATED), 0L)
+    public Future<Long> creationTime(StreamName stream, long segment) {
+        return defaultIfNotFound(
+                        SegmentOperations.attribute(
+                                resources, SegmentOperations.nameOf(stream, segment), CREATION_TIME_ATTRIBUTE),
+                        0L)
                 .map(millis -> Math.max(0, millis));
     }
 
     @Override
-    public Future<ByteBuf> read(StreamName stream, long segment, long from, int most) {
-        Reading reading = new Reading(stream + "/" + SegmentName.shortName(segment), from);
-        int size = Math.min(most, MAX_READ);
+    public Future<ByteBuf> read(StreamName stream, long segment, long from, int maxBytes) {
+        ReadSink sink = new ReadSink(stream + "/" + SegmentName.shortName(segment), from);
+        int size = Math.min(maxBytes, MAX_READ_BYTES);
         SegmentFetcher fetcher =
-                new SegmentFetcher(resources, Segments.nameOf(stream, segment), from, from + size, reading);
+                new SegmentFetcher(resources, SegmentOperations.nameOf(stream, segment), from, from + size, sink);
         fetcher.read(size);
-        return reading.done.future().onComplete(ended -> fetcher.end());
+        return sink.done.future().onComplete(ended -> fetcher.close());
     }
 
-    private record Reading(String segment, long from, Promise<ByteBuf> done) implements SegmentFetcher.Sink {
-        Reading(String segment, long from) {
+    private record ReadSink(String segment, long from, Promise<ByteBuf> done) implements SegmentFetcher.Sink {
+        ReadSink(String segment, long from) {
             this(segment, from, Promise.promise());
         }
 
@@ -163,7 +166,7 @@ public final class ServerSource implements Source {
 
     @Override
     public Future<Long> mark(StreamName stream, long segment) {
-        return Segments.attribute(resources, Segments.nameOf(stream, segment), RevisionLog.MARK);
+        return SegmentOperations.attribute(resources, SegmentOperations.nameOf(stream, segment), RevisionLog.MARK);
     }
 
     @Override
@@ -181,7 +184,7 @@ public final class ServerSource implements Source {
 
     @Override
     public Future<List<TableName>> tables(String scope) {
-        return all(from -> tables.list(scope, from), "", new ArrayList<>());
+        return collectPages(from -> tables.list(scope, from), "", new ArrayList<>());
     }
 
     @Override
@@ -203,11 +206,11 @@ public final class ServerSource implements Source {
     }
 
     @Override
-    public Future<Long> changes(TableName table, long segment) {
+    public Future<Long> segmentVersion(TableName table, long segment) {
         String name = nameOf(table, segment);
         return resources
                 .stores()
-                .ask(name, TableSegmentInfo.class, (id, token) -> new GetTableSegmentInfo(id, name, token))
+                .call(name, TableSegmentInfo.class, (id, token) -> new GetTableSegmentInfo(id, name, token))
                 .map(TableSegmentInfo::length);
     }
 
@@ -218,7 +221,10 @@ public final class ServerSource implements Source {
                 new IteratorArgs(Unpooled.EMPTY_BUFFER, Unpooled.wrappedBuffer(from), Unpooled.EMPTY_BUFFER);
         return resources
                 .stores()
-                .ask(name, TableEntriesRead.class, (id, token) -> new ReadTableEntries(id, name, token, ENTRIES, args))
+                .call(
+                        name,
+                        TableEntriesRead.class,
+                        (id, token) -> new ReadTableEntries(id, name, token, ENTRIES_PER_PAGE, args))
                 .map(TableEntriesRead::entries);
     }
 }

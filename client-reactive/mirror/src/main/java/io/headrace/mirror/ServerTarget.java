@@ -9,8 +9,8 @@ import io.headrace.client.StreamName;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
 import io.headrace.client.UnavailableException;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.Segments;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.control.AdminCalls;
 import io.headrace.client.internal.control.GroupCalls;
 import io.headrace.client.internal.control.MirrorCalls;
@@ -22,9 +22,9 @@ import io.headrace.client.internal.format.Watermark;
 import io.headrace.client.internal.group.GroupConfig;
 import io.headrace.client.internal.read.WatermarkReader;
 import io.headrace.client.internal.revision.RevisionLog;
-import io.headrace.client.internal.wire.Stores;
-import io.headrace.client.internal.wire.Stores.RequestFactory;
-import io.headrace.client.internal.wire.Stores.Use;
+import io.headrace.client.internal.wire.StoreConnectionPool;
+import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
+import io.headrace.client.internal.wire.StoreConnectionPool.RequestFactory;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
@@ -41,10 +41,10 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** A mirror target backed by a running Headrace server or cluster. */
-public final class ServerTarget implements Target {
-    private final Resources resources;
+public final class ServerTarget implements MirrorTarget {
+    private final LoopResources resources;
     private final UUID mirror;
-    private final Source contents;
+    private final MirrorSource contents;
     private final MirrorCalls calls;
     private final ScopeCalls scopes;
     private final AdminCalls administration;
@@ -52,14 +52,14 @@ public final class ServerTarget implements Target {
     private final TableCalls tables;
 
     /** The active copiers, keyed by stream and segment name. */
-    private final Map<StreamName, Map<String, SegmentCopy>> copies = new HashMap<>();
+    private final Map<StreamName, Map<String, SegmentCopier>> copiers = new HashMap<>();
 
     /**
      * Creates a target.
      *
      * @param mirror the ID that identifies this mirror to the server
      */
-    public ServerTarget(Resources resources, UUID mirror) {
+    public ServerTarget(LoopResources resources, UUID mirror) {
         this.resources = resources;
         this.mirror = mirror;
         this.contents = new ServerSource(resources);
@@ -71,7 +71,7 @@ public final class ServerTarget implements Target {
     }
 
     @Override
-    public Source contents() {
+    public MirrorSource contents() {
         return contents;
     }
 
@@ -85,13 +85,13 @@ public final class ServerTarget implements Target {
         return calls.state(stream)
                 .compose(state -> state.mirror().equals(Optional.of(mirror))
                         ? Future.succeededFuture(Optional.of(state.epoch()))
-                        : Future.<Optional<Integer>>failedFuture(foreign(stream, state.mirror())))
+                        : Future.<Optional<Integer>>failedFuture(notOwnedError(stream, state.mirror())))
                 .recover(cause -> cause instanceof NotFoundException
                         ? Future.succeededFuture(Optional.empty())
                         : Future.failedFuture(cause));
     }
 
-    private static ConflictException foreign(StreamName stream, Optional<UUID> mirror) {
+    private static ConflictException notOwnedError(StreamName stream, Optional<UUID> mirror) {
         return new ConflictException(
                 mirror.isPresent()
                         ? "target stream " + stream + " is mirrored from a different source (mirror ID " + mirror.get()
@@ -102,7 +102,7 @@ public final class ServerTarget implements Target {
     }
 
     @Override
-    public Future<Void> begin(StreamName stream, StreamConfiguration settings, List<Epoch> history) {
+    public Future<Void> createStream(StreamName stream, StreamConfiguration settings, List<Epoch> history) {
         return calls.begin(stream, settings, history).mapEmpty();
     }
 
@@ -123,15 +123,15 @@ public final class ServerTarget implements Target {
     }
 
     @Override
-    public Future<Long> append(StreamName stream, Stretch part, Reader reader) {
-        String segment = Segments.nameOf(stream, part.segment());
-        if (part.bytes() > EventFrames.MAX_EVENT) {
-            return new MergedCopy(resources, segment, writerOf(segment), part, reader).run();
+    public Future<Long> append(StreamName stream, ByteRange range, ByteRangeReader reader) {
+        String segment = SegmentOperations.nameOf(stream, range.segment());
+        if (range.bytes() > EventFrames.MAX_EVENT) {
+            return new LargeRangeCopier(resources, segment, writerIdFor(segment), range, reader).run();
         }
-        return copies.computeIfAbsent(stream, name -> new HashMap<>())
-                .computeIfAbsent(segment, name -> new SegmentCopy(resources, name, writerOf(name)))
-                .append(part, reader)
-                .map(part.to())
+        return copiers.computeIfAbsent(stream, name -> new HashMap<>())
+                .computeIfAbsent(segment, name -> new SegmentCopier(resources, name, writerIdFor(name)))
+                .append(range, reader)
+                .map(range.to())
                 .onFailure(cause -> disconnect(stream));
     }
 
@@ -139,7 +139,7 @@ public final class ServerTarget implements Target {
      * Returns the deterministic writer ID for a segment. Its upper 64 bits match the mirror ID, which lets the target
      * recognize the writer. Each segment needs a distinct ID because appends do not carry the segment name.
      */
-    private UUID writerOf(String segment) {
+    private UUID writerIdFor(String segment) {
         return new UUID(
                 mirror.getMostSignificantBits(),
                 RoutingKeyHash.attributeId(segment).getLeastSignificantBits());
@@ -147,19 +147,19 @@ public final class ServerTarget implements Target {
 
     /** Closes a stream's copiers when its segments are replaced or their state is unknown after a failure. */
     private void disconnect(StreamName stream) {
-        Map<String, SegmentCopy> former = copies.remove(stream);
-        if (former != null) {
-            former.values().forEach(SegmentCopy::end);
+        Map<String, SegmentCopier> removed = copiers.remove(stream);
+        if (removed != null) {
+            removed.values().forEach(SegmentCopier::close);
         }
     }
 
     @Override
-    public Future<Void> mark(StreamName stream, long segment, long offset) {
-        String name = Segments.nameOf(stream, segment);
-        return Segments.attribute(resources, name, RevisionLog.MARK)
-                .compose(before -> before == offset
+    public Future<Void> setMark(StreamName stream, long segment, long offset) {
+        String name = SegmentOperations.nameOf(stream, segment);
+        return SegmentOperations.attribute(resources, name, RevisionLog.MARK)
+                .compose(previous -> previous == offset
                         ? Future.succeededFuture(true)
-                        : Segments.updateAttribute(resources, name, RevisionLog.MARK, offset, before))
+                        : SegmentOperations.updateAttribute(resources, name, RevisionLog.MARK, offset, previous))
                 .compose(done -> done
                         ? Future.succeededFuture()
                         : Future.failedFuture(
@@ -185,7 +185,7 @@ public final class ServerTarget implements Target {
                 : WatermarkReader.last(resources, stream);
         return last.compose(mark -> mark.isEmpty()
                         ? Future.succeededFuture()
-                        : calls.note(stream, mark.get()).mapEmpty())
+                        : calls.recordWatermark(stream, mark.get()).mapEmpty())
                 .compose(noted -> calls.release(stream))
                 .mapEmpty();
     }
@@ -194,11 +194,11 @@ public final class ServerTarget implements Target {
     public Future<Void> delete(StreamName stream) {
         disconnect(stream);
         return epoch(stream)
-                .compose(there -> there.isPresent() && Names.isReaderGroupStream(stream.name())
+                .compose(currentEpoch -> currentEpoch.isPresent() && Names.isReaderGroupStream(stream.name())
                         ? deleteGroup(stream.scope(), Names.groupOf(stream.name()))
                                 .compose(done -> epoch(stream))
-                        : Future.succeededFuture(there))
-                .compose(there -> there.isPresent()
+                        : Future.succeededFuture(currentEpoch))
+                .compose(currentEpoch -> currentEpoch.isPresent()
                         ? seal(stream)
                                 .compose(done -> administration.delete(stream))
                                 .mapEmpty()
@@ -206,8 +206,8 @@ public final class ServerTarget implements Target {
     }
 
     @Override
-    public Future<Void> group(String scope, String group, GroupConfig config) {
-        return calls.group(scope, group, config).mapEmpty();
+    public Future<Void> putGroup(String scope, String group, GroupConfig config) {
+        return calls.mirrorGroup(scope, group, config).mapEmpty();
     }
 
     /** Deletes a reader group, which may also delete its state stream. */
@@ -223,22 +223,22 @@ public final class ServerTarget implements Target {
     @Override
     public Future<Void> createTable(TableName table, TableConfiguration settings) {
         return tables.create(table, settings)
-                .compose(isNew -> contents.configuration(table).compose(present -> {
-                    if (!present.equals(settings)) {
+                .compose(isNew -> contents.configuration(table).compose(existing -> {
+                    if (!existing.equals(settings)) {
                         return deleteTable(table).compose(deleted -> createTable(table, settings));
                     }
-                    return (isNew ? Future.succeededFuture(true) : isOwnOrEmpty(table))
-                            .compose(isOwn -> isOwn ? claim(table, 1) : Future.failedFuture(foreign(table)));
+                    return (isNew ? Future.succeededFuture(true) : isOwnedOrEmpty(table))
+                            .compose(isOwned -> isOwned ? claim(table, 1) : Future.failedFuture(notOwnedError(table)));
                 }));
     }
 
-    private static ConflictException foreign(TableName table) {
+    private static ConflictException notOwnedError(TableName table) {
         return new ConflictException(
                 "target table " + table + " is not owned by this mirror: it was released or created independently");
     }
 
     private Future<Long> owner(TableName table) {
-        return firstSegment(table).compose(segment -> Segments.attribute(resources, segment, mirror));
+        return firstSegment(table).compose(segment -> SegmentOperations.attribute(resources, segment, mirror));
     }
 
     private Future<String> firstSegment(TableName table) {
@@ -249,7 +249,7 @@ public final class ServerTarget implements Target {
      * Returns whether the table can be claimed. An empty table may be left over from a process that exited before
      * claiming it.
      */
-    private Future<Boolean> isOwnOrEmpty(TableName table) {
+    private Future<Boolean> isOwnedOrEmpty(TableName table) {
         return owner(table)
                 .compose(owner -> owner == 1
                         ? Future.succeededFuture(true)
@@ -262,17 +262,19 @@ public final class ServerTarget implements Target {
 
     private Future<Void> claim(TableName table, long value) {
         return owner(table)
-                .compose(before -> before == value
+                .compose(previous -> previous == value
                         ? Future.succeededFuture()
                         : firstSegment(table)
-                                .compose(segment -> Segments.updateAttribute(resources, segment, mirror, value, before))
+                                .compose(segment ->
+                                        SegmentOperations.updateAttribute(resources, segment, mirror, value, previous))
                                 .mapEmpty());
     }
 
     @Override
     public Future<Void> deleteTable(TableName table) {
         return owner(table)
-                .compose(owner -> owner == 1 ? tables.delete(table).mapEmpty() : Future.failedFuture(foreign(table)));
+                .compose(owner ->
+                        owner == 1 ? tables.delete(table).mapEmpty() : Future.failedFuture(notOwnedError(table)));
     }
 
     @Override
@@ -282,34 +284,34 @@ public final class ServerTarget implements Target {
     }
 
     @Override
-    public Future<Boolean> copy(TableName table, long segment, Entries entries) {
+    public Future<Boolean> copy(TableName table, long segment, TablePageReader entries) {
         String name = ServerSource.nameOf(table, segment);
-        return new TableCopy(
+        return new TableSegmentCopier(
                         entries,
                         key -> contents.entries(table, segment, key),
-                        different -> change(
+                        changedEntries -> updateTable(
                                 name,
                                 TableEntriesUpdated.class,
-                                (id, token) -> new UpdateTableEntries(id, name, token, different, -1)),
-                        surplus -> change(
+                                (id, token) -> new UpdateTableEntries(id, name, token, changedEntries, -1)),
+                        staleKeys -> updateTable(
                                 name,
                                 TableKeysRemoved.class,
-                                (id, token) -> new RemoveTableKeys(id, name, token, surplus, -1)))
+                                (id, token) -> new RemoveTableKeys(id, name, token, staleKeys, -1)))
                 .run();
     }
 
-    private Future<Void> change(String segment, Class<?> expected, RequestFactory request) {
+    private Future<Void> updateTable(String segment, Class<?> expected, RequestFactory request) {
         return resources
                 .stores()
-                .request(segment, Use.CHANGE_TABLE, request)
+                .request(segment, Purpose.TABLE_UPDATE, request)
                 .compose(reply -> expected.isInstance(reply)
                         ? Future.succeededFuture()
-                        : Future.failedFuture(Stores.refusal(segment, reply)));
+                        : Future.failedFuture(StoreConnectionPool.toError(segment, reply)));
     }
 
     @Override
-    public Future<Void> noteLags(List<Lag> lags) {
-        return calls.noteLags(lags);
+    public Future<Void> reportLags(List<Lag> lags) {
+        return calls.reportLags(lags);
     }
 
     @Override

@@ -13,19 +13,19 @@ import java.util.Set;
 /** Synchronizes a table with the source in repeated passes, skipping unchanged segments. Confined to the event loop. */
 final class TableMirror {
     private final TableName table;
-    private final Source source;
-    private final Target target;
+    private final MirrorSource source;
+    private final MirrorTarget target;
 
-    /** The {@link Source#changes} of each source segment, captured before its last pass. */
-    private final Map<Long, Long> changes = new HashMap<>();
+    /** The {@link MirrorSource#segmentVersion} of each source segment, captured before its last pass. */
+    private final Map<Long, Long> syncedVersions = new HashMap<>();
 
     /**
      * Maps each source segment to the target segment with the same key range. The IDs may differ because a recreated
      * table gets new segment IDs. Empty until the table exists on the target.
      */
-    private final Map<Long, Long> counterparts = new HashMap<>();
+    private final Map<Long, Long> targetSegments = new HashMap<>();
 
-    TableMirror(TableName table, Source source, Target target) {
+    TableMirror(TableName table, MirrorSource source, MirrorTarget target) {
         this.table = table;
         this.source = source;
         this.target = target;
@@ -36,35 +36,35 @@ final class TableMirror {
     }
 
     /** Runs one pass and returns true if any entries differed. */
-    Future<Boolean> pass() {
+    Future<Boolean> sync() {
         boolean[] differed = new boolean[1];
         return source.segments(table)
-                .compose(this::created)
-                .compose(there -> InParts.each(
-                        counterparts.keySet(), segment -> pass(segment).map(changed -> {
+                .compose(this::ensureTargetTable)
+                .compose(result -> BoundedFanOut.forEach(
+                        targetSegments.keySet(), segment -> sync(segment).map(changed -> {
                             differed[0] |= changed;
                             return null;
                         })))
                 .map(done -> differed[0])
                 .recover(cause ->
-                        cause instanceof NotFoundException ? unlessDeleted(cause) : Future.failedFuture(cause));
+                        cause instanceof NotFoundException ? failUnlessDeleted(cause) : Future.failedFuture(cause));
     }
 
     /** Propagates the failure unless the table has been deleted from the source. */
-    private Future<Boolean> unlessDeleted(Throwable cause) {
-        counterparts.clear();
+    private Future<Boolean> failUnlessDeleted(Throwable cause) {
+        targetSegments.clear();
         return source.segments(table)
-                .transform(there -> there.cause() instanceof NotFoundException
+                .transform(result -> result.cause() instanceof NotFoundException
                         ? Future.succeededFuture(false)
                         : Future.failedFuture(cause));
     }
 
-    private Future<Void> created(List<Long> segments) {
-        if (counterparts.keySet().equals(Set.copyOf(segments))) {
+    private Future<Void> ensureTargetTable(List<Long> segments) {
+        if (targetSegments.keySet().equals(Set.copyOf(segments))) {
             return Future.succeededFuture();
         }
-        counterparts.clear();
-        changes.clear();
+        targetSegments.clear();
+        syncedVersions.clear();
         return source.configuration(table)
                 .compose(settings -> target.createTable(table, settings))
                 .compose(done -> target.contents().segments(table))
@@ -74,18 +74,18 @@ final class TableMirror {
                                 new NotFoundException("table " + table + " was recreated on the source"));
                     }
                     for (int i = 0; i < segments.size(); i++) {
-                        counterparts.put(segments.get(i), copies.get(i));
+                        targetSegments.put(segments.get(i), copies.get(i));
                     }
                     return Future.succeededFuture();
                 });
     }
 
-    private Future<Boolean> pass(long segment) {
-        long counterpart = Objects.requireNonNull(counterparts.get(segment));
-        return source.changes(table, segment)
-                .compose(now -> now.equals(changes.get(segment))
+    private Future<Boolean> sync(long segment) {
+        long targetSegment = Objects.requireNonNull(targetSegments.get(segment));
+        return source.segmentVersion(table, segment)
+                .compose(version -> version.equals(syncedVersions.get(segment))
                         ? Future.succeededFuture(false)
-                        : target.copy(table, counterpart, key -> source.entries(table, segment, key))
-                                .onSuccess(done -> changes.put(segment, now)));
+                        : target.copy(table, targetSegment, key -> source.entries(table, segment, key))
+                                .onSuccess(done -> syncedVersions.put(segment, version)));
     }
 }

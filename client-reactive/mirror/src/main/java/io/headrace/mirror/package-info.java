@@ -7,18 +7,18 @@
  *
  * <ul>
  *   <li><b>A mirror has no persistent state.</b> {@link io.headrace.mirror.StreamMirror} compares the source
- *       ({@link io.headrace.mirror.Seen}) with the target ({@link io.headrace.mirror.Mirrored}), executes the next
- *       {@link io.headrace.mirror.Step}, and repeats. Steps are idempotent and appends are conditional on the segment
+ *       ({@link io.headrace.mirror.SourceSnapshot}) with the target ({@link io.headrace.mirror.TargetSnapshot}), executes the next
+ *       {@link io.headrace.mirror.SyncStep}, and repeats. Steps are idempotent and appends are conditional on the segment
  *       length, so a mirror can be killed and restarted at any time.
  *   <li><b>The target never has gaps</b>, so it can be released even if the source is lost. A segment is copied only
  *       after its predecessors and always ends at an event boundary. Parallel segments are copied independently, so a
  *       transaction may be only partially copied. Reader positions are copied after the data they refer to; see
- *       {@link io.headrace.mirror.Round}.
+ *       {@link io.headrace.mirror.SyncPass}.
  *   <li><b>Memory is bounded</b> by a single {@link io.headrace.codecs.flow.ByteBudget}, regardless of the number of
  *       streams.
  * </ul>
  *
- * <p>{@link io.headrace.mirror.Source} and {@link io.headrace.mirror.Target} are the two endpoints. All code runs on
+ * <p>{@link io.headrace.mirror.MirrorSource} and {@link io.headrace.mirror.MirrorTarget} are the two endpoints. All code runs on
  * one event loop and uses the client's internal API.
  */
 @NullMarked

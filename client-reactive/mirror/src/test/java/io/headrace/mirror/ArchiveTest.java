@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.mirror;
 
-import static io.headrace.mirror.SimulatedStream.done;
+import static io.headrace.mirror.SimulatedStream.resultOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -29,83 +29,85 @@ import org.junit.jupiter.api.Test;
 final class ArchiveTest {
     private static final StreamName STREAM = new StreamName("shop", "orders");
 
-    private final MemoryChunks storage = new MemoryChunks();
+    private final InMemoryArchiveStorage storage = new InMemoryArchiveStorage();
 
     @Test
-    void aLookAtItDoesNotDisturbABackup() {
-        Target backup = backup("first");
+    void allowsOpeningArchiveDuringBackup() {
+        MirrorTarget backup = startBackup("first");
         open();
-        done(backup.complete());
-        assertThat(restored()).isEqualTo("first");
+        resultOf(backup.complete());
+        assertThat(restore()).isEqualTo("first");
     }
 
     @Test
-    void ofTwoBackupsTheOneThatEndsLaterFails() {
-        Target slow = backup("slow");
-        done(backup("fast").complete());
+    void failsSlowerConcurrentBackup() {
+        MirrorTarget slow = startBackup("slow");
+        resultOf(startBackup("fast").complete());
         for (int attempt = 0; attempt < 2; attempt++) {
             assertThat(slow.complete().cause())
                     .isInstanceOf(ConflictException.class)
                     .hasMessageContaining("run only one backup at a time");
         }
-        assertThat(restored()).isEqualTo("fast");
+        assertThat(restore()).isEqualTo("fast");
     }
 
     @Test
-    void itAlsoFailsIfTheNumberOfItsPointIsFreeAgain() {
-        Target slow = backup("slow");
-        done(backup("one ").complete());
-        done(backup("two").complete());
+    void failsSlowerBackupEvenIfConflictingPointWasDeleted() {
+        MirrorTarget slow = startBackup("slow");
+        resultOf(startBackup("one ").complete());
+        resultOf(startBackup("two").complete());
         assertThat(slow.complete().cause()).isInstanceOf(ConflictException.class);
-        assertThat(restored()).isEqualTo("one two");
+        assertThat(restore()).isEqualTo("one two");
     }
 
     @Test
-    void aBackupThatBeginsAfterAPointKeepsItsFiles() {
-        Target first = backup("one ");
-        done(first.complete());
-        Target second = backup("two");
-        done(first.complete());
-        done(second.complete());
-        assertThat(restored()).isEqualTo("one two");
+    void keepsFilesOfBackupStartedAfterRestorePoint() {
+        MirrorTarget first = startBackup("one ");
+        resultOf(first.complete());
+        MirrorTarget second = startBackup("two");
+        resultOf(first.complete());
+        resultOf(second.complete());
+        assertThat(restore()).isEqualTo("one two");
     }
 
     @Test
-    void aPointWhoseAnswerIsLostIsNotTakenForThatOfAnotherBackup() {
-        Target backup = backup("one ");
-        storage.losesAnswer = true;
+    void recognizesOwnRestorePointAfterLostResponse() {
+        MirrorTarget backup = startBackup("one ");
+        storage.dropNextResponse = true;
         assertThat(backup.complete().failed()).isTrue();
-        done(backup.append(STREAM, new Stretch(0, 4, 7), (from, most) -> Future.succeededFuture(bytes("two"))));
-        done(backup.complete());
-        assertThat(restored()).isEqualTo("one two");
+        resultOf(backup.append(
+                STREAM, new ByteRange(0, 4, 7), (from, maxBytes) -> Future.succeededFuture(bytes("two"))));
+        resultOf(backup.complete());
+        assertThat(restore()).isEqualTo("one two");
         assertThat(storage.chunks).as("one restore point and two data files").hasSize(3);
     }
 
     /** The cut includes the merged segment only to cover the key range of a fully deleted segment. */
     @Test
-    void aSegmentThatACutHasNotReachedDeletesNothing() {
+    void keepsPredecessorsOfSegmentNotReachedByCut() {
         StreamSegment left = segment(1, 2, 0, 0.25);
         StreamSegment deleted = segment(1, 3, 0.25, 0.5);
         StreamSegment right = segment(0, 1, 0.5, 1);
-        StreamSegment behindRight = segment(2, 4, 0.5, 0.75);
+        StreamSegment rightSuccessor = segment(2, 4, 0.5, 0.75);
         StreamSegment last = segment(2, 5, 0.75, 1);
         StreamSegment merged = segment(3, 6, 0.25, 0.75);
-        Target backup = open();
-        done(backup.begin(
+        MirrorTarget backup = open();
+        resultOf(backup.createStream(
                 STREAM, StreamConfiguration.fixed(2), List.of(new Epoch(0, 1, List.of(segment(0, 0, 0, 0.5), right)))));
-        done(backup.advance(STREAM, new Epoch(1, 1, List.of(left, deleted, right))));
-        done(backup.advance(STREAM, new Epoch(2, 1, List.of(left, deleted, behindRight, last))));
-        done(backup.advance(STREAM, new Epoch(3, 1, List.of(left, merged, last))));
+        resultOf(backup.advance(STREAM, new Epoch(1, 1, List.of(left, deleted, right))));
+        resultOf(backup.advance(STREAM, new Epoch(2, 1, List.of(left, deleted, rightSuccessor, last))));
+        resultOf(backup.advance(STREAM, new Epoch(3, 1, List.of(left, merged, last))));
 
-        done(backup.truncate(STREAM, Map.of(left.id(), 0L, right.id(), 0L, merged.id(), 0L)));
-        assertThat(done(backup.contents().bounds(STREAM, 0))).isEmpty();
-        assertThat(done(backup.contents().bounds(STREAM, behindRight.id()))).isPresent();
+        resultOf(backup.truncate(STREAM, Map.of(left.id(), 0L, right.id(), 0L, merged.id(), 0L)));
+        assertThat(resultOf(backup.contents().bounds(STREAM, 0))).isEmpty();
+        assertThat(resultOf(backup.contents().bounds(STREAM, rightSuccessor.id())))
+                .isPresent();
     }
 
     /** Such a cut occurs if it was captured before the source stream was recreated. */
     @Test
-    void aCutOfAnotherStreamIsRefused() {
-        assertThat(backup("one").truncate(STREAM, Map.of(7L, 1L)).cause()).isInstanceOf(ConflictException.class);
+    void rejectsCutFromDifferentStream() {
+        assertThat(startBackup("one").truncate(STREAM, Map.of(7L, 1L)).cause()).isInstanceOf(ConflictException.class);
     }
 
     private static StreamSegment segment(int epoch, int number, double low, double high) {
@@ -113,57 +115,59 @@ final class ArchiveTest {
     }
 
     @Test
-    void theNextPointDeletesWhatAKilledBackupHasLeft() {
-        done(backup("one ").complete());
-        backup("killed");
-        done(backup("two").complete());
-        assertThat(restored()).isEqualTo("one two");
+    void deletesOrphanedFilesOnNextBackup() {
+        resultOf(startBackup("one ").complete());
+        startBackup("killed");
+        resultOf(startBackup("two").complete());
+        assertThat(restore()).isEqualTo("one two");
         assertThat(storage.chunks).as("one restore point and two data files").hasSize(3);
     }
 
     /** Version 0.1.0 used the source's segment ID, which is 1 for a recreated table. */
     @Test
-    void ofMoreSegmentsThanATableHasTheLastOnesCount() {
+    void ignoresStaleTableSegmentsInLegacyArchive() {
         TableName table = new TableName("shop", "prices");
-        Target backup = open();
-        done(backup.createTable(table, new TableConfiguration(1, 1, 0, 0)));
+        MirrorTarget backup = open();
+        resultOf(backup.createTable(table, new TableConfiguration(1, 1, 0, 0)));
         for (int segment = 0; segment < 2; segment++) {
             TableEntry entry = new TableEntry(new TableKey(bytes("k"), 0), bytes("of segment " + segment));
-            done(backup.copy(
+            resultOf(backup.copy(
                     table, segment, from -> Future.succeededFuture(from.length == 0 ? List.of(entry) : List.of())));
         }
-        done(backup.complete());
+        resultOf(backup.complete());
 
-        Source archive = done(ArchiveSource.open(storage, Runnable::run));
-        assertThat(done(archive.segments(table))).containsExactly(0L);
-        assertThat(done(archive.entries(table, 0, new byte[0])))
+        MirrorSource archive = resultOf(ArchiveSource.open(storage, Runnable::run));
+        assertThat(resultOf(archive.segments(table))).containsExactly(0L);
+        assertThat(resultOf(archive.entries(table, 0, new byte[0])))
                 .extracting(entry -> entry.value().toString(UTF_8))
                 .containsExactly("of segment 1");
     }
 
-    private Target open() {
-        return done(ArchiveTarget.open(storage, Runnable::run, new UUID(0, 1)));
+    private MirrorTarget open() {
+        return resultOf(ArchiveTarget.open(storage, Runnable::run, new UUID(0, 1)));
     }
 
     /** Starts a backup and appends text to the stream, without completing the backup. */
-    private Target backup(String text) {
-        Target backup = open();
+    private MirrorTarget startBackup(String text) {
+        MirrorTarget backup = open();
         Epoch first = new Epoch(0, 1, List.of(new StreamSegment(0, 0, 1)));
-        done(backup.begin(STREAM, StreamConfiguration.fixed(1), List.of(first)));
+        resultOf(backup.createStream(STREAM, StreamConfiguration.fixed(1), List.of(first)));
         long end = end(backup.contents());
-        done(backup.append(
-                STREAM, new Stretch(0, end, end + text.length()), (from, most) -> Future.succeededFuture(bytes(text))));
+        resultOf(backup.append(
+                STREAM,
+                new ByteRange(0, end, end + text.length()),
+                (from, maxBytes) -> Future.succeededFuture(bytes(text))));
         return backup;
     }
 
-    private String restored() {
-        Source archive = done(ArchiveSource.open(storage, Runnable::run));
-        Reader reader = (from, most) -> archive.read(STREAM, 0, from, most);
-        return done(reader.readAll(0, end(archive))).toString(UTF_8);
+    private String restore() {
+        MirrorSource archive = resultOf(ArchiveSource.open(storage, Runnable::run));
+        ByteRangeReader reader = (from, maxBytes) -> archive.read(STREAM, 0, from, maxBytes);
+        return resultOf(reader.readAll(0, end(archive))).toString(UTF_8);
     }
 
-    private static long end(Source archive) {
-        return done(archive.bounds(STREAM, 0)).orElseThrow().end();
+    private static long end(MirrorSource archive) {
+        return resultOf(archive.bounds(STREAM, 0)).orElseThrow().end();
     }
 
     private static ByteBuf bytes(String text) {

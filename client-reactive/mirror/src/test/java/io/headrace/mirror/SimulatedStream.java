@@ -19,7 +19,7 @@ import java.util.Set;
 /** Applies random appends, scaling operations, commits and truncations to a stream. */
 final class SimulatedStream {
     private final StreamName stream;
-    private final Target at;
+    private final MirrorTarget storage;
     private final Random random;
     private Epoch epoch;
     private int lastNumber;
@@ -27,16 +27,16 @@ final class SimulatedStream {
     /** The length history of each segment. */
     final Map<Long, Set<Long>> lengths = new HashMap<>();
 
-    SimulatedStream(StreamName stream, Target at, Random random) {
+    SimulatedStream(StreamName stream, MirrorTarget storage, Random random) {
         this.stream = stream;
-        this.at = at;
+        this.storage = storage;
         this.random = random;
         this.epoch = new Epoch(0, 1, ranges(0, 0, 1, 1 + random.nextInt(3)));
-        done(at.begin(stream, StreamConfiguration.fixed(1), List.of(epoch)));
-        noteSegments();
+        resultOf(storage.createStream(stream, StreamConfiguration.fixed(1), List.of(epoch)));
+        trackSegments();
     }
 
-    static <T> T done(Future<T> future) {
+    static <T> T resultOf(Future<T> future) {
         if (!future.succeeded()) {
             throw new AssertionError(future.cause());
         }
@@ -54,22 +54,22 @@ final class SimulatedStream {
         return segments;
     }
 
-    private void noteSegments() {
+    private void trackSegments() {
         epoch.segments().forEach(segment -> lengths.computeIfAbsent(segment.id(), id -> new HashSet<>(Set.of(0L))));
     }
 
     private SegmentBounds bounds(long segment) {
-        return done(at.contents().bounds(stream, segment)).orElseThrow();
+        return resultOf(storage.contents().bounds(stream, segment)).orElseThrow();
     }
 
-    void act() {
-        int what = random.nextInt(20);
-        if (what < 15) {
+    void applyRandomOperation() {
+        int choice = random.nextInt(20);
+        if (choice < 15) {
             append();
-        } else if (what < 17) {
+        } else if (choice < 17) {
             scale();
-        } else if (what < 18) {
-            commitOfFormerEpoch();
+        } else if (choice < 18) {
+            commitFromEarlierEpoch();
         } else {
             truncate();
         }
@@ -82,10 +82,10 @@ final class SimulatedStream {
         long to = from + 1 + random.nextInt(40);
         byte[] bytes = new byte[(int) (to - from)];
         random.nextBytes(bytes);
-        done(at.append(
+        resultOf(storage.append(
                 stream,
-                new Stretch(segment.id(), from, to),
-                (offset, most) -> Future.succeededFuture(Unpooled.wrappedBuffer(bytes))));
+                new ByteRange(segment.id(), from, to),
+                (offset, maxBytes) -> Future.succeededFuture(Unpooled.wrappedBuffer(bytes))));
         lengths.computeIfAbsent(segment.id(), id -> new HashSet<>()).add(to);
     }
 
@@ -107,12 +107,12 @@ final class SimulatedStream {
      * Simulates committing a transaction from an earlier epoch: adds one epoch for the transaction, then another that
      * restores the current key ranges.
      */
-    private void commitOfFormerEpoch() {
-        List<StreamSegment> now = epoch.segments();
+    private void commitFromEarlierEpoch() {
+        List<StreamSegment> current = epoch.segments();
         int number = epoch.number();
         advance(List.of(new StreamSegment(SegmentName.id(number + 1, 0), 0, 1)));
         append();
-        advance(now.stream()
+        advance(current.stream()
                 .map(segment -> new StreamSegment(
                         SegmentName.id(number + 2, SegmentName.numberOf(segment.id())), segment.low(), segment.high()))
                 .toList());
@@ -120,8 +120,8 @@ final class SimulatedStream {
 
     private void advance(List<StreamSegment> segments) {
         epoch = new Epoch(epoch.number() + 1, 1, segments);
-        done(at.advance(stream, epoch));
-        noteSegments();
+        resultOf(storage.advance(stream, epoch));
+        trackSegments();
     }
 
     private void truncate() {
@@ -130,10 +130,10 @@ final class SimulatedStream {
             SegmentBounds bounds = bounds(segment.id());
             cut.put(segment.id(), bounds.start() + random.nextInt((int) (bounds.end() - bounds.start()) + 1));
         }
-        done(at.truncate(stream, cut));
+        resultOf(storage.truncate(stream, cut));
     }
 
     void seal() {
-        done(at.seal(stream));
+        resultOf(storage.seal(stream));
     }
 }

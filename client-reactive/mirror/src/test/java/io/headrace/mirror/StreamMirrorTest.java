@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.mirror;
 
-import static io.headrace.mirror.SimulatedStream.done;
+import static io.headrace.mirror.SimulatedStream.resultOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.StreamConfiguration;
@@ -30,24 +30,24 @@ final class StreamMirrorTest {
     private static final StreamName STREAM = new StreamName("shop", "orders");
     private static final int SEEDS = 400;
 
-    private static final MirrorListener NOBODY = new MirrorListener() {
+    private static final MirrorListener NO_OP_LISTENER = new MirrorListener() {
         @Override
-        public void copied(long bytes) {}
+        public void onCopied(long bytes) {}
 
         @Override
-        public void lost(StreamName stream, long bytes) {}
+        public void onDataLost(StreamName stream, long bytes) {}
 
         @Override
-        public void trouble(String what, String why) {}
+        public void onTransientFailure(String resource, String reason) {}
 
         @Override
-        public void stuck(String what, String why) {}
+        public void onPersistentFailure(String resource, String reason) {}
     };
 
     private final List<Callable<Object>> late = new ArrayList<>();
 
     @Test
-    void theTargetAlwaysHasWhatTheSourceOnceHad() throws Exception {
+    void keepsTargetConsistentUnderFaults() throws Exception {
         for (int seed = 0; seed < SEEDS; seed++) {
             try {
                 run(new Random(seed));
@@ -59,22 +59,22 @@ final class StreamMirrorTest {
 
     /** Archive calls complete synchronously, so recursing over the epochs would overflow the stack. */
     @Test
-    void beginsBehindThousandsOfEpochs() {
+    void handlesThousandsOfEpochs() {
         int epochs = 2_000;
-        Target origin = archive();
-        done(origin.begin(STREAM, StreamConfiguration.fixed(1), List.of(epoch(0))));
-        Target target = archive();
-        assertThat(done(mirror(origin, target).step())).isTrue();
+        MirrorTarget origin = archive();
+        resultOf(origin.createStream(STREAM, StreamConfiguration.fixed(1), List.of(epoch(0))));
+        MirrorTarget target = archive();
+        assertThat(resultOf(mirror(origin, target).step())).isTrue();
         for (int number = 1; number <= epochs; number++) {
-            done(origin.advance(STREAM, epoch(number)));
+            resultOf(origin.advance(STREAM, epoch(number)));
         }
-        assertThat(done(Backlog.of(origin.contents(), target, STREAM)).missing())
+        assertThat(resultOf(MirrorBacklog.of(origin.contents(), target, STREAM)).missingBytes())
                 .isZero();
 
-        done(origin.truncate(STREAM, Map.of(SegmentName.id(epochs, epochs), 0L)));
-        Target late = archive();
-        assertThat(done(mirror(origin, late).step())).isTrue();
-        assertThat(done(late.epoch(STREAM))).contains(epochs);
+        resultOf(origin.truncate(STREAM, Map.of(SegmentName.id(epochs, epochs), 0L)));
+        MirrorTarget late = archive();
+        assertThat(resultOf(mirror(origin, late).step())).isTrue();
+        assertThat(resultOf(late.epoch(STREAM))).contains(epochs);
     }
 
     private static Epoch epoch(int number) {
@@ -83,91 +83,96 @@ final class StreamMirrorTest {
 
     private void run(Random random) throws Exception {
         late.clear();
-        Target origin = archive();
-        Target target = archive();
+        MirrorTarget origin = archive();
+        MirrorTarget target = archive();
         SimulatedStream stream = new SimulatedStream(STREAM, origin, random);
-        StreamMirror mirror = mirror(origin, faulty(target, random));
+        StreamMirror mirror = mirror(origin, injectFaults(target, random));
         for (int i = 0; i < 100; i++) {
-            for (int acts = random.nextInt(4); acts > 0; acts--) {
-                stream.act();
+            for (int operations = random.nextInt(4); operations > 0; operations--) {
+                stream.applyRandomOperation();
             }
             mirror.step(); // may fail
             if (random.nextInt(10) == 0) {
-                mirror = mirror(origin, faulty(target, random)); // simulate a crash and restart
+                mirror = mirror(origin, injectFaults(target, random)); // simulate a crash and restart
             }
             if (random.nextInt(4) == 0 && !late.isEmpty()) {
                 late.remove(random.nextInt(late.size())).call();
             }
-            compare(stream, origin.contents(), target.contents());
+            assertConsistent(stream, origin.contents(), target.contents());
         }
         if (random.nextBoolean()) {
             stream.seal();
         }
         mirror = mirror(origin, target);
-        for (int i = 0; i < 1000 && !done(mirror.step()); i++) {
-            compare(stream, origin.contents(), target.contents());
+        for (int i = 0; i < 1000 && !resultOf(mirror.step()); i++) {
+            assertConsistent(stream, origin.contents(), target.contents());
         }
-        List<StreamSegment> segments = done(origin.contents().currentSegments(STREAM));
-        assertThat(done(target.contents().currentSegments(STREAM))).isEqualTo(segments);
+        List<StreamSegment> segments = resultOf(origin.contents().currentSegments(STREAM));
+        assertThat(resultOf(target.contents().currentSegments(STREAM))).isEqualTo(segments);
         for (StreamSegment segment : segments) {
             assertThat(end(target, segment)).isEqualTo(end(origin, segment));
         }
     }
 
-    private static long end(Target side, StreamSegment segment) {
-        return done(side.contents().bounds(STREAM, segment.id())).orElseThrow().end();
+    private static long end(MirrorTarget side, StreamSegment segment) {
+        return resultOf(side.contents().bounds(STREAM, segment.id()))
+                .orElseThrow()
+                .end();
     }
 
-    private static Target archive() {
-        return done(ArchiveTarget.open(new MemoryChunks(), Runnable::run, new UUID(0, 1)));
+    private static MirrorTarget archive() {
+        return resultOf(ArchiveTarget.open(new InMemoryArchiveStorage(), Runnable::run, new UUID(0, 1)));
     }
 
-    private static StreamMirror mirror(Target origin, Target target) {
-        return new StreamMirror(STREAM, origin.contents(), target, new ByteBudget(1000), NOBODY, false);
+    private static StreamMirror mirror(MirrorTarget origin, MirrorTarget target) {
+        return new StreamMirror(STREAM, origin.contents(), target, new ByteBudget(1000), NO_OP_LISTENER, false);
     }
 
     /**
      * Asserts that data present on both sides is identical and that each target segment ends at a source append
      * boundary.
      */
-    private static void compare(SimulatedStream stream, Source origin, Source target) {
+    private static void assertConsistent(SimulatedStream stream, MirrorSource origin, MirrorSource target) {
         stream.lengths.forEach((segment, lengths) -> {
             Future<Optional<SegmentBounds>> copied = target.bounds(STREAM, segment);
-            SegmentBounds there = copied.succeeded() ? copied.result().orElse(null) : null;
-            SegmentBounds here = done(origin.bounds(STREAM, segment)).orElse(null);
-            if (there == null || here == null || there.start() == there.end()) {
+            SegmentBounds targetBounds = copied.succeeded() ? copied.result().orElse(null) : null;
+            SegmentBounds sourceBounds =
+                    resultOf(origin.bounds(STREAM, segment)).orElse(null);
+            if (targetBounds == null || sourceBounds == null || targetBounds.start() == targetBounds.end()) {
                 return;
             }
-            assertThat(lengths).contains(there.end());
-            long from = Math.max(there.start(), here.start());
-            if (from < there.end()) {
-                assertThat(bytes(target, segment, from, there.end()))
-                        .isEqualTo(bytes(origin, segment, from, there.end()));
+            assertThat(lengths).contains(targetBounds.end());
+            long from = Math.max(targetBounds.start(), sourceBounds.start());
+            if (from < targetBounds.end()) {
+                assertThat(bytes(target, segment, from, targetBounds.end()))
+                        .isEqualTo(bytes(origin, segment, from, targetBounds.end()));
             }
         });
     }
 
-    private static ByteBuf bytes(Source side, long segment, long from, long to) {
-        Reader reader = (at, most) -> side.read(STREAM, segment, at, most);
-        return done(reader.readAll(from, to));
+    private static ByteBuf bytes(MirrorSource side, long segment, long from, long to) {
+        ByteRangeReader reader = (offset, maxBytes) -> side.read(STREAM, segment, offset, maxBytes);
+        return resultOf(reader.readAll(from, to));
     }
 
-    private Target faulty(Target target, Random random) {
-        return (Target) Proxy.newProxyInstance(
-                Target.class.getClassLoader(), new Class<?>[] {Target.class}, (proxy, method, arguments) -> {
+    private MirrorTarget injectFaults(MirrorTarget target, Random random) {
+        return (MirrorTarget) Proxy.newProxyInstance(
+                MirrorTarget.class.getClassLoader(),
+                new Class<?>[] {MirrorTarget.class},
+                (proxy, method, arguments) -> {
                     if (Set.of("contents", "toString").contains(method.getName())) {
                         return method.invoke(target, arguments);
                     }
-                    int fate = random.nextInt(12);
-                    if (fate == 0) {
+                    int fault = random.nextInt(12);
+                    if (fault == 0) {
                         late.add(() -> method.invoke(target, arguments));
                         return Future.failedFuture(new UnavailableException("request delayed"));
                     }
-                    Object answer = method.invoke(target, arguments);
-                    if (fate == 1) {
+                    Object response = method.invoke(target, arguments);
+                    if (fault == 1) {
                         late.add(() -> method.invoke(target, arguments));
                     }
-                    return fate == 2 ? Future.failedFuture(new UnavailableException("response lost")) : answer;
+                    return fault == 2 ? Future.failedFuture(new UnavailableException("response lost")) : response;
                 });
     }
 }

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal;
 
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Future;
 import java.util.List;
@@ -27,7 +27,7 @@ public record Page<K, T>(List<T> items, K next) {
      * @param first the continuation token for the first page
      * @param fetch fetches a page; called on the event loop
      */
-    public static <K, T> Flowable<T> all(Loop loop, K first, Function<K, Future<Page<K, T>>> fetch) {
+    public static <K, T> Flowable<T> all(ClientLoop loop, K first, Function<K, Future<Page<K, T>>> fetch) {
         return Flowable.defer(() -> {
             AtomicReference<K> next = new AtomicReference<>(first);
             AtomicBoolean isLast = new AtomicBoolean();

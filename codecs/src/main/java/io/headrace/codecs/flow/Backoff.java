@@ -9,26 +9,26 @@ import java.util.concurrent.ThreadLocalRandom;
  * service. Times are in milliseconds and come from the caller's clock.
  */
 public final class Backoff {
-    private final long firstMillis;
-    private final long longestMillis;
+    private final long initialMillis;
+    private final long maxMillis;
     private int failures;
     private long failedAt;
-    private long until;
+    private long retryAt;
 
     /**
      * Creates a backoff with an initial and a maximum delay.
      *
-     * @param firstMillis the delay after the first failure, at least 1
-     * @param longestMillis the maximum delay, at least {@code firstMillis}; use the same value for a fixed delay
+     * @param initialMillis the delay after the first failure, at least 1
+     * @param maxMillis the maximum delay, at least {@code initialMillis}; use the same value for a fixed delay
      */
-    public Backoff(long firstMillis, long longestMillis) {
-        this.firstMillis = firstMillis;
-        this.longestMillis = longestMillis;
+    public Backoff(long initialMillis, long maxMillis) {
+        this.initialMillis = initialMillis;
+        this.maxMillis = maxMillis;
     }
 
     /** Returns whether it is too early to retry. Setting the clock back does not extend the delay. */
-    public boolean isResting(long now) {
-        return now < until && now >= failedAt;
+    public boolean isBackingOff(long now) {
+        return now < retryAt && now >= failedAt;
     }
 
     /** Returns whether the last attempt failed. */
@@ -37,13 +37,13 @@ public final class Backoff {
     }
 
     /** Returns whether at least the last two attempts failed. */
-    public boolean hasFailedAgain() {
+    public boolean hasFailedRepeatedly() {
         return failures > 1;
     }
 
-    public void failed(long now) {
+    public void recordFailure(long now) {
         failedAt = now;
-        until = now + millisAfter(failures, firstMillis, longestMillis);
+        retryAt = now + delayMillis(failures, initialMillis, maxMillis);
         failures++;
     }
 
@@ -54,13 +54,13 @@ public final class Backoff {
      * @return more than half of the full delay, and at most the full delay
      */
     public Duration nextWithJitter() {
-        long whole = millisAfter(failures++, firstMillis, longestMillis);
-        return Duration.ofMillis(1 + ThreadLocalRandom.current().nextLong(whole / 2, whole));
+        long delay = delayMillis(failures++, initialMillis, maxMillis);
+        return Duration.ofMillis(1 + ThreadLocalRandom.current().nextLong(delay / 2, delay));
     }
 
-    public void succeeded() {
+    public void reset() {
         failures = 0;
-        until = 0;
+        retryAt = 0;
     }
 
     /**
@@ -68,8 +68,8 @@ public final class Backoff {
      *
      * @param failures the number of consecutive failures before this one
      */
-    public static long millisAfter(int failures, long firstMillis, long longestMillis) {
-        int doublings = Math.min(failures, Long.numberOfLeadingZeros(firstMillis) - 1);
-        return Math.min(longestMillis, firstMillis << doublings);
+    public static long delayMillis(int failures, long initialMillis, long maxMillis) {
+        int doublings = Math.min(failures, Long.numberOfLeadingZeros(initialMillis) - 1);
+        return Math.min(maxMillis, initialMillis << doublings);
     }
 }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Budgets form a tree: bytes in flight in a child also count against its parent. Connection budgets are children of
  * a node or listener budget.
  *
- * <p>Budgets do not manage connections. In a server, {@code UnsentBytes} disconnects peers that hold capacity for which
+ * <p>Budgets do not manage connections. In a server, {@code UnsentBytesLimiter} disconnects peers that hold capacity for which
  * other peers are waiting.
  *
  * <p>Non-blocking and thread-safe, except that a {@linkplain #confinedChild confined} child is restricted to one
@@ -108,8 +108,8 @@ public final class ByteBudget {
      * exceeded.
      */
     public long available() {
-        long here = limit - inFlight.get();
-        return parent == null ? here : Math.min(here, parent.available());
+        long remaining = limit - inFlight.get();
+        return parent == null ? remaining : Math.min(remaining, parent.available());
     }
 
     /** Reserves bytes that are already in memory, even if this exceeds the limit. */
@@ -125,7 +125,7 @@ public final class ByteBudget {
         if (add(bytes) <= limit && (parent == null || parent.tryReserve(bytes))) {
             return true;
         }
-        releaseHere(bytes);
+        releaseLocally(bytes);
         return false;
     }
 
@@ -150,14 +150,14 @@ public final class ByteBudget {
             return true;
         }
         if (parent != null && parent.cancel(bytes, granted)) {
-            releaseHere(bytes);
+            releaseLocally(bytes);
             return true;
         }
         return false;
     }
 
     public void release(long bytes) {
-        releaseHere(bytes);
+        releaseLocally(bytes);
         if (parent != null) {
             parent.release(bytes);
         }
@@ -181,7 +181,7 @@ public final class ByteBudget {
         return sum;
     }
 
-    private void releaseHere(long bytes) {
+    private void releaseLocally(long bytes) {
         if (add(-bytes) <= lowWaterMark && !waiters.isEmpty()) {
             grant();
         }
@@ -197,7 +197,7 @@ public final class ByteBudget {
             try {
                 for (Waiter next = waiters.peek(); next != null && fits(next); next = waiters.peek()) {
                     if (waiters.remove(next)) {
-                        pass(next);
+                        admit(next);
                     }
                 }
             } finally {
@@ -207,11 +207,11 @@ public final class ByteBudget {
     }
 
     private boolean fits(@Nullable Waiter next) {
-        long now = inFlight.get();
-        return next != null && (now == 0 || now + next.bytes <= lowWaterMark);
+        long used = inFlight.get();
+        return next != null && (used == 0 || used + next.bytes <= lowWaterMark);
     }
 
-    private void pass(Waiter next) {
+    private void admit(Waiter next) {
         add(next.bytes);
         if (parent == null) {
             next.granted.run();

@@ -38,12 +38,12 @@ final class Murmur3 {
             h2 = Long.rotateLeft(h2, 31) + h1;
             h2 = h2 * 5 + 0x38495ab5;
         }
-        int left = data.length - blocksEnd;
-        if (left > 8) {
-            h2 ^= mixSecond(littleEndian(data, blocksEnd + 8, left - 8));
+        int remaining = data.length - blocksEnd;
+        if (remaining > 8) {
+            h2 ^= mixSecond(littleEndian(data, blocksEnd + 8, remaining - 8));
         }
-        if (left > 0) {
-            h1 ^= mixFirst(littleEndian(data, blocksEnd, Math.min(left, 8)));
+        if (remaining > 0) {
+            h1 ^= mixFirst(littleEndian(data, blocksEnd, Math.min(remaining, 8)));
         }
         h1 ^= data.length;
         h2 ^= data.length;

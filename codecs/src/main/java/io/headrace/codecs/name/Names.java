@@ -21,13 +21,13 @@ public final class Names {
     private Names() {}
 
     /** Describes the naming rule, for use in error messages. */
-    public static String rule(int maxCharacters) {
+    public static String describeRule(int maxCharacters) {
         return "use at most " + maxCharacters + " letters, digits, dots and hyphens; \".\" and \"..\" are not allowed";
     }
 
     /** Returns whether the name is valid for a user-defined stream, table, reader group, reader or writer. */
     public static boolean isUserName(String name) {
-        return name.length() <= MAX_USER_NAME && isPlain(name, 0);
+        return name.length() <= MAX_USER_NAME && isValidFrom(name, 0);
     }
 
     /** Returns whether the name is valid for an internal stream, such as a reader group stream or a mark stream. */
@@ -37,7 +37,7 @@ public final class Names {
         }
         // The mark stream of an internal stream has two prefixes.
         int prefix = name.startsWith(MARK + "_") ? MARK.length() + 1 : 1;
-        return isPlain(name, prefix);
+        return isValidFrom(name, prefix);
     }
 
     /** Returns whether the name is valid for a user-defined or internal stream. */
@@ -47,7 +47,7 @@ public final class Names {
 
     /** Returns whether the name is a valid scope name. */
     public static boolean isScopeName(String name) {
-        return name.length() <= MAX_NAME && isPlain(name, name.startsWith("_") ? 1 : 0);
+        return name.length() <= MAX_NAME && isValidFrom(name, name.startsWith("_") ? 1 : 0);
     }
 
     /** Returns the name of the stream that stores a reader group's state. */
@@ -82,7 +82,7 @@ public final class Names {
      * Returns whether the substring starting at {@code from} consists of one or more letters, digits, dots and hyphens.
      * Rejects "." and "..", which have a special meaning in paths.
      */
-    private static boolean isPlain(String name, int from) {
+    private static boolean isValidFrom(String name, int from) {
         for (int i = from; i < name.length(); i++) {
             char c = name.charAt(i);
             boolean letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');

@@ -44,13 +44,13 @@ public record SegmentName(String scope, String stream, int number, int epoch) {
     public static Optional<SegmentName> parse(String qualified) {
         String name = primary(qualified);
         int epoch = 0;
-        int at = name.lastIndexOf(EPOCH);
-        if (at >= 0) {
-            epoch = parseCount(name, at + EPOCH.length(), name.length());
-            name = name.substring(0, at);
+        int index = name.lastIndexOf(EPOCH);
+        if (index >= 0) {
+            epoch = parseNonNegativeInt(name, index + EPOCH.length(), name.length());
+            name = name.substring(0, index);
         }
         int lastSlash = name.lastIndexOf('/');
-        int number = parseCount(name, lastSlash + 1, name.length());
+        int number = parseNonNegativeInt(name, lastSlash + 1, name.length());
         if (lastSlash <= 0 || number < 0 || epoch < 0) {
             return Optional.empty();
         }
@@ -64,7 +64,7 @@ public record SegmentName(String scope, String stream, int number, int epoch) {
     }
 
     /** Returns whether the qualified name refers to a segment of a reader group stream. */
-    public static boolean isOfReaderGroup(String qualified) {
+    public static boolean isReaderGroupSegment(String qualified) {
         return parse(qualified)
                 .filter(name -> Names.isReaderGroupStream(name.stream))
                 .isPresent();
@@ -108,7 +108,7 @@ public record SegmentName(String scope, String stream, int number, int epoch) {
 
     /** Returns the name of the segment that stages the writes of {@code transaction} to {@code parent}. */
     public static String transactionSegment(String parent, UUID transaction) {
-        return parent + TRANSACTION + digits(transaction);
+        return parent + TRANSACTION + toHex(transaction);
     }
 
     /**
@@ -116,29 +116,29 @@ public record SegmentName(String scope, String stream, int number, int epoch) {
      * unique.
      */
     public static String transientSegment(String parent, UUID writer, UUID random) {
-        return parent + TRANSIENT + digits(writer) + '.' + digits(random);
+        return parent + TRANSIENT + toHex(writer) + '.' + toHex(random);
     }
 
     public static boolean isTransactionSegment(String name) {
-        return delimiter(name, TRANSACTION) >= 0;
+        return indexOfDelimiter(name, TRANSACTION) >= 0;
     }
 
     /** Returns whether the name refers to a transient segment, in which a writer stages a large event. */
     public static boolean isTransientSegment(String name) {
-        return delimiter(name, TRANSIENT) >= 0;
+        return indexOfDelimiter(name, TRANSIENT) >= 0;
     }
 
     /** Returns the merge target of a transaction or transient segment, or empty for any other segment. */
     public static Optional<String> parent(String name) {
-        int at = suffixStart(name);
-        return at < 0 ? Optional.empty() : Optional.of(name.substring(0, at));
+        int index = suffixStart(name);
+        return index < 0 ? Optional.empty() : Optional.of(name.substring(0, index));
     }
 
     /** Returns the name without transaction and transient suffixes. */
     public static String primary(String name) {
         String rest = name;
-        for (int at = suffixStart(rest); at >= 0; at = suffixStart(rest)) {
-            rest = rest.substring(0, at);
+        for (int index = suffixStart(rest); index >= 0; index = suffixStart(rest)) {
+            rest = rest.substring(0, index);
         }
         return rest;
     }
@@ -149,29 +149,29 @@ public record SegmentName(String scope, String stream, int number, int epoch) {
      */
     public static String slotName(String name) {
         String primary = primary(name);
-        int at = primary.lastIndexOf(EPOCH);
-        return at < 0 ? primary : primary.substring(0, at);
+        int index = primary.lastIndexOf(EPOCH);
+        return index < 0 ? primary : primary.substring(0, index);
     }
 
     private static int suffixStart(String name) {
-        return Math.max(delimiter(name, TRANSACTION), delimiter(name, TRANSIENT));
+        return Math.max(indexOfDelimiter(name, TRANSACTION), indexOfDelimiter(name, TRANSIENT));
     }
 
     /**
      * Returns the index of the last {@code delimiter} if it is followed by enough characters for a UUID, otherwise -1.
      */
-    private static int delimiter(String name, String delimiter) {
-        int at = name.lastIndexOf(delimiter);
-        return at >= 0 && name.length() - at - delimiter.length() >= UUID_DIGITS ? at : -1;
+    private static int indexOfDelimiter(String name, String delimiter) {
+        int index = name.lastIndexOf(delimiter);
+        return index >= 0 && name.length() - index - delimiter.length() >= UUID_DIGITS ? index : -1;
     }
 
-    private static String digits(UUID id) {
+    private static String toHex(UUID id) {
         HexFormat hex = HexFormat.of();
         return hex.toHexDigits(id.getMostSignificantBits()) + hex.toHexDigits(id.getLeastSignificantBits());
     }
 
     /** Parses a range of {@code text} as a non-negative decimal integer. Returns -1 if it is invalid. */
-    private static int parseCount(String text, int from, int to) {
+    private static int parseNonNegativeInt(String text, int from, int to) {
         if (from >= to || to - from > 10) {
             return -1;
         }

@@ -17,8 +17,8 @@ public final class VersionedReader {
      *
      * @param revisions the bytes of each revision, starting with revision 0
      */
-    public record Found(int version, List<ByteBuf> revisions) {
-        public Found {
+    public record VersionedObject(int version, List<ByteBuf> revisions) {
+        public VersionedObject {
             revisions = List.copyOf(revisions);
         }
 
@@ -51,7 +51,7 @@ public final class VersionedReader {
      *
      * @param maxVersion the highest version that the caller supports; the lowest is 0
      */
-    public static Found read(ByteBuf in, int maxVersion) {
+    public static VersionedObject read(ByteBuf in, int maxVersion) {
         VersionedReader header = new VersionedReader(in);
         int format = header.u8();
         int version = header.u8();
@@ -68,7 +68,7 @@ public final class VersionedReader {
             }
             revisions.add(header.bytes(header.i32()));
         }
-        return new Found(version, revisions);
+        return new VersionedObject(version, revisions);
     }
 
     /** Returns the underlying buffer, for reading a nested object. */
@@ -77,7 +77,7 @@ public final class VersionedReader {
     }
 
     public int u8() {
-        return need(1).readUnsignedByte();
+        return checkReadable(1).readUnsignedByte();
     }
 
     public boolean bool() {
@@ -85,15 +85,15 @@ public final class VersionedReader {
     }
 
     public int i32() {
-        return need(Integer.BYTES).readInt();
+        return checkReadable(Integer.BYTES).readInt();
     }
 
     public long i64() {
-        return need(Long.BYTES).readLong();
+        return checkReadable(Long.BYTES).readLong();
     }
 
     public double f64() {
-        return need(Double.BYTES).readDouble();
+        return checkReadable(Double.BYTES).readDouble();
     }
 
     public UUID uuid() {
@@ -101,15 +101,15 @@ public final class VersionedReader {
     }
 
     public String utf() {
-        int size = need(Short.BYTES).readUnsignedShort();
-        return ModifiedUtf8.read(need(size), size);
+        int size = checkReadable(Short.BYTES).readUnsignedShort();
+        return ModifiedUtf8.read(checkReadable(size), size);
     }
 
     public int compactInt() {
         int first = peek();
         return switch (first >> 6) {
             case 0, 1 -> u8();
-            case 2 -> need(Short.BYTES).readUnsignedShort() & 0x3FFF;
+            case 2 -> checkReadable(Short.BYTES).readUnsignedShort() & 0x3FFF;
             default -> i32() & 0x3FFF_FFFF;
         };
     }
@@ -118,7 +118,7 @@ public final class VersionedReader {
         int first = peek();
         return switch (first >> 6) {
             case 0 -> u8();
-            case 1 -> need(Short.BYTES).readUnsignedShort() & 0x3FFF;
+            case 1 -> checkReadable(Short.BYTES).readUnsignedShort() & 0x3FFF;
             case 2 -> i32() & 0x3FFF_FFFF;
             default -> i64() & 0x3FFF_FFFF_FFFF_FFFFL;
         };
@@ -126,14 +126,14 @@ public final class VersionedReader {
 
     public long compactSignedLong() {
         int first = peek();
-        long amount =
+        long magnitude =
                 switch ((first >> 5) & 3) {
                     case 0 -> u8() & 0x1F;
-                    case 1 -> need(Short.BYTES).readUnsignedShort() & 0x1FFF;
+                    case 1 -> checkReadable(Short.BYTES).readUnsignedShort() & 0x1FFF;
                     case 2 -> i32() & 0x1FFF_FFFF;
                     default -> i64() & 0x1FFF_FFFF_FFFF_FFFFL;
                 };
-        return first >> 7 == 0 ? amount : -amount - 1;
+        return first >> 7 == 0 ? magnitude : -magnitude - 1;
     }
 
     /**
@@ -152,14 +152,14 @@ public final class VersionedReader {
 
     /** Reads the next {@code length} bytes as a slice. */
     public ByteBuf bytes(int length) {
-        return need(length).readSlice(length);
+        return checkReadable(length).readSlice(length);
     }
 
     private int peek() {
-        return need(1).getUnsignedByte(in.readerIndex());
+        return checkReadable(1).getUnsignedByte(in.readerIndex());
     }
 
-    private ByteBuf need(int bytes) {
+    private ByteBuf checkReadable(int bytes) {
         if (bytes < 0 || in.readableBytes() < bytes) {
             throw new WireFormatException("cannot read " + bytes + " bytes, " + in.readableBytes() + " remaining");
         }

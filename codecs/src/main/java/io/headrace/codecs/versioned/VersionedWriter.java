@@ -38,10 +38,10 @@ public final class VersionedWriter {
         VersionedWriter writer = new VersionedWriter(out);
         for (int id = 0; id < revisions.length; id++) {
             out.writeByte(id);
-            int lengthAt = out.writerIndex();
+            int lengthIndex = out.writerIndex();
             out.writeInt(0);
             revisions[id].accept(writer);
-            out.setInt(lengthAt, out.writerIndex() - lengthAt - Integer.BYTES);
+            out.setInt(lengthIndex, out.writerIndex() - lengthIndex - Integer.BYTES);
         }
     }
 
@@ -92,7 +92,7 @@ public final class VersionedWriter {
 
     /** Writes a value between 0 and {@link #MAX_COMPACT_INT}. */
     public VersionedWriter compactInt(int value) {
-        check(value, 0, MAX_COMPACT_INT);
+        checkRange(value, 0, MAX_COMPACT_INT);
         if (value < 1 << 7) {
             return i8(value);
         }
@@ -105,7 +105,7 @@ public final class VersionedWriter {
 
     /** Writes a value between 0 and {@link #MAX_COMPACT_LONG}. */
     public VersionedWriter compactLong(long value) {
-        check(value, 0, MAX_COMPACT_LONG);
+        checkRange(value, 0, MAX_COMPACT_LONG);
         if (value < 1 << 6) {
             return i8((int) value);
         }
@@ -121,20 +121,20 @@ public final class VersionedWriter {
 
     /** Writes a number whose absolute value is at most {@link #MAX_COMPACT_SIGNED_LONG}. */
     public VersionedWriter compactSignedLong(long value) {
-        check(value, -MAX_COMPACT_SIGNED_LONG, MAX_COMPACT_SIGNED_LONG);
+        checkRange(value, -MAX_COMPACT_SIGNED_LONG, MAX_COMPACT_SIGNED_LONG);
         int sign = value < 0 ? 1 : 0;
-        long amount = value < 0 ? -value - 1 : value;
-        if (amount < 1 << 5) {
-            return i8(sign << 7 | (int) amount);
+        long magnitude = value < 0 ? -value - 1 : value;
+        if (magnitude < 1 << 5) {
+            return i8(sign << 7 | (int) magnitude);
         }
-        if (amount < 1 << 13) {
-            out.writeShort(sign << 15 | 0x2000 | (int) amount);
+        if (magnitude < 1 << 13) {
+            out.writeShort(sign << 15 | 0x2000 | (int) magnitude);
             return this;
         }
-        if (amount < 1 << 29) {
-            return i32(sign << 31 | 0x4000_0000 | (int) amount);
+        if (magnitude < 1 << 29) {
+            return i32(sign << 31 | 0x4000_0000 | (int) magnitude);
         }
-        return i64((long) sign << 63 | 0x6000_0000_0000_0000L | amount);
+        return i64((long) sign << 63 | 0x6000_0000_0000_0000L | magnitude);
     }
 
     /** Writes the entry count, followed by the entries. */
@@ -144,7 +144,7 @@ public final class VersionedWriter {
         return this;
     }
 
-    private static void check(long value, long min, long max) {
+    private static void checkRange(long value, long min, long max) {
         if (value < min || value > max) {
             throw new IllegalArgumentException("value must be between " + min + " and " + max + ", got " + value);
         }

@@ -70,7 +70,7 @@ public final class AppendStream {
      */
     public @Nullable Append accept(AppendCommand command) {
         if (command instanceof AppendBlockEnd end) {
-            return end(end);
+            return completeBlock(end);
         }
         if (pending != null) {
             throw new WireFormatException("unexpected " + command.getClass().getSimpleName()
@@ -86,10 +86,10 @@ public final class AppendStream {
             return null;
         }
         if (command instanceof ConditionalAppend c) {
-            return conditional(c.writerId(), c.eventNumber(), c.expectedOffset(), c.requestId(), c.event());
+            return conditionalAppend(c.writerId(), c.eventNumber(), c.expectedOffset(), c.requestId(), c.event());
         }
         if (command instanceof ConditionalBlockEnd c) {
-            return conditional(c.writerId(), c.eventNumber(), c.expectedOffset(), c.requestId(), c.data());
+            return conditionalAppend(c.writerId(), c.eventNumber(), c.expectedOffset(), c.requestId(), c.data());
         }
         throw new AssertionError(command);
     }
@@ -105,7 +105,7 @@ public final class AppendStream {
         writers.put(setup.writerId(), new Writer(setup.segment()));
     }
 
-    private Append end(AppendBlockEnd end) {
+    private Append completeBlock(AppendBlockEnd end) {
         Writer writer = writer(end.writerId());
         if (end.numEvents() <= 0) {
             throw new WireFormatException("number of events must be positive, got " + end.numEvents());
@@ -124,7 +124,8 @@ public final class AppendStream {
                 data);
     }
 
-    private Append conditional(UUID writerId, long eventNumber, long expectedOffset, long requestId, ByteBuf data) {
+    private Append conditionalAppend(
+            UUID writerId, long eventNumber, long expectedOffset, long requestId, ByteBuf data) {
         Writer writer = writer(writerId);
         advance(writer, writerId, eventNumber);
         // The protocol treats any negative offset as unconditional.
@@ -155,16 +156,17 @@ public final class AppendStream {
                     + " does not match the open block of writer " + block.writerId());
         }
         ByteBuf body = block.data();
-        int whole = end.sizeOfWholeEvents();
-        if (whole < 0 || whole > body.readableBytes()) {
+        int wholeEventBytes = end.sizeOfWholeEvents();
+        if (wholeEventBytes < 0 || wholeEventBytes > body.readableBytes()) {
             throw new WireFormatException("sizeOfWholeEvents must be between 0 and the block size "
-                    + body.readableBytes() + ", got " + whole);
+                    + body.readableBytes() + ", got " + wholeEventBytes);
         }
-        if (whole == body.readableBytes()) {
+        if (wholeEventBytes == body.readableBytes()) {
             return body;
         }
-        ByteBuf events = body.slice(body.readerIndex(), whole);
-        WireCommand tail = tail(body.slice(body.readerIndex() + whole, body.readableBytes() - whole));
+        ByteBuf events = body.slice(body.readerIndex(), wholeEventBytes);
+        WireCommand tail =
+                decodeTail(body.slice(body.readerIndex() + wholeEventBytes, body.readableBytes() - wholeEventBytes));
         if (tail instanceof WireCommand.PartialEvent partial) {
             return concatenate(events, partial.data(), end.data());
         }
@@ -175,7 +177,7 @@ public final class AppendStream {
     }
 
     /** Decodes the single frame after the complete events, which is either padding or a partial event. */
-    private static WireCommand tail(ByteBuf tail) {
+    private static WireCommand decodeTail(ByteBuf tail) {
         if (tail.readableBytes() < FrameHeader.BYTES) {
             throw new WireFormatException("append block has " + tail.readableBytes() + " unexpected trailing bytes");
         }
@@ -194,16 +196,16 @@ public final class AppendStream {
 
     private static ByteBuf concatenate(ByteBuf... parts) {
         // Skip empty parts: the composite would release them, which also releases their parent buffer.
-        List<ByteBuf> filled = new ArrayList<>(parts.length);
+        List<ByteBuf> nonEmpty = new ArrayList<>(parts.length);
         for (ByteBuf part : parts) {
             if (part.isReadable()) {
-                filled.add(part);
+                nonEmpty.add(part);
             }
         }
-        return switch (filled.size()) {
+        return switch (nonEmpty.size()) {
             case 0 -> Unpooled.EMPTY_BUFFER;
-            case 1 -> filled.get(0);
-            default -> Unpooled.wrappedBuffer(filled.size(), filled.toArray(new ByteBuf[0]));
+            case 1 -> nonEmpty.get(0);
+            default -> Unpooled.wrappedBuffer(nonEmpty.size(), nonEmpty.toArray(new ByteBuf[0]));
         };
     }
 }

@@ -31,22 +31,22 @@ final class FieldReader {
         this.in = in;
     }
 
-    int left() {
+    int remaining() {
         return in.readableBytes();
     }
 
     byte i8() {
-        need(1);
+        checkReadable(1);
         return in.readByte();
     }
 
     int i32() {
-        need(4);
+        checkReadable(4);
         return in.readInt();
     }
 
     long i64() {
-        need(8);
+        checkReadable(8);
         return in.readLong();
     }
 
@@ -55,14 +55,14 @@ final class FieldReader {
     }
 
     UUID uuid() {
-        need(16);
+        checkReadable(16);
         return new UUID(in.readLong(), in.readLong());
     }
 
     String utf() {
-        need(2);
+        checkReadable(2);
         int size = in.readUnsignedShort();
-        need(size);
+        checkReadable(size);
         return size == 0 ? "" : ModifiedUtf8.read(in, size);
     }
 
@@ -73,42 +73,42 @@ final class FieldReader {
 
     /** Reads all remaining bytes as a slice. */
     ByteBuf rest() {
-        return slice(left());
+        return slice(remaining());
     }
 
     /** Reads an event, including its header, as a slice. */
     ByteBuf event() {
-        need(EventFrames.HEADER_BYTES);
+        checkReadable(EventFrames.HEADER_BYTES);
         int type = in.getInt(in.readerIndex());
         if (type != EventFrames.TYPE) {
             throw new WireFormatException("event type must be 0, got " + type);
         }
         int length = in.getInt(in.readerIndex() + 4);
-        if (length < 0 || length > left() - EventFrames.HEADER_BYTES) {
+        if (length < 0 || length > remaining() - EventFrames.HEADER_BYTES) {
             throw tooShort(length);
         }
         return slice(EventFrames.HEADER_BYTES + length);
     }
 
-    long optionalI64(long otherwise) {
-        return left() >= 8 ? in.readLong() : otherwise;
+    long optionalI64(long defaultValue) {
+        return remaining() >= 8 ? in.readLong() : defaultValue;
     }
 
-    int optionalI32(int otherwise) {
-        return left() >= 4 ? in.readInt() : otherwise;
+    int optionalI32(int defaultValue) {
+        return remaining() >= 4 ? in.readInt() : defaultValue;
     }
 
     boolean optionalBool() {
-        return left() > 0 && bool();
+        return remaining() > 0 && bool();
     }
 
     String optionalUtf() {
-        return left() > 0 ? utf() : "";
+        return remaining() > 0 ? utf() : "";
     }
 
     /** Like {@link #optionalI64}, but returns the default only if no bytes remain. */
-    long i64IfAnyLeft(long otherwise) {
-        return left() > 0 ? i64() : otherwise;
+    long i64IfPresent(long defaultValue) {
+        return remaining() > 0 ? i64() : defaultValue;
     }
 
     /**
@@ -118,9 +118,9 @@ final class FieldReader {
      */
     <T> List<T> list(int minBytes, Function<FieldReader, T> element) {
         int count = i32();
-        if (count < 0 || count > left() / minBytes || count > MAX_ELEMENTS) {
+        if (count < 0 || count > remaining() / minBytes || count > MAX_ELEMENTS) {
             throw new WireFormatException(
-                    "invalid list size: " + count + " elements with " + left() + " bytes remaining");
+                    "invalid list size: " + count + " elements with " + remaining() + " bytes remaining");
         }
         List<T> list = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
@@ -154,27 +154,27 @@ final class FieldReader {
 
     /** Reads iterator arguments. Missing fields default to empty buffers. */
     IteratorArgs iteratorArgs() {
-        ByteBuf token = bytesOrNone();
-        bytesOrNone(); // obsolete prefix filter
-        return new IteratorArgs(token, bytesOrNone(), bytesOrNone());
+        ByteBuf token = optionalBytes();
+        optionalBytes(); // obsolete prefix filter
+        return new IteratorArgs(token, optionalBytes(), optionalBytes());
     }
 
-    private ByteBuf bytesOrNone() {
-        return left() >= 4 ? bytes() : Unpooled.EMPTY_BUFFER;
+    private ByteBuf optionalBytes() {
+        return remaining() >= 4 ? bytes() : Unpooled.EMPTY_BUFFER;
     }
 
     private ByteBuf slice(int length) {
-        need(length);
+        checkReadable(length);
         return length == 0 ? Unpooled.EMPTY_BUFFER : in.readSlice(length);
     }
 
-    private void need(int bytes) {
-        if (bytes < 0 || bytes > left()) {
+    private void checkReadable(int bytes) {
+        if (bytes < 0 || bytes > remaining()) {
             throw tooShort(bytes);
         }
     }
 
     private WireFormatException tooShort(int bytes) {
-        return new WireFormatException("cannot read a field of " + bytes + " bytes, " + left() + " remaining");
+        return new WireFormatException("cannot read a field of " + bytes + " bytes, " + remaining() + " remaining");
     }
 }

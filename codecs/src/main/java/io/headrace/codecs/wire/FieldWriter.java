@@ -57,7 +57,7 @@ abstract sealed class FieldWriter {
 
     /** Writes free-form text, truncating it if it is too long. */
     final FieldWriter text(String value) {
-        return utf(ModifiedUtf8.cut(value));
+        return utf(ModifiedUtf8.truncate(value));
     }
 
     final <T> FieldWriter list(List<T> values, BiConsumer<FieldWriter, T> element) {
@@ -94,7 +94,7 @@ abstract sealed class FieldWriter {
     }
 
     /** Computes the encoded size of the fields. */
-    static final class Measure extends FieldWriter {
+    static final class SizeCalculator extends FieldWriter {
         private long size;
         private @Nullable ByteBuf payload;
 
@@ -166,24 +166,24 @@ abstract sealed class FieldWriter {
     }
 
     /** Writes the fields to a buffer with sufficient capacity. */
-    static final class Copy extends FieldWriter {
+    static final class BufferWriter extends FieldWriter {
         private final ByteBuf out;
-        private final boolean leaveOut;
-        private int leftOutAt;
+        private final boolean skipPayload;
+        private int payloadIndex;
 
         /**
          * Creates a writer that appends to a buffer.
          *
-         * @param leaveOut if true, {@link #rest} records the payload's position instead of copying it
+         * @param skipPayload if true, {@link #rest} records the payload's position instead of copying it
          */
-        Copy(ByteBuf out, boolean leaveOut) {
+        BufferWriter(ByteBuf out, boolean skipPayload) {
             this.out = out;
-            this.leaveOut = leaveOut;
+            this.skipPayload = skipPayload;
         }
 
         /** Returns the buffer index at which the skipped payload must be inserted. */
-        int leftOutAt() {
-            return leftOutAt;
+        int payloadIndex() {
+            return payloadIndex;
         }
 
         @Override
@@ -226,8 +226,8 @@ abstract sealed class FieldWriter {
 
         @Override
         FieldWriter rest(ByteBuf value) {
-            if (leaveOut) {
-                leftOutAt = out.writerIndex();
+            if (skipPayload) {
+                payloadIndex = out.writerIndex();
             } else {
                 raw(value);
             }

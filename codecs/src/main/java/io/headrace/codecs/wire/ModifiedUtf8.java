@@ -24,7 +24,7 @@ public final class ModifiedUtf8 {
     }
 
     /** Returns the longest prefix of {@code text} that fits in {@link #MAX_BYTES}. */
-    static String cut(String text) {
+    static String truncate(String text) {
         int size = 0;
         for (int i = 0; i < text.length(); i++) {
             size += sizeOf(text.charAt(i));
@@ -75,38 +75,39 @@ public final class ModifiedUtf8 {
     private static String decode(byte[] bytes) {
         char[] chars = new char[bytes.length];
         int count = 0;
-        int at = 0;
-        while (at < bytes.length) {
-            int first = bytes[at] & 0xFF;
+        int index = 0;
+        while (index < bytes.length) {
+            int first = bytes[index] & 0xFF;
             char c;
             if (first < 0x80) {
                 c = (char) first;
             } else if (first >> 5 == 0b110) {
-                c = (char) ((first & 0x1F) << 6 | continuation(bytes, at + 1));
+                c = (char) ((first & 0x1F) << 6 | continuation(bytes, index + 1));
             } else if (first >> 4 == 0b1110) {
-                c = (char) ((first & 0x0F) << 12 | continuation(bytes, at + 1) << 6 | continuation(bytes, at + 2));
+                c = (char)
+                        ((first & 0x0F) << 12 | continuation(bytes, index + 1) << 6 | continuation(bytes, index + 2));
             } else {
-                throw malformed(at);
+                throw malformed(index);
             }
             int size = sizeOf(c);
             if (size != (first < 0x80 ? 1 : first < 0xE0 ? 2 : 3)) {
-                throw malformed(at);
+                throw malformed(index);
             }
             chars[count++] = c;
-            at += size;
+            index += size;
         }
         return new String(chars, 0, count);
     }
 
-    private static int continuation(byte[] bytes, int at) {
-        if (at >= bytes.length || (bytes[at] & 0xC0) != 0x80) {
-            throw malformed(at);
+    private static int continuation(byte[] bytes, int index) {
+        if (index >= bytes.length || (bytes[index] & 0xC0) != 0x80) {
+            throw malformed(index);
         }
-        return bytes[at] & 0x3F;
+        return bytes[index] & 0x3F;
     }
 
-    private static WireFormatException malformed(int at) {
-        return new WireFormatException("malformed modified UTF-8 at byte " + at);
+    private static WireFormatException malformed(int index) {
+        return new WireFormatException("malformed modified UTF-8 at byte " + index);
     }
 
     private static int sizeOf(char c) {

@@ -166,7 +166,7 @@ final class SegmentCodecs {
                             in.utf(),
                             in.utf(),
                             in.utf(),
-                            in.left() > 0 ? in.list(UPDATE_BYTES, SegmentCodecs::readUpdate) : List.of()),
+                            in.remaining() > 0 ? in.list(UPDATE_BYTES, SegmentCodecs::readUpdate) : List.of()),
                     (c, out) -> out.i64(c.requestId())
                             .utf(c.target())
                             .utf(c.source())
@@ -175,7 +175,7 @@ final class SegmentCodecs {
             new Codec<>(
                     59,
                     SegmentsMerged.class,
-                    in -> new SegmentsMerged(in.i64(), in.utf(), in.utf(), in.i64IfAnyLeft(-1)),
+                    in -> new SegmentsMerged(in.i64(), in.utf(), in.utf(), in.i64IfPresent(-1)),
                     (c, out) -> out.i64(c.requestId())
                             .utf(c.target())
                             .utf(c.source())

@@ -60,7 +60,7 @@ final class TableCodecs {
             new Codec<>(
                     74,
                     UpdateTableEntries.class,
-                    in -> new UpdateTableEntries(in.i64(), in.utf(), in.utf(), in.entries(), in.i64IfAnyLeft(-1)),
+                    in -> new UpdateTableEntries(in.i64(), in.utf(), in.utf(), in.entries(), in.i64IfPresent(-1)),
                     (c, out) -> out.i64(c.requestId())
                             .utf(c.segment())
                             .utf(c.delegationToken())
@@ -74,7 +74,7 @@ final class TableCodecs {
             new Codec<>(
                     76,
                     RemoveTableKeys.class,
-                    in -> new RemoveTableKeys(in.i64(), in.utf(), in.utf(), in.keys(), in.i64IfAnyLeft(-1)),
+                    in -> new RemoveTableKeys(in.i64(), in.utf(), in.utf(), in.keys(), in.i64IfPresent(-1)),
                     (c, out) -> out.i64(c.requestId())
                             .utf(c.segment())
                             .utf(c.delegationToken())

@@ -17,7 +17,7 @@ public final class WireDecoder {
      * @throws WireFormatException if the type is unknown or the payload is malformed
      */
     public static WireCommand decode(int type, ByteBuf payload) {
-        return Codecs.byCode(type).read(new FieldReader(payload));
+        return WireCodecRegistry.byCode(type).read(new FieldReader(payload));
     }
 
     /**
@@ -26,6 +26,6 @@ public final class WireDecoder {
      * @throws WireFormatException if the type is unknown
      */
     public static Class<? extends WireCommand> typeOf(int type) {
-        return Codecs.byCode(type).type();
+        return WireCodecRegistry.byCode(type).type();
     }
 }

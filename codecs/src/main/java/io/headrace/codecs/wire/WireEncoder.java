@@ -27,14 +27,14 @@ public final class WireEncoder {
     public static void encode(WireCommand command, ByteBuf out) {
         int size = sizeOf(command);
         out.ensureWritable(size);
-        write(command, size, new FieldWriter.Copy(out, false));
+        write(command, size, new FieldWriter.BufferWriter(out, false));
     }
 
     /** Encodes the command into a new buffer of the exact size. Copies the payload. */
     public static ByteBuf encode(WireCommand command, ByteBufAllocator allocator) {
         int size = sizeOf(command);
         ByteBuf out = allocator.buffer(size, size);
-        write(command, size, new FieldWriter.Copy(out, false));
+        write(command, size, new FieldWriter.BufferWriter(out, false));
         return out;
     }
 
@@ -46,7 +46,7 @@ public final class WireEncoder {
      *     if this method throws, the caller keeps the reference
      */
     public static ByteBuf encodeSharing(WireCommand command, ByteBufAllocator allocator) {
-        FieldWriter.Measure measure = measure(command);
+        FieldWriter.SizeCalculator measure = measure(command);
         int size = measure.frameSize();
         ByteBuf payload = measure.payload();
         if (payload == null) {
@@ -55,34 +55,34 @@ public final class WireEncoder {
         boolean share = payload.readableBytes() >= MIN_SHARED_BYTES;
         int copied = share ? size - payload.readableBytes() : size;
         ByteBuf head = allocator.buffer(copied, copied);
-        FieldWriter.Copy writer = new FieldWriter.Copy(head, share);
+        FieldWriter.BufferWriter writer = new FieldWriter.BufferWriter(head, share);
         write(command, size, writer);
         if (!share) {
             payload.release();
             return head;
         }
-        return around(head, writer.leftOutAt(), payload, allocator);
+        return insertPayload(head, writer.payloadIndex(), payload, allocator);
     }
 
-    private static ByteBuf around(ByteBuf head, int at, ByteBuf payload, ByteBufAllocator allocator) {
+    private static ByteBuf insertPayload(ByteBuf head, int index, ByteBuf payload, ByteBufAllocator allocator) {
         CompositeByteBuf frame = allocator.compositeBuffer(3);
-        int tail = head.writerIndex() - at;
+        int tail = head.writerIndex() - index;
         if (tail == 0) {
             return frame.addComponent(true, head).addComponent(true, payload);
         }
-        return frame.addComponent(true, head.retainedSlice(0, at))
+        return frame.addComponent(true, head.retainedSlice(0, index))
                 .addComponent(true, payload)
-                .addComponent(true, head.slice(at, tail));
+                .addComponent(true, head.slice(index, tail));
     }
 
-    private static FieldWriter.Measure measure(WireCommand command) {
-        FieldWriter.Measure measure = new FieldWriter.Measure();
-        Codecs.of(command).write(command, measure);
+    private static FieldWriter.SizeCalculator measure(WireCommand command) {
+        FieldWriter.SizeCalculator measure = new FieldWriter.SizeCalculator();
+        WireCodecRegistry.of(command).write(command, measure);
         return measure;
     }
 
-    private static void write(WireCommand command, int size, FieldWriter.Copy writer) {
-        Codec<?> codec = Codecs.of(command);
+    private static void write(WireCommand command, int size, FieldWriter.BufferWriter writer) {
+        Codec<?> codec = WireCodecRegistry.of(command);
         codec.write(command, writer.i32(codec.code()).i32(size - FrameHeader.BYTES));
     }
 }

@@ -12,7 +12,7 @@ class ControllerServiceTest {
     private static final FileDescriptor FILE = StreamConfig.getDescriptor().getFile();
 
     @Test
-    void isTheServiceThatClientsCall() {
+    void matchesPravegaServiceDefinition() {
         ServiceDescriptor service = FILE.findServiceByName("ControllerService");
         assertThat(service.getFullName()).isEqualTo("io.pravega.controller.stream.api.grpc.v1.ControllerService");
         assertThat(service.getMethods()).isNotEmpty().allMatch(m -> !m.isClientStreaming() && !m.isServerStreaming());
@@ -22,7 +22,7 @@ class ControllerServiceTest {
     }
 
     @Test
-    void numbersItsFieldsAsClientsDo() {
+    void matchesPravegaFieldNumbers() {
         // Expected bytes, encoded by hand: field 1 {1: "s", 2: "t", 3: WRITE}, field 2 {1: 2, 2: 10, 3: 2, 4: 1}.
         StreamConfig config = StreamConfig.newBuilder()
                 .setStreamInfo(StreamInfo.newBuilder()

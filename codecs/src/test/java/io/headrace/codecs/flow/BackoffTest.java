@@ -9,41 +9,41 @@ class BackoffTest {
     private final Backoff backoff = new Backoff(100, 1_000);
 
     @Test
-    void thePauseDoublesUpToALimit() {
-        for (long pause : new long[] {100, 200, 400, 800, 1_000, 1_000}) {
-            backoff.failed(5_000);
-            assertThat(backoff.isResting(5_000 + pause - 1)).isTrue();
-            assertThat(backoff.isResting(5_000 + pause)).isFalse();
+    void doublesDelayUpToMaximum() {
+        for (long delay : new long[] {100, 200, 400, 800, 1_000, 1_000}) {
+            backoff.recordFailure(5_000);
+            assertThat(backoff.isBackingOff(5_000 + delay - 1)).isTrue();
+            assertThat(backoff.isBackingOff(5_000 + delay)).isFalse();
         }
-        assertThat(Backoff.millisAfter(Integer.MAX_VALUE, 100, 1_000)).isEqualTo(1_000);
-        assertThat(Backoff.millisAfter(Integer.MAX_VALUE, 1, Long.MAX_VALUE)).isPositive();
+        assertThat(Backoff.delayMillis(Integer.MAX_VALUE, 100, 1_000)).isEqualTo(1_000);
+        assertThat(Backoff.delayMillis(Integer.MAX_VALUE, 1, Long.MAX_VALUE)).isPositive();
     }
 
     @Test
-    void jitterTakesLessThanHalfOfThePause() {
-        for (long pause : new long[] {100, 200, 400, 800, 1_000, 1_000}) {
-            assertThat(backoff.nextWithJitter().toMillis()).isBetween(pause / 2 + 1, pause);
+    void limitsJitterToHalfOfDelay() {
+        for (long delay : new long[] {100, 200, 400, 800, 1_000, 1_000}) {
+            assertThat(backoff.nextWithJitter().toMillis()).isBetween(delay / 2 + 1, delay);
         }
-        backoff.succeeded();
+        backoff.reset();
         assertThat(backoff.nextWithJitter().toMillis()).isBetween(51L, 100L);
         assertThat(new Backoff(1, 1).nextWithJitter()).hasMillis(1);
     }
 
     @Test
-    void aSuccessEndsIt() {
-        backoff.failed(0);
-        backoff.failed(0);
-        assertThat(backoff.hasFailedAgain()).isTrue();
-        backoff.succeeded();
+    void resetsAfterSuccess() {
+        backoff.recordFailure(0);
+        backoff.recordFailure(0);
+        assertThat(backoff.hasFailedRepeatedly()).isTrue();
+        backoff.reset();
         assertThat(backoff.isFailing()).isFalse();
-        assertThat(backoff.isResting(0)).isFalse();
-        backoff.failed(0);
-        assertThat(backoff.isResting(100)).isFalse();
+        assertThat(backoff.isBackingOff(0)).isFalse();
+        backoff.recordFailure(0);
+        assertThat(backoff.isBackingOff(100)).isFalse();
     }
 
     @Test
-    void aClockThatIsSetBackDoesNotMakeItLonger() {
-        backoff.failed(1_000_000);
-        assertThat(backoff.isResting(5)).isFalse();
+    void doesNotExtendDelayWhenClockMovesBackwards() {
+        backoff.recordFailure(1_000_000);
+        assertThat(backoff.isBackingOff(5)).isFalse();
     }
 }

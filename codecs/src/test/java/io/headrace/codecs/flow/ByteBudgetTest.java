@@ -24,32 +24,32 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void whatIsHereCountsEvenAboveTheLimit() {
-        ByteBudget marked = new ByteBudget(100, 74);
-        marked.reserve(120);
-        assertThat(marked.isFull()).isTrue();
-        request(marked, 0, "a");
-        request(marked, 0, "b");
-        marked.release(30);
-        assertThat(marked.isFull()).isFalse();
-        assertThat(marked.isBelowLowWaterMark()).isFalse();
+    void reservesAboveLimitAndResumesAtLowWaterMark() {
+        ByteBudget withLowWaterMark = new ByteBudget(100, 74);
+        withLowWaterMark.reserve(120);
+        assertThat(withLowWaterMark.isFull()).isTrue();
+        request(withLowWaterMark, 0, "a");
+        request(withLowWaterMark, 0, "b");
+        withLowWaterMark.release(30);
+        assertThat(withLowWaterMark.isFull()).isFalse();
+        assertThat(withLowWaterMark.isBelowLowWaterMark()).isFalse();
         assertThat(granted).isEmpty();
-        marked.release(20);
-        assertThat(marked.isBelowLowWaterMark()).isTrue();
+        withLowWaterMark.release(20);
+        assertThat(withLowWaterMark.isBelowLowWaterMark()).isTrue();
         assertThat(granted).containsExactly("a", "b");
-        marked.release(70);
+        withLowWaterMark.release(70);
         assertThat(granted).containsExactly("a", "b");
-        assertThat(marked.inFlight()).isZero();
+        assertThat(withLowWaterMark.inFlight()).isZero();
     }
 
     @Test
-    void whoAsksLateIsNotForgotten() {
+    void grantsImmediatelyBelowLowWaterMark() {
         request(budget, 0, "a");
         assertThat(granted).containsExactly("a");
     }
 
     @Test
-    void evenTheSmallestLimitLetsWaitersGoOn() {
+    void resumesWaitersWithMinimumLimit() {
         ByteBudget one = new ByteBudget(1, 0);
         one.reserve(5);
         request(one, 0, "a");
@@ -59,7 +59,7 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void nobodyOvertakes() {
+    void grantsRequestsInFifoOrder() {
         request(budget, 60, "a");
         request(budget, 50, "b");
         request(budget, 10, "c");
@@ -69,7 +69,7 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void whoNeedsMoreThanThereIsGoesAlone() {
+    void grantsOversizedRequestExclusively() {
         request(budget, 1, "a");
         request(budget, 1_000, "b");
         request(budget, 1, "c");
@@ -80,18 +80,18 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void whoHasCancelledHoldsNobodyUp() {
-        Runnable unwanted = () -> granted.add("unwanted");
+    void unblocksLaterRequestsOnCancel() {
+        Runnable cancelled = () -> granted.add("unwanted");
         request(budget, 60, "a");
-        budget.reserve(50, unwanted);
+        budget.reserve(50, cancelled);
         request(budget, 40, "b");
-        assertThat(budget.cancel(50, unwanted)).isTrue();
+        assertThat(budget.cancel(50, cancelled)).isTrue();
         assertThat(granted).containsExactly("a", "b");
-        assertThat(budget.cancel(50, unwanted)).isFalse();
+        assertThat(budget.cancel(50, cancelled)).isFalse();
     }
 
     @Test
-    void anyNumberMayReleaseAtOnce() {
+    void handlesReentrantReleasesWithoutStackOverflow() {
         ByteBudget one = new ByteBudget(1);
         int[] count = {0};
         one.reserve(1);
@@ -106,7 +106,7 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void whatIsRefusedDoesNotCount() {
+    void doesNotCountRejectedReservation() {
         assertThat(budget.tryReserve(100)).isTrue();
         assertThat(budget.tryReserve(1)).isFalse();
         assertThat(budget.inFlight()).isEqualTo(100);
@@ -117,7 +117,7 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void whatIsInFlightInAChildIsAlsoInFlightInItsParent() {
+    void chargesChildReservationsToParent() {
         for (ByteBudget child : List.of(budget.child(60), budget.confinedChild(60))) {
             child.reserve(30);
             budget.reserve(50);
@@ -135,7 +135,7 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void whoWaitsInAChildHoldsUpNobodyInItsParent() {
+    void doesNotBlockParentWhileChildHasWaiters() {
         ByteBudget child = budget.child(60);
         Runnable last = () -> granted.add("last");
         request(child, 60, "a");
@@ -158,14 +158,14 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void inAnyOrderAllAreServedAndTheLimitIsKept() {
+    void grantsRandomRequestsInOrderWithinLimit() {
         Random random = new Random(7);
         Deque<Integer> held = new ArrayDeque<>();
         List<Integer> served = new ArrayList<>();
-        int asked = 0;
+        int requested = 0;
         while (served.size() < 10_000) {
-            if (asked < 10_000 && random.nextBoolean()) {
-                int number = asked++;
+            if (requested < 10_000 && random.nextBoolean()) {
+                int number = requested++;
                 int bytes = random.nextInt(101);
                 budget.reserve(bytes, () -> {
                     served.add(number);
@@ -180,10 +180,10 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void threadsThatReserveAndReleaseTogetherLeaveNobodyWaiting() {
+    void grantsAllRequestsUnderContention() {
         int requests = 20_000;
         AtomicLong held = new AtomicLong();
-        AtomicLong most = new AtomicLong();
+        AtomicLong peak = new AtomicLong();
         AtomicInteger served = new AtomicInteger();
         List<CompletableFuture<Void>> threads = new ArrayList<>();
         for (int thread = 0; thread < 3; thread++) {
@@ -193,7 +193,7 @@ final class ByteBudgetTest {
                         for (int i = 0; i < requests; i++) {
                             int bytes = 1 + random.nextInt(60);
                             budget.reserve(bytes, () -> {
-                                most.accumulateAndGet(held.addAndGet(bytes), Math::max);
+                                peak.accumulateAndGet(held.addAndGet(bytes), Math::max);
                                 served.incrementAndGet();
                                 held.addAndGet(-bytes);
                                 budget.release(bytes);
@@ -205,6 +205,6 @@ final class ByteBudgetTest {
         threads.forEach(CompletableFuture::join);
         assertThat(served).hasValue(3 * requests);
         assertThat(budget.inFlight()).isZero();
-        assertThat(most.get()).isLessThanOrEqualTo(100);
+        assertThat(peak.get()).isLessThanOrEqualTo(100);
     }
 }

@@ -26,7 +26,7 @@ class HashTest {
         "The quick brown fox, 0.647464916746745",
         "00000000-0000-0000-0000-000000000000, 0.6373120337958382",
     })
-    void placesRoutingKeysWhereClientsExpectThem(String key, double position) {
+    void matchesPravegaRoutingKeyHash(String key, double position) {
         assertThat(RoutingKeyHash.position(key)).isEqualTo(position);
     }
 
@@ -38,19 +38,19 @@ class HashTest {
         "key1, 0.011579266115581355",
         "0123456789abcdef, 0.3339020757249709",
     })
-    void placesTableKeysWhereClientsExpectThem(String key, double position) {
+    void matchesPravegaTableKeyHash(String key, double position) {
         assertThat(RoutingKeyHash.tableKeyPosition(key.getBytes(StandardCharsets.US_ASCII)))
                 .isEqualTo(position);
     }
 
     @Test
-    void placesBinaryTableKeys() {
+    void hashesBinaryTableKeys() {
         assertThat(RoutingKeyHash.tableKeyPosition(new byte[8])).isEqualTo(0.12010082057125637);
         assertThat(RoutingKeyHash.tableKeyPosition(new byte[] {0, 0, 0, 1})).isEqualTo(0.7869216576677149);
     }
 
     @Test
-    void derivesTheMarkOfARevisionedStream() {
+    void derivesRevisionedStreamMarkAttributeId() {
         assertThat(RoutingKeyHash.attributeId("RevisionStreamClientMark"))
                 .hasToString("7df9a874-246c-c9d6-9397-cdd19ead68c5");
     }

@@ -25,7 +25,7 @@ class SegmentNameTest {
         "s/t/3.#epoch.5#transaction.00112233445566778899aabbccddeeff, s, t, 3, 5",
         "s/t/3.#epoch.5#transient.00112233445566778899aabbccddeeff.00112233445566778899aabbccddeeff, s, t, 3, 5",
     })
-    void readsNamesOfStreamSegments(String qualified, String scope, String stream, int number, int epoch) {
+    void parsesStreamSegmentNames(String qualified, String scope, String stream, int number, int epoch) {
         assertThat(SegmentName.parse(qualified)).contains(new SegmentName(scope, stream, number, epoch));
     }
 
@@ -51,12 +51,12 @@ class SegmentNameTest {
                 "s/t/3.#epoch.1/x",
                 "_system/_tables/deletedStreams"
             })
-    void refusesOtherNames(String name) {
+    void rejectsInvalidNames(String name) {
         assertThat(SegmentName.parse(name)).isEmpty();
     }
 
     @Test
-    void writesWhatItReads() {
+    void formatsQualifiedName() {
         SegmentName name = new SegmentName("s", "t", 3, 5);
         assertThat(name.qualified()).isEqualTo("s/t/3.#epoch.5").isEqualTo(name.toString());
         assertThat(name.scopedStream()).isEqualTo("s/t");
@@ -65,7 +65,7 @@ class SegmentNameTest {
     }
 
     @Test
-    void packsNumberAndEpochIntoAnId() {
+    void packsNumberAndEpochIntoId() {
         SegmentName name = new SegmentName("s", "t", 3, 5);
         assertThat(name.id()).isEqualTo(21474836483L);
         assertThat(SegmentName.of("s", "t", name.id())).isEqualTo(name);
@@ -76,20 +76,20 @@ class SegmentNameTest {
     void namesTransactionAndTransientSegments() {
         String parent = "s/t/3.#epoch.5";
         String transaction = SegmentName.transactionSegment(parent, ID);
-        String tranzient = SegmentName.transientSegment(parent, ID, new UUID(0, 1));
+        String transientSegment = SegmentName.transientSegment(parent, ID, new UUID(0, 1));
 
         assertThat(transaction).isEqualTo(parent + "#transaction." + DIGITS);
-        assertThat(tranzient).isEqualTo(parent + "#transient." + DIGITS + ".00000000000000000000000000000001");
+        assertThat(transientSegment).isEqualTo(parent + "#transient." + DIGITS + ".00000000000000000000000000000001");
         assertThat(SegmentName.isTransactionSegment(transaction)).isTrue();
-        assertThat(SegmentName.isTransactionSegment(tranzient)).isFalse();
+        assertThat(SegmentName.isTransactionSegment(transientSegment)).isFalse();
         assertThat(SegmentName.parent(transaction)).contains(parent);
-        assertThat(SegmentName.parent(tranzient)).contains(parent);
+        assertThat(SegmentName.parent(transientSegment)).contains(parent);
         assertThat(SegmentName.parent(parent)).isEmpty();
         assertThat(SegmentName.parent(parent + "#transaction.0011")).isEmpty();
     }
 
     @Test
-    void putsAllThatCanBeMergedIntoOneSlot() {
+    void mapsMergeableSegmentsToSameSlot() {
         String transaction = SegmentName.transactionSegment("s/t/3.#epoch.7", ID);
         String large = SegmentName.transientSegment(transaction, ID, ID);
         assertThat(SegmentName.slotName(large)).isEqualTo("s/t/3");
@@ -111,14 +111,14 @@ class SegmentNameTest {
     }
 
     @Test
-    void neverMovesASlot() {
+    void keepsSlotAssignmentStable() {
         assertThat(Slots.of("scope/stream/0.#epoch.0")).isEqualTo(309);
         assertThat(Slots.of("_system/_requeststream/0.#epoch.0")).isEqualTo(48);
         assertThat(Slots.ofScope("scope")).isEqualTo(21);
     }
 
     @Test
-    void knowsWhichNamesUsersMayGive() {
+    void validatesUserDefinedNames() {
         assertThat(Names.isUserName("a.B-9")).isTrue();
         assertThat(Names.isUserName("a".repeat(250))).isTrue();
         assertThat(Names.isUserName("a".repeat(251))).isFalse();
@@ -136,7 +136,7 @@ class SegmentNameTest {
     }
 
     @Test
-    void knowsInternalNames() {
+    void recognizesInternalNames() {
         String mark = Names.markStream(Names.readerGroupStream("g"));
         assertThat(mark).isEqualTo("_MARK_RGg");
         assertThat(Names.isInternalName(mark)).isTrue();
@@ -151,9 +151,10 @@ class SegmentNameTest {
     }
 
     @Test
-    void segmentsOfReaderGroupsAreKnownByTheirNames() {
-        assertThat(SegmentName.isOfReaderGroup("scope/_RGgroup/0.#epoch.0")).isTrue();
-        assertThat(SegmentName.isOfReaderGroup("scope/stream/0.#epoch.0")).isFalse();
-        assertThat(SegmentName.isOfReaderGroup("no segment")).isFalse();
+    void recognizesReaderGroupSegments() {
+        assertThat(SegmentName.isReaderGroupSegment("scope/_RGgroup/0.#epoch.0"))
+                .isTrue();
+        assertThat(SegmentName.isReaderGroupSegment("scope/stream/0.#epoch.0")).isFalse();
+        assertThat(SegmentName.isReaderGroupSegment("no segment")).isFalse();
     }
 }

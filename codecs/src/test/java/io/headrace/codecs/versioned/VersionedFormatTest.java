@@ -23,7 +23,7 @@ final class VersionedFormatTest {
 
     @ParameterizedTest
     @CsvSource({"0, 00", "127, 7f", "128, 8080", "16383, bfff", "16384, c0004000", "1073741822, fffffffe"})
-    void compactInts(int value, String hex) {
+    void roundTripsCompactInts(int value, String hex) {
         assertBytes(out -> out.compactInt(value), hex, VersionedReader::compactInt, value);
     }
 
@@ -38,7 +38,7 @@ final class VersionedFormatTest {
         "1073741824, c000000040000000",
         "4611686018427387902, fffffffffffffffe"
     })
-    void compactLongs(long value, String hex) {
+    void roundTripsCompactLongs(long value, String hex) {
         assertBytes(out -> out.compactLong(value), hex, VersionedReader::compactLong, value);
     }
 
@@ -57,36 +57,36 @@ final class VersionedFormatTest {
         "-8192, bfff",
         "-8193, c0002000"
     })
-    void compactSignedLongs(long value, String hex) {
+    void roundTripsCompactSignedLongs(long value, String hex) {
         assertBytes(out -> out.compactSignedLong(value), hex, VersionedReader::compactSignedLong, value);
     }
 
     @Test
-    void numbersOutOfRangeAreRefused() {
-        for (Consumer<VersionedWriter> wrong : List.<Consumer<VersionedWriter>>of(
+    void rejectsOutOfRangeValues() {
+        for (Consumer<VersionedWriter> invalid : List.<Consumer<VersionedWriter>>of(
                 out -> out.compactInt(-1),
                 out -> out.compactInt(VersionedWriter.MAX_COMPACT_INT + 1),
                 out -> out.compactLong(-1),
                 out -> out.compactLong(VersionedWriter.MAX_COMPACT_LONG + 1),
                 out -> out.compactSignedLong(VersionedWriter.MAX_COMPACT_SIGNED_LONG + 1),
                 out -> out.utf("x".repeat(65_536)))) {
-            assertThatThrownBy(() -> VersionedWriter.write(Unpooled.buffer(), 0, wrong))
+            assertThatThrownBy(() -> VersionedWriter.write(Unpooled.buffer(), 0, invalid))
                     .isInstanceOf(IllegalArgumentException.class);
         }
     }
 
     @Test
-    void revisionsThatAreNotKnownAreSkippedAndMissingOnesAreEmpty() {
+    void toleratesUnknownAndMissingRevisions() {
         ByteBuf out = Unpooled.buffer();
         VersionedWriter.write(out, 1, first -> first.utf("a").uuid(new UUID(1, 2)), second -> second.bool(true)
                 .i32(5));
         out.writeByte(77);
-        VersionedReader.Found found = VersionedReader.read(out, 1);
-        assertThat(found.version()).isEqualTo(1);
-        VersionedReader first = found.required(0);
+        VersionedReader.VersionedObject object = VersionedReader.read(out, 1);
+        assertThat(object.version()).isEqualTo(1);
+        VersionedReader first = object.required(0);
         assertThat(first.utf()).isEqualTo("a");
         assertThat(first.uuid()).isEqualTo(new UUID(1, 2));
-        assertThat(found.revision(2)).isEmpty();
+        assertThat(object.revision(2)).isEmpty();
         assertThat(out.readByte()).isEqualTo((byte) 77);
     }
 
@@ -102,7 +102,7 @@ final class VersionedFormatTest {
                 "000001010000000000",
                 "0000010000000001ff"
             })
-    void brokenBytesAreRefused(String hex) {
+    void rejectsMalformedInput(String hex) {
         ByteBuf in = Unpooled.wrappedBuffer(HexFormat.of().parseHex(hex));
         assertThatThrownBy(() -> VersionedReader.read(in, 1).required(0).count(1))
                 .isInstanceOf(WireFormatException.class);

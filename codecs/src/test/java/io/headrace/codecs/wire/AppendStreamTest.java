@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AppendStreamTest {
     private static final UUID A = new UUID(0xaaaaaaaaaaaaaaaaL, 0xaaaaaaaaaaaaaaaaL);
     private static final UUID B = new UUID(0xbbbbbbbbbbbbbbbbL, 0xbbbbbbbbbbbbbbbbL);
-    private static final ByteBuf NOTHING = Unpooled.EMPTY_BUFFER;
+    private static final ByteBuf EMPTY = Unpooled.EMPTY_BUFFER;
 
     private final AppendStream stream = new AppendStream();
 
@@ -36,7 +36,7 @@ class AppendStreamTest {
 
     /** The assembled append must not depend on where an event is split. */
     @Test
-    void joinsABlockThatWasCutAnywhere() {
+    void reassemblesBlockSplitAtAnyOffset() {
         ByteBuf data = Unpooled.buffer();
         for (String event : new String[] {"hello", "world!", "", "spanning"}) {
             EventFrames.write(data, text(event));
@@ -56,34 +56,34 @@ class AppendStreamTest {
     }
 
     @Test
-    void cutsPaddingOffAnywhere() {
+    void stripsPaddingAtAnyOffset() {
         ByteBuf data = text("0123456789");
         for (int whole = 0; whole <= data.readableBytes(); whole++) {
             for (int padding = 0; padding < 20; padding++) {
                 ByteBuf body = Unpooled.buffer().writeBytes(data, 0, whole);
                 WireEncoder.encode(new Padding(padding), body);
                 stream.accept(new AppendBlock(A, body));
-                Append append = accept(new AppendBlockEnd(A, whole, NOTHING, 1, 1, 10));
+                Append append = accept(new AppendBlockEnd(A, whole, EMPTY, 1, 1, 10));
                 assertThat(append.data()).isEqualTo(data.slice(0, whole));
             }
         }
     }
 
     @Test
-    void takesTheWholeBlockIfItHasNoTail() {
+    void usesEntireBlockWithoutTrailingFrame() {
         stream.accept(new AppendBlock(A, text("block")));
         assertThat(accept(new AppendBlockEnd(A, 5, text("ignored"), 1, 1, 10)).data())
                 .isEqualTo(text("block"));
     }
 
     @Test
-    void takesTheEndAloneIfThereIsNoBlock() {
+    void acceptsBlockEndWithoutBlock() {
         assertThat(accept(new AppendBlockEnd(A, 0, text("end"), 2, 2, 10)))
                 .isEqualTo(new Append("s/a", A, 2, 2, -1, 10, text("end")));
     }
 
     @Test
-    void copiesNothing() {
+    void doesNotCopyData() {
         ByteBuf first = Unpooled.buffer().writeBytes(text("0123"));
         WireEncoder.encode(new PartialEvent(text("45")), first);
         ByteBuf last = text("6789");
@@ -94,13 +94,13 @@ class AppendStreamTest {
         assertThat(append.data()).isEqualTo(text("x12345678y"));
 
         stream.accept(new AppendBlock(A, first.slice(0, 4)));
-        assertThat(accept(new AppendBlockEnd(A, 4, NOTHING, 1, 2, 10)).data().array())
+        assertThat(accept(new AppendBlockEnd(A, 4, EMPTY, 1, 2, 10)).data().array())
                 .isSameAs(first.array());
         assertThat(first.refCnt()).isOne();
     }
 
     @Test
-    void keepsWritersApart() {
+    void tracksWritersIndependently() {
         stream.accept(new SetupAppend(20, B, "s/b", ""));
         assertThat(accept(new AppendBlockEnd(A, 0, text("a"), 1, 7, 10)).segment())
                 .isEqualTo("s/a");
@@ -109,7 +109,7 @@ class AppendStreamTest {
     }
 
     @Test
-    void bindsAWriterAgain() {
+    void rebindsWriterOnRepeatedSetup() {
         accept(new AppendBlockEnd(A, 0, text("a"), 1, 7, 10));
         stream.accept(new SetupAppend(11, A, "s/c", ""));
         assertThat(accept(new AppendBlockEnd(A, 0, text("a"), 1, 0, 11)))
@@ -117,7 +117,7 @@ class AppendStreamTest {
     }
 
     @Test
-    void passesConditionsOn() {
+    void propagatesExpectedOffset() {
         ByteBuf event = Unpooled.buffer();
         EventFrames.write(event, text("cond"));
         assertThat(accept(new ConditionalAppend(A, 2, 13, event, 10)))
@@ -130,44 +130,44 @@ class AppendStreamTest {
     }
 
     @Test
-    void refusesWritersThatWereNotSetUp() {
-        refuses(new AppendBlock(B, NOTHING), "not set up");
-        refuses(new AppendBlockEnd(B, 0, NOTHING, 1, 1, 1), "not set up");
-        refuses(new ConditionalAppend(B, 1, 0, NOTHING, 1), "not set up");
-        refuses(new ConditionalBlockEnd(B, 1, 0, NOTHING, 1), "not set up");
+    void rejectsAppendBeforeSetup() {
+        assertRejected(new AppendBlock(B, EMPTY), "not set up");
+        assertRejected(new AppendBlockEnd(B, 0, EMPTY, 1, 1, 1), "not set up");
+        assertRejected(new ConditionalAppend(B, 1, 0, EMPTY, 1), "not set up");
+        assertRejected(new ConditionalBlockEnd(B, 1, 0, EMPTY, 1), "not set up");
     }
 
     @Test
-    void refusesEventNumbersThatGoBack() {
-        accept(new AppendBlockEnd(A, 0, NOTHING, 1, 5, 10));
-        accept(new AppendBlockEnd(A, 0, NOTHING, 1, 5, 10));
-        refuses(new AppendBlockEnd(A, 0, NOTHING, 1, 4, 10), "decreased from");
-        refuses(new ConditionalAppend(A, 4, 0, NOTHING, 1), "decreased from");
-        refuses(new ConditionalBlockEnd(A, -1, 0, NOTHING, 1), "decreased from");
+    void rejectsDecreasingEventNumbers() {
+        accept(new AppendBlockEnd(A, 0, EMPTY, 1, 5, 10));
+        accept(new AppendBlockEnd(A, 0, EMPTY, 1, 5, 10));
+        assertRejected(new AppendBlockEnd(A, 0, EMPTY, 1, 4, 10), "decreased from");
+        assertRejected(new ConditionalAppend(A, 4, 0, EMPTY, 1), "decreased from");
+        assertRejected(new ConditionalBlockEnd(A, -1, 0, EMPTY, 1), "decreased from");
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, -1, Integer.MIN_VALUE})
-    void refusesAppendsWithoutEvents(int events) {
-        refuses(new AppendBlockEnd(A, 0, NOTHING, events, 1, 1), "events");
+    void rejectsAppendsWithoutEvents(int events) {
+        assertRejected(new AppendBlockEnd(A, 0, EMPTY, events, 1, 1), "events");
     }
 
     @Test
-    void refusesWhatComesInsideOfABlock() {
+    void rejectsOtherCommandsWhileBlockIsOpen() {
         stream.accept(new SetupAppend(20, B, "s/b", ""));
-        stream.accept(new AppendBlock(A, NOTHING));
-        refuses(new AppendBlock(A, NOTHING), "is open");
-        refuses(new SetupAppend(10, A, "s/a", ""), "is open");
-        refuses(new ConditionalAppend(A, 1, 0, NOTHING, 1), "is open");
-        refuses(new ConditionalBlockEnd(A, 1, 0, NOTHING, 1), "is open");
-        refuses(new AppendBlockEnd(B, 0, NOTHING, 1, 1, 20), "does not match the open block of writer");
+        stream.accept(new AppendBlock(A, EMPTY));
+        assertRejected(new AppendBlock(A, EMPTY), "is open");
+        assertRejected(new SetupAppend(10, A, "s/a", ""), "is open");
+        assertRejected(new ConditionalAppend(A, 1, 0, EMPTY, 1), "is open");
+        assertRejected(new ConditionalBlockEnd(A, 1, 0, EMPTY, 1), "is open");
+        assertRejected(new AppendBlockEnd(B, 0, EMPTY, 1, 1, 20), "does not match the open block of writer");
     }
 
     @ParameterizedTest
     @ValueSource(ints = {-1, 4, Integer.MAX_VALUE, Integer.MIN_VALUE})
-    void refusesImpossibleSizes(int whole) {
+    void rejectsInvalidSizeOfWholeEvents(int whole) {
         stream.accept(new AppendBlock(A, text("abc")));
-        refuses(new AppendBlockEnd(A, whole, NOTHING, 1, 1, 1), "sizeOfWholeEvents");
+        assertRejected(new AppendBlockEnd(A, whole, EMPTY, 1, 1, 1), "sizeOfWholeEvents");
     }
 
     @ParameterizedTest
@@ -185,36 +185,36 @@ class AppendStreamTest {
                 "0000006400000000", // command not allowed in a block
                 "7fffffff00000000", // unknown command type
             })
-    void refusesStrangeTails(String tail) {
-        stream.accept(new AppendBlock(A, Vectors.hex("61" + tail)));
-        assertThatThrownBy(() -> stream.accept(new AppendBlockEnd(A, 1, NOTHING, 1, 1, 1)))
+    void rejectsMalformedTrailingFrame(String tail) {
+        stream.accept(new AppendBlock(A, WireTestVectors.hex("61" + tail)));
+        assertThatThrownBy(() -> stream.accept(new AppendBlockEnd(A, 1, EMPTY, 1, 1, 1)))
                 .isInstanceOf(WireFormatException.class);
     }
 
     @Test
-    void refusesPaddingThatGoesOn() {
-        stream.accept(new AppendBlock(A, Vectors.hex("ffffffff0000000100")));
-        refuses(new AppendBlockEnd(A, 0, text("x"), 1, 1, 1), "padded");
+    void rejectsDataAfterPadding() {
+        stream.accept(new AppendBlock(A, WireTestVectors.hex("ffffffff0000000100")));
+        assertRejected(new AppendBlockEnd(A, 0, text("x"), 1, 1, 1), "padded");
     }
 
     @Test
-    void boundsTheNumberOfWritersAndTheirNames() {
+    void limitsWriterCountAndSegmentNameLength() {
         for (int i = 1; i < AppendStream.MAX_WRITERS; i++) {
             stream.accept(new SetupAppend(i, new UUID(0, i), "s", ""));
         }
-        refuses(new SetupAppend(0, B, "s", ""), "writers");
+        assertRejected(new SetupAppend(0, B, "s", ""), "writers");
         stream.accept(new SetupAppend(0, A, "s".repeat(AppendStream.MAX_SEGMENT_NAME), ""));
-        refuses(new SetupAppend(0, A, "s".repeat(AppendStream.MAX_SEGMENT_NAME + 1), ""), "segment name");
+        assertRejected(new SetupAppend(0, A, "s".repeat(AppendStream.MAX_SEGMENT_NAME + 1), ""), "segment name");
     }
 
     private Append accept(AppendCommand command) {
         return Objects.requireNonNull(stream.accept(command));
     }
 
-    private void refuses(AppendCommand command, String why) {
+    private void assertRejected(AppendCommand command, String expectedMessage) {
         assertThatThrownBy(() -> stream.accept(command))
                 .isInstanceOf(WireFormatException.class)
-                .hasMessageContaining(why);
+                .hasMessageContaining(expectedMessage);
     }
 
     private static ByteBuf text(String text) {

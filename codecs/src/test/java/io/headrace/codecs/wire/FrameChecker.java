@@ -16,14 +16,14 @@ final class FrameChecker {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     /** Decoded objects, especially short strings, are larger than their encoding. */
-    private static final int MAX_BYTES_PER_BYTE = 40;
+    private static final int MAX_ALLOCATION_RATIO = 40;
 
-    private static final long ALWAYS_ALLOWED = 64 << 10;
+    private static final long BASE_ALLOCATION_BYTES = 64 << 10;
 
     private final long seed;
     private final Decoder decoder;
     private int accepted;
-    private int refused;
+    private int rejected;
 
     interface Decoder {
         void decode(int type, ByteBuf payload);
@@ -40,12 +40,12 @@ final class FrameChecker {
     }
 
     /** Returns the number of inputs that caused a {@link WireFormatException}. */
-    int refused() {
-        return refused;
+    int rejected() {
+        return rejected;
     }
 
     void check(int type, byte[] bytes) {
-        long limit = ALWAYS_ALLOWED + (long) MAX_BYTES_PER_BYTE * bytes.length;
+        long limit = BASE_ALLOCATION_BYTES + (long) MAX_ALLOCATION_RATIO * bytes.length;
         long allocated = decode(type, bytes);
         // Retry, because the JVM itself allocates when code runs for the first time.
         for (int i = 0; i < 2 && allocated > limit; i++) {
@@ -63,7 +63,7 @@ final class FrameChecker {
             decoder.decode(type, payload);
             accepted++;
         } catch (WireFormatException e) {
-            refused++;
+            rejected++;
         } catch (Throwable e) {
             throw failure("throws " + e, type, bytes, e);
         }
@@ -74,10 +74,10 @@ final class FrameChecker {
         return allocated;
     }
 
-    private AssertionError failure(String what, int type, byte[] bytes, @Nullable Throwable cause) {
+    private AssertionError failure(String problem, int type, byte[] bytes, @Nullable Throwable cause) {
         return new AssertionError(
                 "seed " + seed + ": type " + type + " with payload "
-                        + ByteBufUtil.hexDump(bytes, 0, Math.min(bytes.length, 2_000)) + " " + what,
+                        + ByteBufUtil.hexDump(bytes, 0, Math.min(bytes.length, 2_000)) + " " + problem,
                 cause);
     }
 }

@@ -37,12 +37,12 @@ class WireCodecTest {
 
     @ParameterizedTest
     @ValueSource(ints = {6, 13, 41, 42, 99, 101, 127, 128, 1_000_000, -7, -128, -129, Integer.MIN_VALUE, 0})
-    void refusesUnknownTypes(int type) {
+    void rejectsUnknownTypes(int type) {
         assertThatThrownBy(() -> WireDecoder.decode(type, Unpooled.buffer())).isInstanceOf(WireFormatException.class);
     }
 
     @Test
-    void checksTheLengthInAHeader() {
+    void validatesPayloadLength() {
         assertThat(FrameHeader.checkPayloadLength(0)).isZero();
         assertThat(FrameHeader.checkPayloadLength(16_777_207)).isEqualTo(FrameHeader.MAX_PAYLOAD);
         for (int length : new int[] {-1, Integer.MIN_VALUE, 16_777_208, Integer.MAX_VALUE}) {
@@ -51,7 +51,7 @@ class WireCodecTest {
     }
 
     @Test
-    void knowsWithWhomItCanTalk() {
+    void checksVersionCompatibility() {
         assertThat(Hello.CURRENT).isEqualTo(new Hello(16, 5));
         assertThat(new Hello(17, 5).isCompatible()).isTrue();
         assertThat(new Hello(5, 1).isCompatible()).isTrue();
@@ -60,17 +60,17 @@ class WireCodecTest {
     }
 
     @Test
-    void ignoresWhatNewerPeersAdd() {
+    void ignoresUnknownTrailingFields() {
         ByteBuf longer = Unpooled.buffer();
         WireEncoder.encode(new SegmentCreated(1, "s"), longer);
         longer.writeLong(99);
         longer.setInt(FrameHeader.LENGTH_OFFSET, longer.readableBytes() - FrameHeader.BYTES);
-        assertThat(Vectors.decode(longer)).isEqualTo(new SegmentCreated(1, "s"));
+        assertThat(WireTestVectors.decode(longer)).isEqualTo(new SegmentCreated(1, "s"));
         assertThat(WireDecoder.decode(100, Unpooled.buffer().writeByte(1))).isEqualTo(KeepAlive.INSTANCE);
     }
 
     @Test
-    void readsUnknownErrorCodesAsTheGeneralOne() {
+    void mapsUnknownErrorCodesToDefault() {
         assertThat(new AuthTokenCheckFailed(1, 77).errorCode()).isEqualTo(AuthTokenCheckFailed.CHECK_FAILED);
         assertThat(new ErrorMessage(1, "s", "m", 77).errorCode()).isEqualTo(ErrorMessage.UNSPECIFIED);
     }
@@ -85,11 +85,11 @@ class WireCodecTest {
     }
 
     @Test
-    void cutsStackTracesButNothingElse() {
+    void truncatesOnlyStackTraces() {
         String longText = "é".repeat(40_000);
         ByteBuf out = Unpooled.buffer();
         WireEncoder.encode(new NoSuchSegment(1, "s", longText, 5), out);
-        assertThat(Vectors.decode(out)).isEqualTo(new NoSuchSegment(1, "s", longText.substring(0, 32_767), 5));
+        assertThat(WireTestVectors.decode(out)).isEqualTo(new NoSuchSegment(1, "s", longText.substring(0, 32_767), 5));
 
         assertThatThrownBy(() -> WireEncoder.encode(new SegmentCreated(1, longText), out))
                 .isInstanceOf(IllegalArgumentException.class);
@@ -97,7 +97,7 @@ class WireCodecTest {
     }
 
     @Test
-    void writesNoFrameAboveTheLimit() {
+    void rejectsOversizedFrame() {
         assertThat(WireEncoder.sizeOf(new Padding(FrameHeader.MAX_PAYLOAD))).isEqualTo(FrameHeader.MAX_FRAME);
         assertThatThrownBy(() -> WireEncoder.sizeOf(new Padding(FrameHeader.MAX_PAYLOAD + 1)))
                 .isInstanceOf(IllegalArgumentException.class);
@@ -105,7 +105,7 @@ class WireCodecTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 10, 4_095, 4_096, 2_000_000})
-    void sendsPayloadsWithoutCopyingThem(int size) {
+    void encodesLargePayloadsWithoutCopying(int size) {
         UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(false, true);
         byte[] bytes = new byte[size];
         Arrays.fill(bytes, (byte) 7);
@@ -130,7 +130,7 @@ class WireCodecTest {
     }
 
     @Test
-    void keepsListsOfAFullFrameSmall() {
+    void limitsListSize() {
         ByteBuf keys = Unpooled.buffer(FrameHeader.MAX_PAYLOAD);
         keys.writeLong(1).writeShort(0).writeShort(0);
         keys.writeInt(FieldReader.MAX_ELEMENTS + 1).writeZero(FrameHeader.MAX_PAYLOAD - keys.readableBytes());
@@ -143,17 +143,18 @@ class WireCodecTest {
     }
 
     @Test
-    void writesStringsAsJavaDoes() throws IOException {
+    void encodesStringsLikeDataOutputStream() throws IOException {
         for (String text : List.of("", "plain", "a\0é漢\uD83D\uDE00", "\uD83D", "\u007F\u0080\u07FF\u0800\uFFFF")) {
             ByteArrayOutputStream java = new ByteArrayOutputStream();
             new DataOutputStream(java).writeUTF(text);
             ByteBuf out = Unpooled.buffer();
             WireEncoder.encode(new SegmentCreated(1, text), out);
-            byte[] ours = ByteBufUtil.getBytes(out, FrameHeader.BYTES + 8, out.readableBytes() - FrameHeader.BYTES - 8);
-            assertThat(ours).isEqualTo(java.toByteArray());
-            assertThat(new DataInputStream(new ByteArrayInputStream(ours)).readUTF())
+            byte[] actual =
+                    ByteBufUtil.getBytes(out, FrameHeader.BYTES + 8, out.readableBytes() - FrameHeader.BYTES - 8);
+            assertThat(actual).isEqualTo(java.toByteArray());
+            assertThat(new DataInputStream(new ByteArrayInputStream(actual)).readUTF())
                     .isEqualTo(text);
-            assertThat(Vectors.decode(out)).isEqualTo(new SegmentCreated(1, text));
+            assertThat(WireTestVectors.decode(out)).isEqualTo(new SegmentCreated(1, text));
         }
     }
 
@@ -161,8 +162,8 @@ class WireCodecTest {
     @ValueSource(
             strings = {"00", "80", "c0", "c1", "c3", "c341", "e0", "e6bc", "e6bc41", "c181", "e08080", "f0908080", "ff"
             })
-    void refusesStringsThatAreNone(String hex) {
-        ByteBuf bytes = Vectors.hex(hex);
+    void rejectsMalformedStrings(String hex) {
+        ByteBuf bytes = WireTestVectors.hex(hex);
         ByteBuf payload =
                 Unpooled.buffer().writeLong(1).writeShort(bytes.readableBytes()).writeBytes(bytes);
         assertThatThrownBy(() -> WireDecoder.decode(21, payload)).isInstanceOf(WireFormatException.class);
@@ -171,7 +172,7 @@ class WireCodecTest {
     @Test
     void framesEvents() {
         ByteBuf out = Unpooled.buffer();
-        EventFrames.write(out, Vectors.hex("68656c6c6f"));
+        EventFrames.write(out, WireTestVectors.hex("68656c6c6f"));
         EventFrames.write(out, Unpooled.EMPTY_BUFFER);
         assertThat(ByteBufUtil.hexDump(out)).isEqualTo("000000000000000568656c6c6f" + "0000000000000000");
 
@@ -180,28 +181,30 @@ class WireCodecTest {
             assertThat(EventFrames.read(part, 100)).isNull();
             assertThat(part.readerIndex()).isZero();
         }
-        assertThat(EventFrames.read(out, 5)).isEqualTo(Vectors.hex("68656c6c6f"));
+        assertThat(EventFrames.read(out, 5)).isEqualTo(WireTestVectors.hex("68656c6c6f"));
         assertThat(EventFrames.read(out, 5)).isEqualTo(Unpooled.EMPTY_BUFFER);
         assertThat(EventFrames.read(out, 5)).isNull();
         for (String bad : List.of("0000000100000000", "00000000ffffffff", "0000000000000006")) {
-            assertThatThrownBy(() -> EventFrames.read(Vectors.hex(bad), 5)).isInstanceOf(WireFormatException.class);
+            assertThatThrownBy(() -> EventFrames.read(WireTestVectors.hex(bad), 5))
+                    .isInstanceOf(WireFormatException.class);
         }
     }
 
     @Test
-    void packsEventsIntoAppendsThatAServerCanRead() {
+    void roundTripsAppendBlocks() {
         UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(false, true);
-        List<ByteBuf> events = List.of(Vectors.hex("01"), Unpooled.EMPTY_BUFFER, Vectors.hex("020304"));
-        ByteBuf sent = AppendBlocks.encode(allocator, WRITER, events, 12, 99);
+        List<ByteBuf> events = List.of(WireTestVectors.hex("01"), Unpooled.EMPTY_BUFFER, WireTestVectors.hex("020304"));
+        ByteBuf sent = AppendBlockEncoder.encode(allocator, WRITER, events, 12, 99);
         assertThat(sent.writableBytes()).isZero();
 
         AppendStream stream = new AppendStream();
         stream.accept(new SetupAppend(99, WRITER, "s", ""));
-        List<ByteBuf> frames = Vectors.split(sent);
+        List<ByteBuf> frames = WireTestVectors.split(sent);
         assertThat(frames).hasSize(2);
-        assertThat(stream.accept((AppendCommand) Vectors.decode(frames.get(0)))).isNull();
+        assertThat(stream.accept((AppendCommand) WireTestVectors.decode(frames.get(0))))
+                .isNull();
         AppendStream.Append append =
-                Objects.requireNonNull(stream.accept((AppendCommand) Vectors.decode(frames.get(1))));
+                Objects.requireNonNull(stream.accept((AppendCommand) WireTestVectors.decode(frames.get(1))));
 
         ByteBuf data = Unpooled.buffer();
         events.forEach(event -> EventFrames.write(data, event));
@@ -211,16 +214,16 @@ class WireCodecTest {
     }
 
     @Test
-    void packsOnlyWhatFits() {
+    void rejectsEmptyAndOversizedAppends() {
         ByteBuf large = Unpooled.wrappedBuffer(new byte[EventFrames.MAX_EVENT]);
         UnpooledByteBufAllocator allocator = UnpooledByteBufAllocator.DEFAULT;
-        AppendBlocks.encode(allocator, WRITER, List.of(large), 1, 1).release();
-        assertThatThrownBy(() -> AppendBlocks.encode(allocator, WRITER, List.of(large, large), 2, 1))
+        AppendBlockEncoder.encode(allocator, WRITER, List.of(large), 1, 1).release();
+        assertThatThrownBy(() -> AppendBlockEncoder.encode(allocator, WRITER, List.of(large, large), 2, 1))
                 .isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> AppendBlocks.encode(allocator, WRITER, List.of(), 1, 1))
+        assertThatThrownBy(() -> AppendBlockEncoder.encode(allocator, WRITER, List.of(), 1, 1))
                 .isInstanceOf(IllegalArgumentException.class);
         ByteBuf tooLarge = Unpooled.wrappedBuffer(new byte[EventFrames.MAX_EVENT + 1]);
-        assertThatThrownBy(() -> AppendBlocks.encode(allocator, WRITER, List.of(tooLarge), 1, 1))
+        assertThatThrownBy(() -> AppendBlockEncoder.encode(allocator, WRITER, List.of(tooLarge), 1, 1))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 }

@@ -17,36 +17,36 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Verifies that arbitrary input yields either a command or a {@link WireFormatException}. */
 class WireFuzzTest {
     private static final int INPUTS = 100_000;
-    private static final int[] NASTY = {
+    private static final int[] BOUNDARY_VALUES = {
         0, 1, -1, 7, 8, 9, 0xFFFF, 0x10000, 0xFFFFFF, 0x1000000, Integer.MAX_VALUE, Integer.MIN_VALUE, 0x7FFFFFF8
     };
 
-    private static final List<byte[]> FRAMES = Vectors.frames();
+    private static final List<byte[]> FRAMES = WireTestVectors.frames();
 
     @ParameterizedTest
     @ValueSource(longs = {1, 20_240_607, -77})
-    void readsNothingButCommands(long seed) {
+    void decodesOrRejectsMutatedFrames(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
-        FrameChecker checker = new FrameChecker(seed, WireFuzzTest::readTwice);
+        FrameChecker checker = new FrameChecker(seed, WireFuzzTest::assertRoundTrip);
         for (int i = 0; i < INPUTS; i++) {
             byte[] frame = mutate(FRAMES.get(random.nextInt(FRAMES.size())), random);
             checker.check(type(frame, random), Arrays.copyOfRange(frame, FrameHeader.BYTES, frame.length));
         }
         // Both outcomes must be frequent enough to be exercised.
         assertThat(checker.accepted()).isGreaterThan(INPUTS / 20);
-        assertThat(checker.refused()).isGreaterThan(INPUTS / 20);
+        assertThat(checker.rejected()).isGreaterThan(INPUTS / 20);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {2, -1_000_003})
-    void putsTogetherNothingButAppends(long seed) {
+    void assemblesOrRejectsMutatedAppends(long seed) {
         List<byte[]> appendFrames = FRAMES.stream()
                 .filter(f -> List.of(1, 3, 4, 5, 89, -1)
                         .contains(Unpooled.wrappedBuffer(f).readInt()))
                 .toList();
         SplittableRandom random = new SplittableRandom(seed);
         Session session = new Session();
-        FrameChecker checker = new FrameChecker(seed, session::take);
+        FrameChecker checker = new FrameChecker(seed, session::accept);
         for (int i = 0; i < INPUTS; i++) {
             byte[] frame = appendFrames.get(random.nextInt(appendFrames.size()));
             frame = random.nextInt(4) == 0 ? mutate(frame, random) : frame;
@@ -55,28 +55,28 @@ class WireFuzzTest {
                     Arrays.copyOfRange(frame, FrameHeader.BYTES, frame.length));
         }
         assertThat(session.appends).isGreaterThan(INPUTS / 50);
-        assertThat(checker.refused()).isGreaterThan(INPUTS / 20);
+        assertThat(checker.rejected()).isGreaterThan(INPUTS / 20);
     }
 
     @Test
-    void believesNoCountOrLength() {
-        FrameChecker checker = new FrameChecker(0, WireFuzzTest::readTwice);
+    void validatesAllCountsAndLengths() {
+        FrameChecker checker = new FrameChecker(0, WireFuzzTest::assertRoundTrip);
         for (byte[] frame : FRAMES) {
             int type = Unpooled.wrappedBuffer(frame).readInt();
-            for (int at = FrameHeader.BYTES; at + 4 <= frame.length; at++) {
-                for (int nasty : NASTY) {
+            for (int index = FrameHeader.BYTES; index + 4 <= frame.length; index++) {
+                for (int value : BOUNDARY_VALUES) {
                     byte[] bytes = frame.clone();
-                    Unpooled.wrappedBuffer(bytes).setInt(at, nasty);
+                    Unpooled.wrappedBuffer(bytes).setInt(index, value);
                     checker.check(type, Arrays.copyOfRange(bytes, FrameHeader.BYTES, bytes.length));
                 }
             }
         }
-        assertThat(checker.refused()).isPositive();
+        assertThat(checker.rejected()).isPositive();
     }
 
     @Test
-    void readsEveryStartOfACommand() {
-        FrameChecker checker = new FrameChecker(0, WireFuzzTest::readTwice);
+    void decodesOrRejectsTruncatedFrames() {
+        FrameChecker checker = new FrameChecker(0, WireFuzzTest::assertRoundTrip);
         for (byte[] frame : FRAMES) {
             int type = Unpooled.wrappedBuffer(frame).readInt();
             for (int end = FrameHeader.BYTES; end <= frame.length; end++) {
@@ -88,28 +88,29 @@ class WireFuzzTest {
 
     /** The other tests are meaningful only if the checker detects violations. */
     @Test
-    void wouldNoticeWhatMustNotHappen() {
+    void detectsMisbehavingDecoder() {
         byte[] bytes = {1, 2, 3};
-        List<byte[]> hoard = new ArrayList<>();
+        List<byte[]> allocations = new ArrayList<>();
         assertThatThrownBy(() -> new FrameChecker(42, (type, payload) -> payload.getLong(0)).check(9, bytes))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("seed 42: type 9 with payload 010203 throws")
                 .hasCauseInstanceOf(IndexOutOfBoundsException.class);
-        assertThatThrownBy(() -> new FrameChecker(42, (type, payload) -> hoard.add(new byte[1 << 20])).check(9, bytes))
+        assertThatThrownBy(() ->
+                        new FrameChecker(42, (type, payload) -> allocations.add(new byte[1 << 20])).check(9, bytes))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("allocates");
         assertThatThrownBy(() -> new FrameChecker(42, (type, payload) -> payload.retain()).check(9, bytes))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("reference count of 2");
-        assertThat(hoard).isNotEmpty();
+        assertThat(allocations).isNotEmpty();
     }
 
     /** Verifies that a decoded command survives an encode and decode round trip. */
-    private static void readTwice(int type, ByteBuf payload) {
+    private static void assertRoundTrip(int type, ByteBuf payload) {
         WireCommand command = WireDecoder.decode(type, payload);
         ByteBuf out = Unpooled.buffer(64);
         WireEncoder.encode(command, out);
-        if (!command.equals(Vectors.decode(out))) {
+        if (!command.equals(WireTestVectors.decode(out))) {
             throw new IllegalStateException(command + " changed during the round trip");
         }
     }
@@ -119,7 +120,7 @@ class WireFuzzTest {
         private AppendStream stream = new AppendStream();
         private int appends;
 
-        private void take(int type, ByteBuf payload) {
+        private void accept(int type, ByteBuf payload) {
             try {
                 if (WireDecoder.decode(type, payload) instanceof AppendCommand command
                         && stream.accept(command) != null) {
@@ -142,9 +143,9 @@ class WireFuzzTest {
     private static byte[] mutate(byte[] original, SplittableRandom random) {
         byte[] frame = original.clone();
         int length = frame.length - FrameHeader.BYTES;
-        int at = FrameHeader.BYTES + (length == 0 ? 0 : random.nextInt(length));
+        int index = FrameHeader.BYTES + (length == 0 ? 0 : random.nextInt(length));
         switch (random.nextInt(6)) {
-            case 0 -> frame = Arrays.copyOf(frame, at);
+            case 0 -> frame = Arrays.copyOf(frame, index);
             case 1 -> frame = Arrays.copyOf(frame, frame.length + random.nextInt(40));
             case 2 -> {
                 for (int i = random.nextInt(4); i >= 0 && length > 0; i--) {
@@ -152,14 +153,15 @@ class WireFuzzTest {
                 }
             }
             case 3 -> {
-                if (at + 4 <= frame.length) {
-                    Unpooled.wrappedBuffer(frame).setInt(at, NASTY[random.nextInt(NASTY.length)]);
+                if (index + 4 <= frame.length) {
+                    Unpooled.wrappedBuffer(frame)
+                            .setInt(index, BOUNDARY_VALUES[random.nextInt(BOUNDARY_VALUES.length)]);
                 }
             }
             case 4 -> {
                 byte[] other = FRAMES.get(random.nextInt(FRAMES.size()));
-                int count = Math.min(frame.length - at, other.length);
-                System.arraycopy(other, random.nextInt(other.length - count + 1), frame, at, count);
+                int count = Math.min(frame.length - index, other.length);
+                System.arraycopy(other, random.nextInt(other.length - count + 1), frame, index, count);
             }
             default -> {
                 byte[] noise = new byte[random.nextInt(100)];

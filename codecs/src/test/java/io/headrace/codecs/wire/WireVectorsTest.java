@@ -29,24 +29,24 @@ class WireVectorsTest {
     private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
     /** Maps field names in the vectors to record component names where they differ. */
-    private static final Map<String, String> OTHER_NAMES =
+    private static final Map<String, String> FIELD_ALIASES =
             Map.of("segmentName", "segment", "targetSegmentId", "target", "sourceSegmentIds", "sources");
 
     @TestFactory
     Stream<DynamicTest> readsAndWritesEachCommand() {
-        return Vectors.commands()
+        return WireTestVectors.commands()
                 .map(vector -> DynamicTest.dynamicTest(vector.get("name").asText(), () -> {
                     String hex = vector.get("hex").asText();
-                    WireCommand command = Vectors.decode(Vectors.hex(hex));
+                    WireCommand command = WireTestVectors.decode(WireTestVectors.hex(hex));
 
                     assertThat(fields(command)).isEqualTo(expected(vector.get("fields")));
                     if (!vector.path("decodeOnly").asBoolean()) {
                         assertThat(dump(WireEncoder.encode(command, ByteBufAllocator.DEFAULT)))
                                 .isEqualTo(hex);
                         assertThat(WireEncoder.sizeOf(command)).isEqualTo(hex.length() / 2);
-                        ByteBuf behind = Unpooled.buffer().writeByte(0);
-                        WireEncoder.encode(command, behind);
-                        assertThat(dump(behind)).isEqualTo("00" + hex);
+                        ByteBuf prefixed = Unpooled.buffer().writeByte(0);
+                        WireEncoder.encode(command, prefixed);
+                        assertThat(dump(prefixed)).isEqualTo("00" + hex);
                         assertThat(dump(WireEncoder.encodeSharing(command, ByteBufAllocator.DEFAULT)))
                                 .isEqualTo(hex);
                     }
@@ -54,14 +54,14 @@ class WireVectorsTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> putsTogetherWhatClientsAppend() {
-        return Vectors.sequences()
+    Stream<DynamicTest> assemblesRecordedAppends() {
+        return WireTestVectors.sequences()
                 .map(vector -> DynamicTest.dynamicTest(vector.get("name").asText(), () -> {
                     AppendStream stream = new AppendStream();
                     ArrayNode appends = JSON.arrayNode();
-                    for (ByteBuf frame :
-                            Vectors.split(Vectors.hex(vector.get("hex").asText()))) {
-                        if (Vectors.decode(frame) instanceof AppendCommand command) {
+                    for (ByteBuf frame : WireTestVectors.split(
+                            WireTestVectors.hex(vector.get("hex").asText()))) {
+                        if (WireTestVectors.decode(frame) instanceof AppendCommand command) {
                             Append append = stream.accept(command);
                             if (append != null) {
                                 appends.add(append(append));
@@ -78,14 +78,14 @@ class WireVectorsTest {
         int codes = (int) IntStream.rangeClosed(-128, 127)
                 .filter(WireVectorsTest::isKnown)
                 .count();
-        assertThat(Vectors.commands().map(v -> v.get("type").asInt()).collect(Collectors.toSet()))
+        assertThat(WireTestVectors.commands().map(v -> v.get("type").asInt()).collect(Collectors.toSet()))
                 .hasSize(codes)
                 .allMatch(WireVectorsTest::isKnown);
     }
 
     private static boolean isKnown(int code) {
         try {
-            return Codecs.byCode(code).code() == code;
+            return WireCodecRegistry.byCode(code).code() == code;
         } catch (WireFormatException e) {
             return false;
         }
@@ -99,7 +99,7 @@ class WireVectorsTest {
 
     private static JsonNode expected(JsonNode fields) {
         ObjectNode renamed = JSON.objectNode();
-        fields.properties().forEach(e -> renamed.set(OTHER_NAMES.getOrDefault(e.getKey(), e.getKey()), e.getValue()));
+        fields.properties().forEach(e -> renamed.set(FIELD_ALIASES.getOrDefault(e.getKey(), e.getKey()), e.getValue()));
         return renamed;
     }
 

@@ -29,7 +29,7 @@ public final class CallOrder {
         Mark mark = marks.get(key(slot, stamp.caller()));
         return mark != null
                 && (stamp.owner() < mark.owner
-                        || (stamp.owner() == mark.owner && mark.progress.isDoneWith(stamp.number())));
+                        || (stamp.owner() == mark.owner && mark.progress.isCompleted(stamp.number())));
     }
 
     /**
@@ -38,7 +38,7 @@ public final class CallOrder {
      */
     public boolean isAhead(int slot, CallStamp stamp) {
         Mark mark = marks.get(key(slot, stamp.caller()));
-        return mark == null || stamp.owner() > mark.owner || stamp.progress().isBeyond(mark.progress);
+        return mark == null || stamp.owner() > mark.owner || stamp.progress().isNewerThan(mark.progress);
     }
 
     public void put(int slot, int caller, long owner, Progress progress) {

@@ -24,7 +24,7 @@ public record CallStamp(int caller, long owner, long number, Progress progress) 
             open = List.copyOf(open);
         }
 
-        boolean isDoneWith(long number) {
+        boolean isCompleted(long number) {
             return number < issued && Collections.binarySearch(open, number) < 0;
         }
 
@@ -32,7 +32,7 @@ public record CallStamp(int caller, long owner, long number, Progress progress) 
          * Returns whether this progress is newer than {@code other}, which must be from the same owner. Calls are never
          * reopened, so for equal {@code issued} the newer progress has fewer open calls.
          */
-        boolean isBeyond(Progress other) {
+        boolean isNewerThan(Progress other) {
             return issued > other.issued || (issued == other.issued && open.size() < other.open.size());
         }
     }

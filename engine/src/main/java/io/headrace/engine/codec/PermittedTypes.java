@@ -19,7 +19,7 @@ final class PermittedTypes {
         if (!type.isSealed()) {
             throw new IllegalArgumentException("cannot serialize unsupported type " + type);
         }
-        this.name = Form.nameOf(type);
+        this.name = SerializedForm.nameOf(type);
         add(type);
     }
 
@@ -46,28 +46,29 @@ final class PermittedTypes {
         return id;
     }
 
-    Form formOf(Object value) {
-        return Form.of(value.getClass());
+    SerializedForm formOf(Object value) {
+        return SerializedForm.of(value.getClass());
     }
 
-    Form form(int id) {
+    SerializedForm form(int id) {
         Class<?> type = byId.get(id);
         if (type == null) {
-            throw Form.corrupt("unknown " + name + " type ID " + id);
+            throw SerializedForm.corrupt("unknown " + name + " type ID " + id);
         }
-        return Form.of(type);
+        return SerializedForm.of(type);
     }
 
     /** Returns the form for a component that can hold any of the permitted types. */
-    Form form() {
+    SerializedForm form() {
         Map<Integer, String> names = new TreeMap<>();
-        ids.forEach((type, id) -> names.put(id, Form.nameOf(type)));
-        List<Form> forms = ids.keySet().stream().map(Form::of).toList();
-        return new Form(
+        ids.forEach((type, id) -> names.put(id, SerializedForm.nameOf(type)));
+        List<SerializedForm> forms =
+                ids.keySet().stream().map(SerializedForm::of).toList();
+        return new SerializedForm(
                 name,
                 names.toString(),
                 forms,
-                Form.latest(forms),
+                SerializedForm.maxVersion(forms),
                 null,
                 this::write,
                 (in, version) -> form(in.readUnsignedByte()).read(in, version));

@@ -49,7 +49,7 @@ public final class RecordCodec<T> {
     }
 
     public void write(ByteBuf out, T value) {
-        Form form = permitted.formOf(value);
+        SerializedForm form = permitted.formOf(value);
         out.writeByte(form.version());
         form.write(out, value);
     }
@@ -67,11 +67,11 @@ public final class RecordCodec<T> {
      * @throws LogException if the data is corrupt or has a newer format version
      */
     public T read(int typeId, ByteBuf in) {
-        Form form = permitted.form(typeId);
+        SerializedForm form = permitted.form(typeId);
         try {
             int version = in.readUnsignedByte();
             if (version < 1 || version > form.version()) {
-                throw Form.corrupt(
+                throw SerializedForm.corrupt(
                         "unsupported " + form.name() + " version " + version + " (latest is " + form.version() + ")");
             }
             return type.cast(form.read(in, version));

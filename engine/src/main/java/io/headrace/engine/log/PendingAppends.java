@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
 /** Tracks a log's unacknowledged frames, oldest first. Confined to the owner's event loop. */
 public final class PendingAppends {
     private final ArrayDeque<Pending> pending = new ArrayDeque<>();
-    private final LogNumbers numbers;
+    private final LogAppendStats stats;
     private final LongSupplier nanoClock;
     private long nextFrame;
     private long bytes;
@@ -24,14 +24,14 @@ public final class PendingAppends {
      * @param nanoClock the time source for append latency, such as {@link System#nanoTime}
      */
     public PendingAppends(String partition, long nextFrame, LongSupplier nanoClock) {
-        this.numbers = new LogNumbers(partition);
+        this.stats = new LogAppendStats(partition);
         this.nanoClock = nanoClock;
         this.nextFrame = nextFrame;
     }
 
     /** Returns the append statistics, which may be read from any thread. */
-    public LogNumbers numbers() {
-        return numbers;
+    public LogAppendStats stats() {
+        return stats;
     }
 
     /** Returns the number of the next frame to append. */
@@ -75,7 +75,7 @@ public final class PendingAppends {
         }
         pending.add(new Pending(frame, size, nanoClock.getAsLong(), appended));
         bytes += size;
-        numbers.pending(pending.size(), bytes);
+        stats.setPending(pending.size(), bytes);
         return true;
     }
 
@@ -85,8 +85,8 @@ public final class PendingAppends {
         while (!pending.isEmpty() && pending.element().frame() < end) {
             Pending done = pending.remove();
             bytes -= done.bytes();
-            numbers.appended(done.bytes(), now - done.nanos());
-            numbers.pending(pending.size(), bytes);
+            stats.recordAppend(done.bytes(), now - done.nanos());
+            stats.setPending(pending.size(), bytes);
             done.appended().done(Done.DONE);
         }
     }

@@ -6,16 +6,16 @@ import io.headrace.engine.log.PartitionLog;
 /** Decides when to take a checkpoint, based on how much of the log recovery would have to replay. */
 final class CheckpointPolicy {
     /** On drain or close, a checkpoint is taken only if the replay backlog exceeds 1/100 of the normal threshold. */
-    private static final int WORTHWHILE_FRACTION = 100;
+    private static final int HANDOVER_THRESHOLD_DIVISOR = 100;
 
     /** Number of ticks without a frame after which the partition is considered idle. */
-    private static final int QUIET_TICKS = 20;
+    private static final int IDLE_TICKS = 20;
 
     /**
      * An idle partition checkpoints early if that frees at least this many frames, because they prevent the log space
      * of other partitions from being reclaimed.
      */
-    private static final int QUIET_FRAMES = 100;
+    private static final int MIN_RECLAIMABLE_FRAMES = 100;
 
     private final PartitionLog log;
     private final Clock clock;
@@ -25,7 +25,7 @@ final class CheckpointPolicy {
     private long bytes;
 
     private long frames;
-    private int quietTicks;
+    private int idleTicks;
 
     /** The first frame included in {@code countedBytes}; used to compute the average frame size. */
     private final long countedFrom;
@@ -36,53 +36,54 @@ final class CheckpointPolicy {
     private long snapshotBytes;
 
     /** Deadline for the next checkpoint, regardless of the amount logged. */
-    private long due;
+    private long deadlineMillis;
 
     /**
      * @param name the partition name
      * @param recovered the recovery result
      */
     CheckpointPolicy(
-            String name, PartitionLog log, Clock clock, PartitionOptions options, Recovery.Recovered recovered) {
+            String name, PartitionLog log, Clock clock, PartitionOptions options, PartitionRecovery.Result recovered) {
         this.log = log;
         this.clock = clock;
         this.options = options;
-        Checkpointer.Restorable from = recovered.from();
+        Checkpointer.RecoveryPoint from = recovered.from();
         this.countedFrom = from == null ? log.firstFrame() : from.checkpoint().frame() + 1;
         this.countedBytes = recovered.replayedBytes();
         // Stagger the checkpoints of partitions that start at the same time.
-        double place = place(name);
-        this.bytes = recovered.replayedBytes() + (long) (options.checkpointBytes() * place / 2);
-        this.due = clock.millis() + options.checkpointMillis() - (long) (options.checkpointMillis() * place / 2);
+        double jitter = jitter(name);
+        this.bytes = recovered.replayedBytes() + (long) (options.checkpointBytes() * jitter / 2);
+        this.deadlineMillis =
+                clock.millis() + options.checkpointMillis() - (long) (options.checkpointMillis() * jitter / 2);
     }
 
     /** Hashes a name to a value between 0 and 1, spreading similar names apart. */
-    private static double place(String name) {
+    private static double jitter(String name) {
         return ((name.hashCode() * 0x9E3779B9) >>> 1) / (double) Integer.MAX_VALUE;
     }
 
     /** Records that a frame of {@code length} bytes was sent to the log. */
-    void logged(int length) {
+    void onFrameLogged(int length) {
         bytes += length;
         countedBytes += length;
         frames++;
-        quietTicks = 0;
+        idleTicks = 0;
     }
 
     void tick() {
-        quietTicks++;
+        idleTicks++;
     }
 
     /** Resets the counters after a snapshot, since earlier frames no longer need to be replayed. */
-    void taken(int snapshotSize) {
+    void onSnapshotTaken(int snapshotSize) {
         snapshotBytes = snapshotSize;
         bytes = 0;
         frames = 0;
-        due = clock.millis() + options.checkpointMillis();
+        deadlineMillis = clock.millis() + options.checkpointMillis();
     }
 
     /** Makes the next checkpoint due immediately. */
-    void demand() {
+    void requestCheckpoint() {
         bytes = Math.max(bytes, options.checkpointBytes());
     }
 
@@ -90,7 +91,7 @@ final class CheckpointPolicy {
     boolean isDue() {
         return bytes >= options.checkpointBytes()
                 || frames >= options.checkpointFrames()
-                || (frames > 0 && clock.millis() >= due);
+                || (frames > 0 && clock.millis() >= deadlineMillis);
     }
 
     /** Returns whether any frames were logged since the last checkpoint. */
@@ -98,8 +99,8 @@ final class CheckpointPolicy {
         return frames > 0;
     }
 
-    boolean isQuiet() {
-        return quietTicks >= QUIET_TICKS;
+    boolean isIdle() {
+        return idleTicks >= IDLE_TICKS;
     }
 
     /**
@@ -107,10 +108,10 @@ final class CheckpointPolicy {
      *
      * @param oldestFrame the oldest frame needed to recover from a new checkpoint
      */
-    boolean isTruncationWorthIt(long oldestFrame) {
+    boolean shouldCheckpointForTruncation(long oldestFrame) {
         long unneeded = oldestFrame - log.firstFrame();
         long frameBytes = countedBytes / Math.max(1, log.nextFrame() - countedFrom);
-        return unneeded >= QUIET_FRAMES && unneeded * frameBytes >= snapshotBytes;
+        return unneeded >= MIN_RECLAIMABLE_FRAMES && unneeded * frameBytes >= snapshotBytes;
     }
 
     /**
@@ -119,13 +120,13 @@ final class CheckpointPolicy {
      * @param oldestFrame the oldest frame needed to recover from a new checkpoint
      */
     boolean freesSpace(long oldestFrame) {
-        long wanted = log.reclaimBelow();
-        return log.firstFrame() < wanted && wanted <= oldestFrame;
+        long reclaimBelow = log.reclaimBelow();
+        return log.firstFrame() < reclaimBelow && reclaimBelow <= oldestFrame;
     }
 
     /** Returns whether the replay backlog justifies a checkpoint before a handover. */
-    boolean isHandOverWorthIt() {
-        return bytes > options.checkpointBytes() / WORTHWHILE_FRACTION
-                || frames > options.checkpointFrames() / WORTHWHILE_FRACTION;
+    boolean shouldCheckpointForHandover() {
+        return bytes > options.checkpointBytes() / HANDOVER_THRESHOLD_DIVISOR
+                || frames > options.checkpointFrames() / HANDOVER_THRESHOLD_DIVISOR;
     }
 }

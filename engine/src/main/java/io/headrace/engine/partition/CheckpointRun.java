@@ -3,7 +3,7 @@ package io.headrace.engine.partition;
 
 import io.headrace.engine.log.Callback;
 import io.headrace.engine.log.PartitionCheckpoints;
-import io.headrace.engine.partition.Checkpointer.Restorable;
+import io.headrace.engine.partition.Checkpointer.RecoveryPoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.util.function.LongSupplier;
@@ -17,15 +17,15 @@ final class CheckpointRun {
      */
     interface Listener {
         /** Called after the snapshot is serialized. Later changes are not part of this checkpoint. */
-        void taken(int snapshotBytes);
+        void onSnapshotTaken(int snapshotBytes);
 
-        void stored(Restorable checkpoint);
+        void onStored(RecoveryPoint checkpoint);
 
         /** Called on a storage failure, which may be transient. */
-        void failed(Throwable cause);
+        void onFailure(Throwable cause);
 
         /** Called on a failure that is fatal to the partition. */
-        void lost(Throwable cause);
+        void onFatalError(Throwable cause);
     }
 
     private final StateMachine<?, ?> machine;
@@ -69,18 +69,18 @@ final class CheckpointRun {
         try {
             isPrepared = machine.writeRows();
         } catch (RuntimeException | Error e) {
-            listener.lost(e);
+            listener.onFatalError(e);
             return;
         }
         if (isPrepared) {
             preparing = false;
-            take();
+            takeSnapshot();
         } else {
             loop.execute(this::prepare);
         }
     }
 
-    private void take() {
+    private void takeSnapshot() {
         long frame;
         int size;
         try {
@@ -91,15 +91,15 @@ final class CheckpointRun {
             size = written.readableBytes();
         } catch (RuntimeException | Error e) {
             close();
-            listener.lost(e);
+            listener.onFatalError(e);
             return;
         }
         long oldestFrame = oldestFrame(machine, frame);
-        listener.taken(size);
+        listener.onSnapshotTaken(size);
         if (rows == null) {
             store(frame, oldestFrame);
         } else {
-            rows.write(() -> store(frame, oldestFrame), this::failed);
+            rows.write(() -> store(frame, oldestFrame), this::onFailure);
         }
     }
 
@@ -118,12 +118,12 @@ final class CheckpointRun {
         store.save(
                 frame,
                 taken,
-                Callback.of(saved -> listener.stored(new Restorable(saved, oldestFrame)), listener::failed));
+                Callback.of(saved -> listener.onStored(new RecoveryPoint(saved, oldestFrame)), listener::onFailure));
     }
 
-    private void failed(Throwable cause) {
+    private void onFailure(Throwable cause) {
         close();
-        listener.failed(cause);
+        listener.onFailure(cause);
     }
 
     /** Cancels the run if it is still in progress. */

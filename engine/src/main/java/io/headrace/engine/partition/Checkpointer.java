@@ -47,7 +47,7 @@ final class Checkpointer {
      *     the checkpoint: later changes may be uncommitted, so after a crash the restored state could reference
      *     truncated frames
      */
-    record Restorable(Checkpoint checkpoint, long oldestFrame) {}
+    record RecoveryPoint(Checkpoint checkpoint, long oldestFrame) {}
 
     private final String name;
     private final StateMachine<?, ?> machine;
@@ -57,21 +57,21 @@ final class Checkpointer {
     private final Clock clock;
     private final Loop loop;
     private final LongSupplier sealOpenFrame;
-    private final Consumer<Throwable> lose;
+    private final Consumer<Throwable> onFatalError;
     private final CheckpointPolicy policy;
-    private final HandOver handOver = new HandOver();
+    private final PartitionDrainTracker handover = new PartitionDrainTracker();
     private final Backoff backoff = new Backoff(RETRY_MILLIS, RETRY_MILLIS);
 
     /** The checkpoint currently being captured and stored. */
     private @Nullable CheckpointRun run;
 
     /** A stored checkpoint waiting for its frame to be committed. */
-    private @Nullable Restorable stored;
+    private @Nullable RecoveryPoint stored;
 
     /** Whether checkpoint publication or the subsequent log truncation is in progress. */
     private boolean publishing;
 
-    private @Nullable Restorable newest;
+    private @Nullable RecoveryPoint newest;
     private long committed;
 
     /** The cause of the last attempt's failure, or null if it succeeded. */
@@ -87,35 +87,36 @@ final class Checkpointer {
             PartitionCheckpoints store,
             Clock clock,
             PartitionOptions options,
-            Recovery.Recovered recovered,
+            PartitionRecovery.Result recovered,
             Loop loop,
             LongSupplier sealOpenFrame,
-            Consumer<Throwable> lose) {
+            Consumer<Throwable> onFatalError) {
         this.name = name;
         this.machine = machine;
         LayeredState layers = machine.rows();
-        this.rows =
-                layers == null ? null : new RowWriter(name, layers, store, options.checkpointRowBytes(), clock, lose);
+        this.rows = layers == null
+                ? null
+                : new RowWriter(name, layers, store, options.checkpointRowBytes(), clock, onFatalError);
         this.log = log;
         this.store = store;
         this.clock = clock;
         this.loop = loop;
         this.sealOpenFrame = sealOpenFrame;
-        this.lose = lose;
+        this.onFatalError = onFatalError;
         this.policy = new CheckpointPolicy(name, log, clock, options, recovered);
         this.newest = recovered.from();
         this.committed = log.nextFrame() - 1;
     }
 
     /** Records that a frame of {@code length} bytes was sent to the log. */
-    void logged(int length) {
-        policy.logged(length);
+    void onFrameLogged(int length) {
+        policy.onFrameLogged(length);
     }
 
-    void committed(long frame) {
+    void onCommitted(long frame) {
         committed = frame;
         publishWhenCommitted();
-        goOn();
+        advanceHandover();
     }
 
     void tick() {
@@ -127,16 +128,16 @@ final class Checkpointer {
             return;
         }
         boolean isPreparing = run != null && run.isPreparing();
-        if (isIdle() && !backoff.isResting(clock.millis()) && isDue()) {
-            begin();
+        if (isIdle() && !backoff.isBackingOff(clock.millis()) && isDue()) {
+            startCheckpoint();
         } else if (rows != null && !isPreparing && rows.isDue()) {
-            rows.write(this::goOn, cause -> goOn());
+            rows.write(this::advanceHandover, cause -> advanceHandover());
         }
     }
 
-    /** See {@link RowWriter#isBehind}. */
-    boolean areRowsBehind() {
-        return rows != null && rows.isBehind();
+    /** See {@link RowWriter#isBacklogHigh}. */
+    boolean isRowBacklogHigh() {
+        return rows != null && rows.isBacklogHigh();
     }
 
     private boolean isWritingRows() {
@@ -153,32 +154,33 @@ final class Checkpointer {
                 || store.isCorrupt()
                 || (rows != null && rows.isDue())
                 || (log.isShortOfSpace() && policy.freesSpace(CheckpointRun.oldestFrame(machine, committed)))
-                || (policy.isQuiet() && policy.isTruncationWorthIt(CheckpointRun.oldestFrame(machine, committed)));
+                || (policy.isIdle()
+                        && policy.shouldCheckpointForTruncation(CheckpointRun.oldestFrame(machine, committed)));
     }
 
-    private void begin() {
+    private void startCheckpoint() {
         CheckpointRun next = new CheckpointRun(machine, rows, store, loop, sealOpenFrame, new CheckpointRun.Listener() {
             @Override
-            public void taken(int snapshotBytes) {
-                policy.taken(snapshotBytes);
+            public void onSnapshotTaken(int snapshotBytes) {
+                policy.onSnapshotTaken(snapshotBytes);
             }
 
             @Override
-            public void stored(Restorable checkpoint) {
+            public void onStored(RecoveryPoint checkpoint) {
                 run = null;
                 stored = checkpoint;
                 publishWhenCommitted();
             }
 
             @Override
-            public void failed(Throwable cause) {
+            public void onFailure(Throwable cause) {
                 run = null;
                 retryLater(cause);
             }
 
             @Override
-            public void lost(Throwable cause) {
-                lose.accept(cause);
+            public void onFatalError(Throwable cause) {
+                onFatalError.accept(cause);
             }
         });
         run = next;
@@ -188,14 +190,14 @@ final class Checkpointer {
     private void retryLater(Throwable cause) {
         LOG.warn("Partition {} failed to take a checkpoint, will retry: {}", name, cause.toString());
         failure = cause;
-        backoff.failed(clock.millis());
-        policy.demand();
-        handOver.checkpointFailed();
-        goOn();
+        backoff.recordFailure(clock.millis());
+        policy.requestCheckpoint();
+        handover.onCheckpointFailed();
+        advanceHandover();
     }
 
     private void publishWhenCommitted() {
-        Restorable ready = stored;
+        RecoveryPoint ready = stored;
         if (ready != null && ready.checkpoint().frame() <= committed) {
             publishing = true;
             stored = null;
@@ -203,80 +205,80 @@ final class Checkpointer {
                     newest == null ? List.of(ready.checkpoint()) : List.of(ready.checkpoint(), newest.checkpoint());
             List<Checkpoint> dropped =
                     log.checkpoints().stream().filter(c -> !kept.contains(c)).toList();
-            log.publish(kept, Callback.of(done -> published(ready, kept, dropped), lose));
+            log.publish(kept, Callback.of(done -> onPublished(ready, kept, dropped), onFatalError));
         }
     }
 
-    private void published(Restorable checkpoint, List<Checkpoint> kept, List<Checkpoint> dropped) {
-        Restorable older = newest;
+    private void onPublished(RecoveryPoint checkpoint, List<Checkpoint> kept, List<Checkpoint> dropped) {
+        RecoveryPoint older = newest;
         newest = checkpoint;
         failure = null;
-        backoff.succeeded();
+        backoff.reset();
         store.published(kept, dropped);
         // Without an older checkpoint, the complete log serves as the fallback.
         if (older == null || older.oldestFrame() <= log.firstFrame()) {
-            end();
+            finishCheckpoint();
         } else {
-            log.truncate(older.oldestFrame(), Callback.of(done -> end(), lose));
+            log.truncate(older.oldestFrame(), Callback.of(done -> finishCheckpoint(), onFatalError));
         }
     }
 
-    private void end() {
+    private void finishCheckpoint() {
         publishing = false;
-        goOn();
+        advanceHandover();
     }
 
     /**
      * Prepares a handover while the partition is still serving. Takes a checkpoint, and a second one if enough data was
      * logged during the first.
      *
-     * @param mayStay whether to force a checkpoint, to verify that the next owner can use the storage
+     * @param requireCheckpoint whether to force a checkpoint, to verify that the next owner can use the storage
      * @param drained receives true if a new checkpoint exists, if only the local disk prevents one, or if the partition
      *     is lost and no longer serves clients anyway
      */
-    void drain(boolean mayStay, Consumer<Boolean> drained) {
-        handOver.beginDrain(newest, drained);
+    void drain(boolean requireCheckpoint, Consumer<Boolean> drained) {
+        handover.beginDrain(newest, drained);
         // A stopping node leaves an up-to-date checkpoint, so that long-term storage alone is sufficient for a rebuild.
-        if (mayStay || policy.hasChanges()) {
-            policy.demand();
+        if (requireCheckpoint || policy.hasChanges()) {
+            policy.requestCheckpoint();
         }
-        goOn();
+        advanceHandover();
     }
 
     /**
      * Called after the last record has been logged. Takes a checkpoint if the replay backlog is large and the partition
      * was not drained. Runs {@code done} once all frames are committed, unless the partition is lost.
      */
-    void last(Runnable done) {
-        handOver.beginClose(done);
-        goOn();
+    void prepareClose(Runnable done) {
+        handover.beginClose(done);
+        advanceHandover();
     }
 
     /** Advances a pending handover: starts a checkpoint if one is worthwhile, otherwise completes the handover. */
-    private void goOn() {
-        boolean isAwaited = handOver.isDraining() || handOver.isClosing();
-        if (closed || !isAwaited || !isIdle() || isWritingRows()) {
+    private void advanceHandover() {
+        boolean isPending = handover.isDraining() || handover.isClosing();
+        if (closed || !isPending || !isIdle() || isWritingRows()) {
             return;
         }
-        if (handOver.mayTakeCheckpoint() && policy.isHandOverWorthIt()) {
-            handOver.checkpointBegun();
-            begin();
-        } else if (handOver.isDraining()) {
-            handOver.endDrain(newest, isDiskAtFault());
+        if (handover.mayTakeCheckpoint() && policy.shouldCheckpointForHandover()) {
+            handover.onCheckpointStarted();
+            startCheckpoint();
+        } else if (handover.isDraining()) {
+            handover.endDrain(newest, isLocalDiskFailure());
             // The partition may already be closing.
-            goOn();
+            advanceHandover();
         } else if (sealOpenFrame.getAsLong() <= committed) {
-            handOver.endClose();
+            handover.endClose();
         }
     }
 
     /** Returns an operator-facing description of the last checkpoint's failure, or an empty string if it succeeded. */
-    String problem() {
+    String failureMessage() {
         return failure == null ? "" : String.valueOf(failure.getMessage());
     }
 
     /** Returns whether checkpoints are failing because of the local disk, in which case another node may succeed. */
-    private boolean isDiskAtFault() {
+    private boolean isLocalDiskFailure() {
         return failure instanceof LogException e && e.kind() == LogException.Kind.LOCAL;
     }
 
@@ -287,6 +289,6 @@ final class Checkpointer {
             run.close();
         }
         store.close();
-        handOver.endDrain(newest, true);
+        handover.endDrain(newest, true);
     }
 }

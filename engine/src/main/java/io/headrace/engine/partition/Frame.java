@@ -72,7 +72,7 @@ public final class Frame {
     }
 
     /** Returns whether {@code frame} is intact and has the expected {@code number}. */
-    static boolean isWhole(ByteBuf frame, long number) {
+    static boolean isValid(ByteBuf frame, long number) {
         try {
             verify(frame, number);
             return true;
@@ -89,8 +89,8 @@ public final class Frame {
         return frame.getInt(frame.readerIndex() + 24);
     }
 
-    static LogException corrupt(long number, String what) {
-        return new LogException(LogException.Kind.CORRUPT, "frame " + number + " is corrupt: " + what);
+    static LogException corrupt(long number, String reason) {
+        return new LogException(LogException.Kind.CORRUPT, "frame " + number + " is corrupt: " + reason);
     }
 
     private static int checksum(ByteBuf frame) {

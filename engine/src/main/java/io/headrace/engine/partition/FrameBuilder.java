@@ -103,7 +103,7 @@ final class FrameBuilder {
     }
 
     private void begin(int size, long committedFrame) {
-        if (cache.room() < Frame.HEADER_BYTES + Frame.RECORD_HEADER_BYTES + size) {
+        if (cache.remainingCapacity() < Frame.HEADER_BYTES + Frame.RECORD_HEADER_BYTES + size) {
             cache.addSlab(number, committedFrame);
         }
         slab = cache.slab();

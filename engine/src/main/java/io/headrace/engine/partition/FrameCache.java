@@ -38,29 +38,29 @@ final class FrameCache {
     }
 
     private final ByteBufAllocator allocator;
-    private final int ownSlabs;
+    private final int reservedSlabs;
     private final MemoryBudget budget;
-    private final long readBytesMax;
+    private final long maxReadBytes;
     private final Deque<Slab> slabs = new ArrayDeque<>();
     private final Map<Long, ByteBuf> read = new LinkedHashMap<>(16, 0.75f, true);
     private long readBytes;
 
     /** Number of slabs borrowed from the budget. */
-    private int taken;
+    private int borrowedSlabs;
 
-    private int refusals;
+    private int lastDenials;
 
     /** @param budget the shared budget for slabs beyond {@code tailBytes} */
-    FrameCache(ByteBufAllocator allocator, long tailBytes, MemoryBudget budget, long readBytesMax) {
+    FrameCache(ByteBufAllocator allocator, long tailBytes, MemoryBudget budget, long maxReadBytes) {
         this.allocator = allocator;
-        this.ownSlabs = Math.toIntExact(tailBytes / SLAB_BYTES);
+        this.reservedSlabs = Math.toIntExact(tailBytes / SLAB_BYTES);
         this.budget = budget;
-        this.readBytesMax = readBytesMax;
-        this.refusals = budget.refusals();
+        this.maxReadBytes = maxReadBytes;
+        this.lastDenials = budget.denials();
     }
 
     /** Returns the number of free bytes in the newest slab. */
-    int room() {
+    int remainingCapacity() {
         Slab slab = slabs.peekLast();
         return slab == null ? 0 : slab.memory.writableBytes();
     }
@@ -70,11 +70,11 @@ final class FrameCache {
      * references is reused, because a new allocation of this size comes from the OS and must be zeroed first.
      */
     void addSlab(long frame, long committedFrame) {
-        if (slabs.size() >= ownSlabs + taken && budget.take(taken)) {
-            taken++;
+        if (slabs.size() >= reservedSlabs + borrowedSlabs && budget.tryAcquire(borrowedSlabs)) {
+            borrowedSlabs++;
         }
         ByteBuf memory = null;
-        while (slabs.size() >= ownSlabs + taken && isOldestDone(committedFrame)) {
+        while (slabs.size() >= reservedSlabs + borrowedSlabs && canEvictOldest(committedFrame)) {
             ByteBuf oldest = slabs.removeFirst().memory;
             if (memory == null && oldest.refCnt() == 1) {
                 memory = oldest.clear();
@@ -87,22 +87,22 @@ final class FrameCache {
 
     /** Releases slabs above the fair share if another partition was denied a slab. */
     void tick(long committedFrame) {
-        int asked = budget.refusals();
-        int surplus = asked == refusals ? 0 : taken - budget.fairShare();
-        refusals = asked;
+        int denials = budget.denials();
+        int surplus = denials == lastDenials ? 0 : borrowedSlabs - budget.fairShare();
+        lastDenials = denials;
         for (int left = surplus; left > 0; left--) {
-            if (slabs.size() > ownSlabs + taken - 1) {
-                if (!isOldestDone(committedFrame)) {
+            if (slabs.size() > reservedSlabs + borrowedSlabs - 1) {
+                if (!canEvictOldest(committedFrame)) {
                     return;
                 }
                 slabs.removeFirst().memory.release();
             }
-            budget.giveBack(taken--);
+            budget.release(borrowedSlabs--);
         }
     }
 
     /** Returns whether the oldest slab can be evicted. */
-    private boolean isOldestDone(long committedFrame) {
+    private boolean canEvictOldest(long committedFrame) {
         return slabs.size() > 1 && slabs.getFirst().lastFrame() <= committedFrame;
     }
 
@@ -120,14 +120,14 @@ final class FrameCache {
 
     /** Caches a frame read from the log. Ownership of {@code bytes} passes to the cache. */
     void addRead(long frame, ByteBuf bytes) {
-        ByteBuf former = read.put(frame, bytes);
+        ByteBuf previous = read.put(frame, bytes);
         readBytes += bytes.readableBytes();
-        if (former != null) {
-            readBytes -= former.readableBytes();
-            former.release();
+        if (previous != null) {
+            readBytes -= previous.readableBytes();
+            previous.release();
         }
         Iterator<ByteBuf> eldest = read.values().iterator();
-        while (readBytes > readBytesMax && read.size() > 1) {
+        while (readBytes > maxReadBytes && read.size() > 1) {
             ByteBuf evicted = eldest.next();
             eldest.remove();
             readBytes -= evicted.readableBytes();
@@ -137,12 +137,12 @@ final class FrameCache {
 
     @Nullable
     ByteBuf get(long frame) {
-        ByteBuf own = getOwn(frame);
-        return own != null ? own : read.get(frame);
+        ByteBuf tail = getFromTail(frame);
+        return tail != null ? tail : read.get(frame);
     }
 
     /** Searches the slabs from newest to oldest; there are few slabs, and most lookups are for recent frames. */
-    private @Nullable ByteBuf getOwn(long frame) {
+    private @Nullable ByteBuf getFromTail(long frame) {
         Iterator<Slab> newestFirst = slabs.descendingIterator();
         while (newestFirst.hasNext()) {
             Slab slab = newestFirst.next();
@@ -160,8 +160,8 @@ final class FrameCache {
     void release() {
         slabs.forEach(slab -> slab.memory.release());
         slabs.clear();
-        while (taken > 0) {
-            budget.giveBack(taken--);
+        while (borrowedSlabs > 0) {
+            budget.release(borrowedSlabs--);
         }
         read.values().forEach(ByteBuf::release);
         read.clear();

@@ -29,49 +29,49 @@ final class FrameLoader {
     private static final Logger LOG = LoggerFactory.getLogger(FrameLoader.class);
 
     /** No new read starts while at least this many bytes are in flight. */
-    private static final int READING_BYTES = 8 * Partition.READ_AHEAD_BYTES;
+    private static final int MAX_IN_FLIGHT_BYTES = 8 * Partition.READ_AHEAD_BYTES;
 
     /** Callback for a frame load. */
     interface Waiter {
-        void loaded();
+        void onLoaded();
 
-        void lost(String reason);
+        void onFailure(String reason);
     }
 
     private final String partition;
     private final PartitionLog log;
     private final FrameCache cache;
     private final LongSupplier oldestNeeded;
-    private final Consumer<Throwable> fenced;
+    private final Consumer<Throwable> onFenced;
     private final Map<Long, List<Waiter>> waiters = new LinkedHashMap<>();
-    private final Deque<Wanted> queue = new ArrayDeque<>();
-    private int readingBytes;
+    private final Deque<ReadRequest> queue = new ArrayDeque<>();
+    private int inFlightBytes;
     private boolean closed;
 
     /** A request to read about {@code bytes} bytes, starting at {@code frame}. */
-    private record Wanted(long frame, int bytes) {
+    private record ReadRequest(long frame, int bytes) {
         /** Returns a request for the first frame only. */
-        Wanted alone() {
-            return new Wanted(frame, 1);
+        ReadRequest firstFrameOnly() {
+            return new ReadRequest(frame, 1);
         }
     }
 
     /**
      * @param partition the partition name, for logging
      * @param oldestNeeded supplies the oldest frame that is still needed
-     * @param fenced called if the log has been fenced by another owner
+     * @param onFenced called if the log has been fenced by another owner
      */
     FrameLoader(
             String partition,
             PartitionLog log,
             FrameCache cache,
             LongSupplier oldestNeeded,
-            Consumer<Throwable> fenced) {
+            Consumer<Throwable> onFenced) {
         this.partition = partition;
         this.log = log;
         this.cache = cache;
         this.oldestNeeded = oldestNeeded;
-        this.fenced = fenced;
+        this.onFenced = onFenced;
     }
 
     /** Loads a frame and notifies the waiter once it is in memory. */
@@ -93,7 +93,7 @@ final class FrameLoader {
     }
 
     private void read(long frame, int bytes) {
-        queue.addLast(new Wanted(frame, bytes));
+        queue.addLast(new ReadRequest(frame, bytes));
         readNext();
     }
 
@@ -102,64 +102,67 @@ final class FrameLoader {
         queue.clear();
         List<List<Waiter>> all = List.copyOf(waiters.values());
         waiters.clear();
-        all.forEach(list -> list.forEach(waiter -> waiter.lost(reason)));
+        all.forEach(list -> list.forEach(waiter -> waiter.onFailure(reason)));
     }
 
     private void readNext() {
-        while (readingBytes < READING_BYTES && !queue.isEmpty()) {
-            Wanted next = queue.removeFirst();
+        while (inFlightBytes < MAX_IN_FLIGHT_BYTES && !queue.isEmpty()) {
+            ReadRequest next = queue.removeFirst();
             if (cache.get(next.frame()) != null || next.frame() < oldestNeeded.getAsLong()) {
                 wake(next.frame());
                 continue;
             }
-            readingBytes += next.bytes();
-            log.read(next.frame(), next.bytes(), Callback.of(read -> loaded(next, read), cause -> failed(next, cause)));
+            inFlightBytes += next.bytes();
+            log.read(
+                    next.frame(),
+                    next.bytes(),
+                    Callback.of(read -> onLoaded(next, read), cause -> onReadFailed(next, cause)));
         }
     }
 
-    private void loaded(Wanted wanted, List<ByteBuf> read) {
+    private void onLoaded(ReadRequest request, List<ByteBuf> read) {
         if (closed) {
             read.forEach(ByteBuf::release);
             return;
         }
-        long number = wanted.frame();
+        long number = request.frame();
         try {
             for (ByteBuf bytes : read) {
                 Frame.verify(bytes, number++);
             }
         } catch (RuntimeException e) {
             read.forEach(ByteBuf::release);
-            failed(wanted, e);
+            onReadFailed(request, e);
             return;
         }
-        readingBytes -= wanted.bytes();
-        number = wanted.frame();
+        inFlightBytes -= request.bytes();
+        number = request.frame();
         for (ByteBuf bytes : read) {
             // Offsets are relative to the start of the frame.
             cache.addRead(number++, bytes.readerIndex() == 0 ? bytes : bytes.slice());
         }
-        wake(wanted.frame());
+        wake(request.frame());
         readNext();
     }
 
-    private void failed(Wanted wanted, Throwable cause) {
-        readingBytes -= wanted.bytes();
+    private void onReadFailed(ReadRequest request, Throwable cause) {
+        inFlightBytes -= request.bytes();
         if (closed) {
             return;
         }
-        if (wanted.frame() < oldestNeeded.getAsLong()) {
-            wake(wanted.frame());
+        if (request.frame() < oldestNeeded.getAsLong()) {
+            wake(request.frame());
         } else if (cause instanceof LogException e && e.kind() == LogException.Kind.FENCED) {
-            fenced.accept(cause);
+            onFenced.accept(cause);
             return;
-        } else if (!wanted.equals(wanted.alone())) {
+        } else if (!request.equals(request.firstFrameOnly())) {
             // Retry the first frame alone, since a later frame may have caused the failure.
-            queue.addFirst(wanted.alone());
+            queue.addFirst(request.firstFrameOnly());
         } else {
-            LOG.warn("Partition {} failed to read log frame {}: {}", partition, wanted.frame(), cause.toString());
-            List<Waiter> disappointed = waiters.remove(wanted.frame());
-            if (disappointed != null) {
-                disappointed.forEach(waiter -> waiter.lost("cannot read log frame " + wanted.frame()));
+            LOG.warn("Partition {} failed to read log frame {}: {}", partition, request.frame(), cause.toString());
+            List<Waiter> failedWaiters = waiters.remove(request.frame());
+            if (failedWaiters != null) {
+                failedWaiters.forEach(waiter -> waiter.onFailure("cannot read log frame " + request.frame()));
             }
         }
         readNext();
@@ -168,7 +171,7 @@ final class FrameLoader {
     private void wake(long frame) {
         List<Waiter> woken = waiters.remove(frame);
         if (woken != null) {
-            woken.forEach(Waiter::loaded);
+            woken.forEach(Waiter::onLoaded);
         }
     }
 }

@@ -22,13 +22,13 @@ final class FrameSender {
         /** Called when a frame of {@code bytes} bytes is sent to the log. */
         void sent(int bytes);
 
-        /** Called when a frame becomes durable. {@code free} lists the outputs that can now be released, in order. */
-        void committed(List<Output> free);
+        /** Called when a frame becomes durable. {@code outputs} lists the outputs that can now be released, in order. */
+        void committed(List<Output> outputs);
 
         void lost(Throwable cause);
     }
 
-    private record Sealed(long number, ByteBuf bytes) {}
+    private record SealedFrame(long number, ByteBuf bytes) {}
 
     private final PartitionLog log;
     private final Loop loop;
@@ -36,7 +36,7 @@ final class FrameSender {
     private final Listener listener;
     private final FrameBuilder open;
     private final PendingFrames pending;
-    private final Deque<Sealed> unsent = new ArrayDeque<>();
+    private final Deque<SealedFrame> unsent = new ArrayDeque<>();
     private int inFlight;
     private boolean flushScheduled;
     private boolean closed;
@@ -59,7 +59,7 @@ final class FrameSender {
     ByteBuf append(LogRecord record, boolean inBatch) {
         if (!open.fits(record.size())) {
             if (inBatch) {
-                pending.endsInsideBatch(open.number());
+                pending.markEndsInsideBatch(open.number());
             }
             seal();
             send();
@@ -72,10 +72,10 @@ final class FrameSender {
     }
 
     /** Logs an epoch marker, which changes no state. Must not be called while a batch is open. */
-    void mark(long now) {
+    void appendEpochMarker(long now) {
         open.append(
-                Replay.EPOCH_START,
-                Replay.EPOCH_START_BYTES,
+                FrameReplayer.EPOCH_START,
+                FrameReplayer.EPOCH_START_BYTES,
                 out -> out.writeLong(log.epoch()).writeLong(now),
                 pending.committed());
         open.endBatch();
@@ -118,12 +118,12 @@ final class FrameSender {
     }
 
     /** Returns the number of held outputs. */
-    int held() {
-        return pending.held();
+    int heldOutputs() {
+        return pending.heldOutputs();
     }
 
     /** Schedules a flush after the already queued tasks, so that their records share the open frame. */
-    void sendSoon() {
+    void scheduleFlush() {
         if (!open.isEmpty() && !flushScheduled) {
             flushScheduled = true;
             loop.execute(() -> {
@@ -161,28 +161,28 @@ final class FrameSender {
 
     private void seal() {
         long number = open.number();
-        unsent.addLast(new Sealed(number, open.seal()));
+        unsent.addLast(new SealedFrame(number, open.seal()));
     }
 
     private void send() {
         while (!unsent.isEmpty() && inFlight < maxInFlight) {
-            Sealed frame = unsent.removeFirst();
+            SealedFrame frame = unsent.removeFirst();
             inFlight++;
             listener.sent(frame.bytes.readableBytes());
             log.append(
                     frame.number,
                     frame.bytes.retainedDuplicate(),
-                    Callback.of(done -> durable(frame.number), listener::lost));
+                    Callback.of(done -> onDurable(frame.number), listener::lost));
         }
     }
 
-    private void durable(long frame) {
+    private void onDurable(long frame) {
         if (closed) {
             return;
         }
         inFlight--;
         // Flush first, so that the log is not idle while replies are delivered.
         flush();
-        listener.committed(pending.durable(frame));
+        listener.committed(pending.markDurable(frame));
     }
 }

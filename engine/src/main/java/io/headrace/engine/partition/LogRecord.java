@@ -19,6 +19,6 @@ public interface LogRecord {
 
     /** Creates a record from an already serialized body. */
     static LogRecord of(int type, ByteBuf body) {
-        return new WrittenRecord(type, body);
+        return new SerializedLogRecord(type, body);
     }
 }

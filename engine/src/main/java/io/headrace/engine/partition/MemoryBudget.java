@@ -15,51 +15,51 @@ public final class MemoryBudget {
     /** A budget without shared units. */
     public static final MemoryBudget NONE = new MemoryBudget(0, 0, 1);
 
-    private final int own;
+    private final int reserved;
     private final int fairShare;
-    private final AtomicInteger left;
-    private final AtomicInteger refusals = new AtomicInteger();
+    private final AtomicInteger available;
+    private final AtomicInteger denials = new AtomicInteger();
 
     /**
      * Creates a budget.
      *
-     * @param own the units reserved for each partition, at least 0
+     * @param reserved the units reserved for each partition, at least 0
      * @param units the total for all partitions; raised to the sum of the reserved units if lower
      * @param partitions the number of partitions, at least 1
      */
-    public MemoryBudget(int own, long units, int partitions) {
-        long shared = Math.max(0, units - (long) partitions * own);
-        this.own = own;
-        this.left = new AtomicInteger(Math.toIntExact(shared));
-        this.fairShare = own + Math.toIntExact(shared / partitions);
+    public MemoryBudget(int reserved, long units, int partitions) {
+        long shared = Math.max(0, units - (long) partitions * reserved);
+        this.reserved = reserved;
+        this.available = new AtomicInteger(Math.toIntExact(shared));
+        this.fairShare = reserved + Math.toIntExact(shared / partitions);
     }
 
     /**
      * Acquires one unit for a partition that currently holds {@code held} units. Returns false if none is available.
      */
-    public boolean take(int held) {
-        if (held < own) {
+    public boolean tryAcquire(int held) {
+        if (held < reserved) {
             return true;
         }
-        if (left.getAndUpdate(count -> Math.max(0, count - 1)) > 0) {
+        if (available.getAndUpdate(count -> Math.max(0, count - 1)) > 0) {
             return true;
         }
         if (held < fairShare) {
-            refusals.incrementAndGet();
+            denials.incrementAndGet();
         }
         return false;
     }
 
     /** Releases one unit from a partition that currently holds {@code held} units. */
-    public void giveBack(int held) {
-        if (held > own) {
-            left.incrementAndGet();
+    public void release(int held) {
+        if (held > reserved) {
+            available.incrementAndGet();
         }
     }
 
     /** Returns the number of requests denied to partitions below their fair share. */
-    public int refusals() {
-        return refusals.get();
+    public int denials() {
+        return denials.get();
     }
 
     /** Returns the number of units that a partition may keep under contention. */

@@ -52,7 +52,7 @@ public final class Partition<C, R> {
     private final PartitionTurn<C, R> turn;
 
     private Phase phase = Phase.NEW;
-    private @Nullable Serving serving;
+    private @Nullable ServingContext serving;
 
     /** Cancels the recovery in progress; null if there is none. */
     private @Nullable Runnable stopRecovery;
@@ -80,7 +80,10 @@ public final class Partition<C, R> {
         this.listener = listener;
         this.rows = machine.rows();
         this.cache = new FrameCache(
-                PooledByteBufAllocator.DEFAULT, options.tailCacheBytes(), options.moreTail(), options.readCacheBytes());
+                PooledByteBufAllocator.DEFAULT,
+                options.tailCacheBytes(),
+                options.sharedTailBudget(),
+                options.readCacheBytes());
         this.turn = new PartitionTurn<>(this);
     }
 
@@ -90,21 +93,21 @@ public final class Partition<C, R> {
 
     /** Takes over the log and recovers the state. The outcome is reported to the listener. */
     public void start() {
-        assertOwner();
+        assertInLoop();
         if (phase != Phase.NEW) {
             throw new IllegalStateException("partition " + name + " has already been started");
         }
         phase = Phase.RECOVERING;
-        logs.open(name, loop, () -> phase == Phase.RECOVERING, Callback.of(this::recover, this::lose));
+        logs.open(name, loop, () -> phase == Phase.RECOVERING, Callback.of(this::recover, this::fail));
     }
 
     /** Executes a command, or calls {@link ReplyTo#notExecuted} if the partition is not serving. */
     public void submit(C command, ReplyTo<? super R> replyTo) {
-        assertOwner();
+        assertInLoop();
         if (turn.isExecuting()) {
             // Reentrant call from an output released by the current turn: execute the command in a separate turn.
             loop.execute(() -> submit(command, replyTo));
-        } else if (!defersForDisk(command, replyTo, true)) {
+        } else if (!deferIfBacklogged(command, replyTo, true)) {
             execute(command, replyTo);
         }
     }
@@ -114,7 +117,7 @@ public final class Partition<C, R> {
             turn.execute(command, replyTo, null);
         } else {
             String reason = name + " is " + phase.name().toLowerCase(Locale.ROOT);
-            Outputs.deliver(() -> replyTo.notExecuted(reason));
+            OutputDelivery.deliver(() -> replyTo.notExecuted(reason));
         }
     }
 
@@ -123,29 +126,32 @@ public final class Partition<C, R> {
      *
      * @param isNew true if the command has not been deferred before
      */
-    boolean defersForDisk(C command, ReplyTo<? super R> replyTo, boolean isNew) {
-        Serving now = serving;
-        if (!machine.changesManyRows(command) || !isServing() || now == null || !now.backPressure.mustWait(isNew)) {
+    boolean deferIfBacklogged(C command, ReplyTo<? super R> replyTo, boolean isNew) {
+        ServingContext current = serving;
+        if (!machine.changesManyRows(command)
+                || !isServing()
+                || current == null
+                || !current.backPressure.mustWait(isNew)) {
             return false;
         }
-        now.backPressure.defer(() -> execute(command, replyTo), replyTo, isNew);
+        current.backPressure.defer(() -> execute(command, replyTo), replyTo, isNew);
         return true;
     }
 
     /** Drives timeouts and background work. Should be called about ten times per second. */
     public void tick() {
-        assertOwner();
+        assertInLoop();
         if (phase == Phase.SERVING) {
             turn.run(machine::tick);
         }
-        Serving now = serving;
-        if (phase == Phase.SERVING && now != null) {
-            cache.tick(now.frames.committed());
-            now.checkpointer.tick();
-            now.backPressure.resume();
-            Throwable failure = now.log.failure();
+        ServingContext current = serving;
+        if (phase == Phase.SERVING && current != null) {
+            cache.tick(current.frames.committed());
+            current.checkpointer.tick();
+            current.backPressure.resume();
+            Throwable failure = current.log.failure();
             if (failure != null) {
-                lose(failure);
+                fail(failure);
             }
         }
     }
@@ -154,18 +160,18 @@ public final class Partition<C, R> {
      * Prepares for {@link #close} while still serving, to shorten the next owner's replay. Must not be called again
      * before the callback has run.
      *
-     * @param mayStay whether the caller closes the partition only if the drain succeeds. If set, a checkpoint is always
+     * @param requireCheckpoint whether the caller closes the partition only if the drain succeeds. If set, a checkpoint is always
      *     taken, to verify that the storage is available
-     * @param drained always called. With {@code mayStay}, false means that the partition is serving but cannot store a
+     * @param drained always called. With {@code requireCheckpoint}, false means that the partition is serving but cannot store a
      *     checkpoint. The next owner could not read one either, so the partition should not be moved
      */
-    public void drain(boolean mayStay, Consumer<Boolean> drained) {
-        assertOwner();
-        Serving now = serving;
-        if (phase != Phase.SERVING || now == null) {
+    public void drain(boolean requireCheckpoint, Consumer<Boolean> drained) {
+        assertInLoop();
+        ServingContext current = serving;
+        if (phase != Phase.SERVING || current == null) {
             drained.accept(true);
         } else {
-            now.checkpointer.drain(mayStay, drained);
+            current.checkpointer.drain(requireCheckpoint, drained);
         }
     }
 
@@ -174,16 +180,16 @@ public final class Partition<C, R> {
      * backlog is large, unless {@link #drain} was called.
      */
     public void close(Runnable whenClosed) {
-        assertOwner();
-        Serving now = serving;
-        if (phase != Phase.SERVING || now == null) {
+        assertInLoop();
+        ServingContext current = serving;
+        if (phase != Phase.SERVING || current == null) {
             drop(name + " is closed");
             whenClosed.run();
             return;
         }
         phase = Phase.CLOSING;
         closed = whenClosed;
-        now.checkpointer.last(() -> {
+        current.checkpointer.prepareClose(() -> {
             if (phase == Phase.CLOSING) {
                 drop(name + " is closed");
                 whenClosed.run();
@@ -193,7 +199,7 @@ public final class Partition<C, R> {
 
     /** Drops the partition immediately, as in a crash. */
     public void abort(String reason) {
-        assertOwner();
+        assertInLoop();
         drop(reason);
     }
 
@@ -204,7 +210,7 @@ public final class Partition<C, R> {
 
     /** Returns the number of replies and other outputs waiting for a commit. */
     public int heldOutputs() {
-        return serving == null ? 0 : serving.frames.held();
+        return serving == null ? 0 : serving.frames.heldOutputs();
     }
 
     /** Returns the memory held by the frame caches, in bytes. */
@@ -212,9 +218,9 @@ public final class Partition<C, R> {
         return cache.bytes();
     }
 
-    /** See {@link StateMachine#heapTaken}. */
-    public double heapTaken() {
-        return machine.heapTaken();
+    /** See {@link StateMachine#heapUsage}. */
+    public double heapUsage() {
+        return machine.heapUsage();
     }
 
     /**
@@ -222,7 +228,7 @@ public final class Partition<C, R> {
      * log grows until a checkpoint succeeds.
      */
     public String checkpointProblem() {
-        return serving == null ? "" : serving.checkpointer.problem();
+        return serving == null ? "" : serving.checkpointer.failureMessage();
     }
 
     private void recover(PartitionLog log) {
@@ -231,23 +237,23 @@ public final class Partition<C, R> {
             return;
         }
         PartitionCheckpoints store = checkpoints.open(name, log.epoch(), machine.rows() != null, loop);
-        Recovery recovery = new Recovery(name, machine, log, store, options, RECOVERY_READ_BYTES);
+        PartitionRecovery recovery = new PartitionRecovery(name, machine, log, store, options, RECOVERY_READ_BYTES);
         stopRecovery = () -> {
             log.close();
             store.close();
             recovery.close();
         };
-        recovery.run(Callback.of(recovered -> serve(log, store, recovered), this::lose));
+        recovery.run(Callback.of(recovered -> serve(log, store, recovered), this::fail));
     }
 
-    private void serve(PartitionLog log, PartitionCheckpoints store, Recovery.Recovered recovered) {
+    private void serve(PartitionLog log, PartitionCheckpoints store, PartitionRecovery.Result recovered) {
         stopRecovery = null;
-        Serving now = new Serving(this, log, store, recovered);
-        serving = now;
+        ServingContext current = new ServingContext(this, log, store, recovered);
+        serving = current;
         phase = Phase.SERVING;
         LOG.info("Partition {} is serving in epoch {}, starting at frame {}", name, log.epoch(), log.nextFrame());
         turn.run(t -> {
-            now.begin();
+            current.begin();
             machine.recovered(t);
         });
         if (phase == Phase.SERVING) {
@@ -257,7 +263,7 @@ public final class Partition<C, R> {
 
     /** Returns the components used while serving, or null before recovery has completed. */
     @Nullable
-    Serving serving() {
+    ServingContext serving() {
         return serving;
     }
 
@@ -270,7 +276,7 @@ public final class Partition<C, R> {
     }
 
     /** Drops the partition after an error that may not affect the next owner. */
-    void lose(Throwable cause) {
+    void fail(Throwable cause) {
         if (phase == Phase.LOST) {
             return;
         }
@@ -293,19 +299,19 @@ public final class Partition<C, R> {
         phase = Phase.LOST;
         // A callback invoked by the state machine may throw. That must not prevent cleanup or notification of the
         // listener.
-        Outputs.deliver(() -> machine.lost(reason));
+        OutputDelivery.deliver(() -> machine.lost(reason));
         Runnable stop = stopRecovery;
         if (stop != null) {
             stop.run();
         }
-        Serving now = serving;
-        if (now != null) {
-            now.drop(reason);
+        ServingContext current = serving;
+        if (current != null) {
+            current.drop(reason);
         }
         cache.release();
     }
 
-    private void assertOwner() {
+    private void assertInLoop() {
         if (!loop.inLoop()) {
             throw new IllegalStateException(
                     "partition " + name + " must be called on its event loop, but was called from "

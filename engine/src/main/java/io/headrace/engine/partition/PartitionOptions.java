@@ -7,7 +7,7 @@ package io.headrace.engine.partition;
  * @param maxFramesInFlight the maximum number of unacknowledged frames, 1 to 1,024. Below this limit, a frame is sent
  *     as soon as the queued tasks have run; otherwise it keeps accumulating records
  * @param tailCacheBytes memory for this owner's newest frames, at least two slabs of {@link FrameCache#SLAB_BYTES}
- * @param moreTail additional tail cache slabs shared by the node's partitions. A busy partition borrows capacity from
+ * @param sharedTailBudget additional tail cache slabs shared by the node's partitions. A busy partition borrows capacity from
  *     idle ones to keep its data in memory until it is written to long-term storage
  * @param readCacheBytes memory for older frames read back from the log
  * @param checkpointBytes the number of logged bytes that triggers a checkpoint
@@ -20,7 +20,7 @@ package io.headrace.engine.partition;
 public record PartitionOptions(
         int maxFramesInFlight,
         long tailCacheBytes,
-        MemoryBudget moreTail,
+        MemoryBudget sharedTailBudget,
         long readCacheBytes,
         long checkpointBytes,
         long checkpointFrames,
@@ -31,13 +31,13 @@ public record PartitionOptions(
     /** Defaults for a node with a few partitions and 1 GiB of direct memory. */
     public static final PartitionOptions DEFAULT = new PartitionOptions(4, 48L << 20, 24L << 20, 96L << 20, 50_000);
 
-    private static final long ROW_BYTES = 24L << 20;
+    private static final long DEFAULT_CHECKPOINT_ROW_BYTES = 24L << 20;
 
     /**
      * Default checkpoint interval. Writers may be waiting for log space, which is freed two checkpoints after the data
      * has been moved.
      */
-    private static final long MILLIS = 2 * 60_000L;
+    private static final long DEFAULT_CHECKPOINT_MILLIS = 2 * 60_000L;
 
     /**
      * Creates options for a partition that another process may take over at any time, with the default row threshold
@@ -56,13 +56,13 @@ public record PartitionOptions(
                 readCacheBytes,
                 checkpointBytes,
                 checkpointFrames,
-                ROW_BYTES,
-                MILLIS,
+                DEFAULT_CHECKPOINT_ROW_BYTES,
+                DEFAULT_CHECKPOINT_MILLIS,
                 false);
     }
 
     /** Creates a slab budget of {@code bytes} bytes, shared by {@code partitions} partitions. */
-    public static MemoryBudget moreTail(long bytes, int partitions) {
+    public static MemoryBudget sharedTailBudget(long bytes, int partitions) {
         return new MemoryBudget(0, Math.max(0, bytes) / FrameCache.SLAB_BYTES, partitions);
     }
 

@@ -48,14 +48,14 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
         try {
             enter();
             caller = replyTo;
-            use(deferred == null ? null : deferred.rows());
+            setLoadedRows(deferred == null ? null : deferred.rows());
             partition.machine.execute(command, replyTo, this);
         } catch (NotInMemory missing) {
             ended = false;
             defer(missing, command, replyTo, deferred);
         } catch (RuntimeException | Error e) {
             if (records > 0 || mustSucceed) {
-                loseTurn(e);
+                failPartition(e);
             } else {
                 // No state was changed, so only this command fails.
                 LOG.error(
@@ -63,41 +63,41 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
                         partition.name(),
                         command.getClass().getSimpleName(),
                         e);
-                tellCaller("internal error");
+                failCaller("internal error");
             }
         } finally {
-            use(null);
+            setLoadedRows(null);
             leave();
         }
         if (deferred != null && ended) {
-            ended(deferred);
+            completeDeferred(deferred);
         }
     }
 
     /** Notifies the row loader that a command is no longer waiting for rows. */
-    private void ended(DeferredCommand deferred) {
-        Serving now = partition.serving();
-        if (now != null && now.rowLoader != null) {
-            now.rowLoader.ended(deferred);
+    private void completeDeferred(DeferredCommand deferred) {
+        ServingContext serving = partition.serving();
+        if (serving != null && serving.rowLoader != null) {
+            serving.rowLoader.complete(deferred);
         }
     }
 
-    private void loseTurn(Throwable cause) {
+    private void failPartition(Throwable cause) {
         LOG.error("Partition {} failed to complete a turn", partition.name(), cause);
-        partition.lose(cause);
-        tellCaller("partition " + partition.name() + " failed");
+        partition.fail(cause);
+        failCaller("partition " + partition.name() + " failed");
     }
 
-    private void tellCaller(String reason) {
-        ReplyTo<? super R> unanswered = caller;
-        if (unanswered != null) {
-            Outputs.deliver(() -> unanswered.lost(reason));
+    private void failCaller(String reason) {
+        ReplyTo<? super R> pending = caller;
+        if (pending != null) {
+            OutputDelivery.deliver(() -> pending.lost(reason));
         }
     }
 
-    private void use(@Nullable LoadedRows loaded) {
+    private void setLoadedRows(@Nullable LoadedRows loaded) {
         if (rows != null) {
-            rows.use(loaded);
+            rows.setLoadedRows(loaded);
         }
     }
 
@@ -105,9 +105,10 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
     private void defer(NotInMemory missing, C command, ReplyTo<? super R> replyTo, @Nullable DeferredCommand before) {
         RowLoader rowLoader = current().rowLoader;
         if (records > 0 || hasOutput || mustSucceed || rows == null || rowLoader == null) {
-            loseTurn(new IllegalStateException("rows are not in memory, but the command cannot be deferred", missing));
+            failPartition(
+                    new IllegalStateException("rows are not in memory, but the command cannot be deferred", missing));
         } else if (before == null) {
-            rowLoader.load(missing.reads(), new DeferredCommand(rows.missing(), command, replyTo));
+            rowLoader.load(missing.reads(), new DeferredCommand(rows.newLoadedRows(), command, replyTo));
         } else {
             rowLoader.loadMore(missing.reads(), before);
         }
@@ -118,7 +119,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
             enter();
             body.accept(this);
         } catch (RuntimeException | Error e) {
-            loseTurn(e);
+            failPartition(e);
         } finally {
             leave();
         }
@@ -135,18 +136,18 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
     private void leave() {
         executing = false;
         caller = null;
-        Serving current = partition.serving();
+        ServingContext current = partition.serving();
         if (current != null && !partition.isLost()) {
             if (records > 0) {
                 current.frames.endBatch();
             }
-            current.frames.sendSoon();
+            current.frames.scheduleFlush();
         }
         records = 0;
     }
 
-    private Serving current() {
-        Serving current = partition.serving();
+    private ServingContext current() {
+        ServingContext current = partition.serving();
         if (!executing || current == null) {
             throw new IllegalStateException("turn has already ended");
         }
@@ -199,7 +200,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
         }
         FrameSender frames = current().frames;
         if (frames.isEmpty()) {
-            frames.mark(partition.clock.millis());
+            frames.appendEpochMarker(partition.clock.millis());
         }
         replyAfter(frames.number(), replyTo, reply);
     }
@@ -207,12 +208,12 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
     @Override
     public void replyAfter(long frame, ReplyTo<? super R> replyTo, R reply) {
         hasOutput = true;
-        current().frames.hold(frame, new Outputs.HeldReply<>(partition.machine, replyTo, reply));
-        takeOver(replyTo);
+        current().frames.hold(frame, new OutputDelivery.HeldReply<>(partition.machine, replyTo, reply));
+        detachCaller(replyTo);
     }
 
     /** Exempts the caller from failure notification, because its reply is now handled elsewhere. */
-    private void takeOver(ReplyTo<? super R> replyTo) {
+    private void detachCaller(ReplyTo<? super R> replyTo) {
         if (replyTo == caller) {
             caller = null;
         }
@@ -232,7 +233,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
     public void afterCommit(Runnable output) {
         hasOutput = true;
         FrameSender frames = current().frames;
-        frames.hold(frames.newest(), new Outputs.HeldAction(output));
+        frames.hold(frames.newest(), new OutputDelivery.HeldAction(output));
     }
 
     @Override
@@ -267,23 +268,23 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
 
     @Override
     public void executeWhenLoaded(long frame, C command, ReplyTo<? super R> replyTo) {
-        takeOver(replyTo);
+        detachCaller(replyTo);
         current().loader.load(frame, new FrameLoader.Waiter() {
             @Override
-            public void loaded() {
+            public void onLoaded() {
                 partition.submit(command, replyTo);
             }
 
             @Override
-            public void lost(String reason) {
-                Outputs.deliver(() -> replyTo.lost(reason));
+            public void onFailure(String reason) {
+                OutputDelivery.deliver(() -> replyTo.lost(reason));
             }
         });
     }
 
     @Override
     public void executeLater(C command, ReplyTo<? super R> replyTo) {
-        takeOver(replyTo);
+        detachCaller(replyTo);
         partition.loop.execute(() -> partition.submit(command, replyTo));
     }
 
@@ -310,8 +311,8 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
         void loaded() {
             if (!partition.isServing()) {
                 lost("partition " + partition.name() + " is no longer serving");
-            } else if (partition.defersForDisk(command, replyTo, false)) {
-                ended(this);
+            } else if (partition.deferIfBacklogged(command, replyTo, false)) {
+                completeDeferred(this);
             } else {
                 execute(command, replyTo, this);
             }
@@ -320,7 +321,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
         @Override
         void lost(String reason) {
             // The command was deferred before it had any effect.
-            Outputs.deliver(() -> replyTo.notExecuted(reason));
+            OutputDelivery.deliver(() -> replyTo.notExecuted(reason));
         }
     }
 }

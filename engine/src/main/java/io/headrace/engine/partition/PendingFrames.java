@@ -54,17 +54,17 @@ final class PendingFrames {
     }
 
     /** Returns the number of held outputs. */
-    int held() {
+    int heldOutputs() {
         return held;
     }
 
     /** Records that a batch continues from {@code frame} into the next frame. */
-    void endsInsideBatch(long frame) {
+    void markEndsInsideBatch(long frame) {
         pending(frame).endsInsideBatch = true;
     }
 
     /** Marks {@code frame} as durable and returns the outputs that can now be released, in the order they were held. */
-    List<Output> durable(long frame) {
+    List<Output> markDurable(long frame) {
         pending(frame).durable = true;
         int count = 0;
         int committable = 0;
@@ -80,15 +80,15 @@ final class PendingFrames {
         if (committable == 0) {
             return List.of();
         }
-        List<Output> free = frames.getFirst().outputs;
+        List<Output> releasable = frames.getFirst().outputs;
         committed = frames.removeFirst().number;
         for (int i = 1; i < committable; i++) {
             Pending next = frames.removeFirst();
             committed = next.number;
-            free.addAll(next.outputs);
+            releasable.addAll(next.outputs);
         }
-        held -= free.size();
-        return free;
+        held -= releasable.size();
+        return releasable;
     }
 
     /** Removes and returns all held outputs. Called when no more frames will be committed. */

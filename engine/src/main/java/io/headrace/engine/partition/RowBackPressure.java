@@ -13,37 +13,37 @@ import java.util.function.BooleanSupplier;
  * memory, so a large backlog slows down the whole node.
  */
 final class RowBackPressure {
-    private static final int WAITING_MAX = 16_384;
+    private static final int MAX_WAITING = 16_384;
 
-    private record Waiting(Runnable execute, ReplyTo<?> replyTo) {}
+    private record WaitingCommand(Runnable execute, ReplyTo<?> replyTo) {}
 
-    private final BooleanSupplier isBehind;
-    private final Deque<Waiting> waiting = new ArrayDeque<>();
+    private final BooleanSupplier isBacklogHigh;
+    private final Deque<WaitingCommand> waiting = new ArrayDeque<>();
 
     /** Previously deferred commands, which have priority. */
-    private final Deque<Waiting> again = new ArrayDeque<>();
+    private final Deque<WaitingCommand> requeued = new ArrayDeque<>();
 
-    /** @param isBehind returns whether the backlog of unwritten rows is too large */
-    RowBackPressure(BooleanSupplier isBehind) {
-        this.isBehind = isBehind;
+    /** @param isBacklogHigh returns whether the backlog of unwritten rows is too large */
+    RowBackPressure(BooleanSupplier isBacklogHigh) {
+        this.isBacklogHigh = isBacklogHigh;
     }
 
     /** @param isNew whether the command has just arrived and therefore must not overtake waiting commands */
     boolean mustWait(boolean isNew) {
-        return (isNew && !isEmpty()) || isBehind.getAsBoolean();
+        return (isNew && !isEmpty()) || isBacklogHigh.getAsBoolean();
     }
 
     void defer(Runnable execute, ReplyTo<?> replyTo, boolean isNew) {
-        if (waiting.size() + again.size() < WAITING_MAX) {
-            (isNew ? waiting : again).addLast(new Waiting(execute, replyTo));
+        if (waiting.size() + requeued.size() < MAX_WAITING) {
+            (isNew ? waiting : requeued).addLast(new WaitingCommand(execute, replyTo));
         } else {
-            Outputs.deliver(() -> replyTo.notExecuted("too many commands are waiting for the local disk"));
+            OutputDelivery.deliver(() -> replyTo.notExecuted("too many commands are waiting for the local disk"));
         }
     }
 
     /** Executes deferred commands in order until the disk is backlogged again. */
     void resume() {
-        while (!isEmpty() && !isBehind.getAsBoolean()) {
+        while (!isEmpty() && !isBacklogHigh.getAsBoolean()) {
             next().execute.run();
         }
     }
@@ -51,15 +51,15 @@ final class RowBackPressure {
     void close(String reason) {
         while (!isEmpty()) {
             ReplyTo<?> replyTo = next().replyTo;
-            Outputs.deliver(() -> replyTo.notExecuted(reason));
+            OutputDelivery.deliver(() -> replyTo.notExecuted(reason));
         }
     }
 
     private boolean isEmpty() {
-        return again.isEmpty() && waiting.isEmpty();
+        return requeued.isEmpty() && waiting.isEmpty();
     }
 
-    private Waiting next() {
-        return (again.isEmpty() ? waiting : again).removeFirst();
+    private WaitingCommand next() {
+        return (requeued.isEmpty() ? waiting : requeued).removeFirst();
     }
 }

@@ -23,11 +23,11 @@ import java.util.function.Consumer;
  * the memory of the commands themselves.
  */
 final class RowLoader {
-    private static final int LOADS_MAX = 8;
-    private static final int WAITING_MAX = 16_384;
+    private static final int MAX_CONCURRENT_LOADS = 8;
+    private static final int MAX_WAITING = 16_384;
 
     /** Maximum number of commands per load. */
-    private static final int TOGETHER_MAX = 64;
+    private static final int MAX_COMMANDS_PER_LOAD = 64;
 
     /** A command deferred until its rows are loaded. */
     abstract static class Deferred {
@@ -50,10 +50,10 @@ final class RowLoader {
         abstract void lost(String reason);
     }
 
-    private record Follower(long number, Runnable action) {}
+    private record PendingAction(long number, Runnable action) {}
 
     private final LayeredState rows;
-    private final Consumer<Throwable> failed;
+    private final Consumer<Throwable> onFailure;
     private final Deque<Deferred> waiting = new ArrayDeque<>();
     private final Set<Deferred> loading = new LinkedHashSet<>();
     private int loads;
@@ -61,22 +61,22 @@ final class RowLoader {
     /** All incomplete deferred commands, ordered by sequence number. */
     private final Set<Deferred> deferred = new LinkedHashSet<>();
 
-    private final Deque<Follower> followers = new ArrayDeque<>();
-    private long last;
+    private final Deque<PendingAction> pendingActions = new ArrayDeque<>();
+    private long lastNumber;
     private boolean closed;
 
-    RowLoader(LayeredState rows, Consumer<Throwable> failed) {
+    RowLoader(LayeredState rows, Consumer<Throwable> onFailure) {
         this.rows = rows;
-        this.failed = failed;
+        this.onFailure = onFailure;
     }
 
     /** Loads rows for a command that has not been deferred before. */
     void load(List<RowRead> reads, Deferred command) {
-        if (closed || waiting.size() >= WAITING_MAX) {
+        if (closed || waiting.size() >= MAX_WAITING) {
             command.lost(closed ? "partition is no longer serving" : "too many commands are waiting for rows");
             return;
         }
-        command.number = ++last;
+        command.number = ++lastNumber;
         command.reads = reads;
         deferred.add(command);
         waiting.addLast(command);
@@ -90,7 +90,7 @@ final class RowLoader {
             return;
         }
         if (!rows.isCurrent(command.rows)) {
-            command.rows = rows.missing();
+            command.rows = rows.newLoadedRows();
         }
         command.reads = reads;
         waiting.addFirst(command);
@@ -98,11 +98,11 @@ final class RowLoader {
     }
 
     /** Marks a deferred command as completed. */
-    void ended(Deferred command) {
+    void complete(Deferred command) {
         deferred.remove(command);
         long first = deferred.isEmpty() ? Long.MAX_VALUE : deferred.iterator().next().number;
-        while (!followers.isEmpty() && followers.getFirst().number < first) {
-            followers.removeFirst().action.run();
+        while (!pendingActions.isEmpty() && pendingActions.getFirst().number < first) {
+            pendingActions.removeFirst().action.run();
         }
     }
 
@@ -112,7 +112,7 @@ final class RowLoader {
      */
     void afterDeferred(Runnable action) {
         if (!deferred.isEmpty()) {
-            followers.addLast(new Follower(last, action));
+            pendingActions.addLast(new PendingAction(lastNumber, action));
         }
     }
 
@@ -123,7 +123,7 @@ final class RowLoader {
         loading.clear();
         waiting.clear();
         deferred.clear();
-        followers.clear();
+        pendingActions.clear();
         all.forEach(command -> command.lost(reason));
     }
 
@@ -132,29 +132,29 @@ final class RowLoader {
      * switches.
      */
     private void loadNext() {
-        while (!closed && loads < LOADS_MAX && !waiting.isEmpty()) {
-            int free = LOADS_MAX - loads;
-            int count = Math.min(TOGETHER_MAX, (waiting.size() + free - 1) / free);
-            List<Deferred> together = new ArrayList<>(count);
+        while (!closed && loads < MAX_CONCURRENT_LOADS && !waiting.isEmpty()) {
+            int free = MAX_CONCURRENT_LOADS - loads;
+            int count = Math.min(MAX_COMMANDS_PER_LOAD, (waiting.size() + free - 1) / free);
+            List<Deferred> group = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                together.add(waiting.removeFirst());
+                group.add(waiting.removeFirst());
             }
             loads++;
-            loading.addAll(together);
-            List<StateBase.Request> requests = together.stream()
+            loading.addAll(group);
+            List<StateBase.Request> requests = group.stream()
                     .map(command -> new StateBase.Request(command.reads, command.rows))
                     .toList();
-            rows.base().load(requests, Callback.of(done -> loaded(together), cause -> {
+            rows.base().load(requests, Callback.of(done -> loaded(group), cause -> {
                 if (!closed) {
-                    failed.accept(cause);
+                    onFailure.accept(cause);
                 }
             }));
         }
     }
 
-    private void loaded(List<Deferred> together) {
+    private void loaded(List<Deferred> group) {
         loads--;
-        for (Deferred command : together) {
+        for (Deferred command : group) {
             if (closed) {
                 return;
             }

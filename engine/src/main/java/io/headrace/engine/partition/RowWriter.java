@@ -17,17 +17,17 @@ import org.slf4j.LoggerFactory;
 final class RowWriter {
     private static final Logger LOG = LoggerFactory.getLogger(RowWriter.class);
 
-    /** The backlog is considered high once unwritten rows reach this multiple of {@link #dueBytes}. */
-    private static final int BEHIND = 2;
+    /** The backlog is considered high once unwritten rows reach this multiple of {@link #thresholdBytes}. */
+    private static final int HIGH_BACKLOG_FACTOR = 2;
 
     /** The partition fails if a single write takes this long while the backlog is high. */
     private static final long MAX_WRITE_MILLIS = 60_000;
 
     /**
-     * While rows cannot be written, the partition fails once they reach both this multiple of {@link #dueBytes} and 64
+     * While rows cannot be written, the partition fails once they reach both this multiple of {@link #thresholdBytes} and 64
      * MiB.
      */
-    private static final int MAX_UNWRITTEN = 4;
+    private static final int MAX_BACKLOG_FACTOR = 4;
 
     private static final long MIN_UNWRITTEN_BYTES = 64L << 20;
 
@@ -35,7 +35,7 @@ final class RowWriter {
      * Number of consecutive writes rejected by the base after which the partition fails. Failing immediately would
      * cause a recovery loop if the disk is at fault, because the next owner's base would fail too.
      */
-    private static final int MAX_REFUSALS = 3;
+    private static final int MAX_REJECTIONS = 3;
 
     /** Retry delay after a failed write. */
     private static final long RETRY_MILLIS = 10_000;
@@ -43,44 +43,44 @@ final class RowWriter {
     private final String name;
     private final LayeredState rows;
     private final PartitionCheckpoints store;
-    private final long dueBytes;
+    private final long thresholdBytes;
     private final Clock clock;
-    private final Consumer<Throwable> lose;
+    private final Consumer<Throwable> onFatalError;
     private final Backoff backoff = new Backoff(RETRY_MILLIS, RETRY_MILLIS);
     private boolean writing;
     private long writingSince;
-    private int refusals;
+    private int rejections;
 
     /** The error from the last attempt, or empty if it succeeded. */
-    private String problem = "";
+    private String lastError = "";
 
-    /** @param dueBytes the heap usage of changed rows that triggers a write */
+    /** @param thresholdBytes the heap usage of changed rows that triggers a write */
     RowWriter(
             String name,
             LayeredState rows,
             PartitionCheckpoints store,
-            long dueBytes,
+            long thresholdBytes,
             Clock clock,
-            Consumer<Throwable> lose) {
+            Consumer<Throwable> onFatalError) {
         this.name = name;
         this.rows = rows;
         this.store = store;
-        this.dueBytes = dueBytes;
+        this.thresholdBytes = thresholdBytes;
         this.clock = clock;
-        this.lose = lose;
+        this.onFatalError = onFatalError;
     }
 
     /** Fails the partition if its changed rows cannot be written and use too much memory. */
     void tick() {
         long changed = rows.changedBytes();
-        boolean isStuck = writing || !problem.isEmpty();
-        boolean isTooMuch = changed >= MIN_UNWRITTEN_BYTES && changed / MAX_UNWRITTEN >= dueBytes;
-        boolean hangs = writing && isBehind() && clock.millis() - writingSince >= MAX_WRITE_MILLIS;
-        if ((isStuck && isTooMuch) || hangs) {
-            lose.accept(new LogException(
+        boolean isStuck = writing || !lastError.isEmpty();
+        boolean exceedsLimit = changed >= MIN_UNWRITTEN_BYTES && changed / MAX_BACKLOG_FACTOR >= thresholdBytes;
+        boolean timedOut = writing && isBacklogHigh() && clock.millis() - writingSince >= MAX_WRITE_MILLIS;
+        if ((isStuck && exceedsLimit) || timedOut) {
+            onFatalError.accept(new LogException(
                     LogException.Kind.UNAVAILABLE,
                     "cannot write " + changed + " bytes of changed rows because the local disk "
-                            + (problem.isEmpty() ? "is too slow" : "is failing: " + problem)));
+                            + (lastError.isEmpty() ? "is too slow" : "is failing: " + lastError)));
         }
     }
 
@@ -88,8 +88,8 @@ final class RowWriter {
      * Returns whether large changes should wait for the disk. Returns false if the disk is failing, since they could
      * wait indefinitely.
      */
-    boolean isBehind() {
-        return problem.isEmpty() && rows.changedBytes() / BEHIND >= dueBytes;
+    boolean isBacklogHigh() {
+        return lastError.isEmpty() && rows.changedBytes() / HIGH_BACKLOG_FACTOR >= thresholdBytes;
     }
 
     boolean isWriting() {
@@ -98,7 +98,7 @@ final class RowWriter {
 
     /** Returns whether enough rows have changed to start a write. */
     boolean isDue() {
-        return !writing && rows.changedBytes() >= dueBytes && !backoff.isResting(clock.millis());
+        return !writing && rows.changedBytes() >= thresholdBytes && !backoff.isBackingOff(clock.millis());
     }
 
     /**
@@ -114,22 +114,22 @@ final class RowWriter {
                 Callback.of(
                         done -> {
                             writing = false;
-                            problem = "";
-                            refusals = 0;
-                            backoff.succeeded();
-                            rows.written();
+                            lastError = "";
+                            rejections = 0;
+                            backoff.reset();
+                            rows.markWritten();
                             written.run();
                         },
                         cause -> {
                             writing = false;
-                            backoff.failed(clock.millis());
-                            problem = cause.toString();
+                            backoff.recordFailure(clock.millis());
+                            lastError = cause.toString();
                             rows.unfreeze();
-                            LOG.warn("Partition {} failed to write changed rows, will retry: {}", name, problem);
-                            if (isRefusal(cause) && ++refusals >= MAX_REFUSALS) {
-                                lose.accept(ofDisk(cause));
+                            LOG.warn("Partition {} failed to write changed rows, will retry: {}", name, lastError);
+                            if (isRejection(cause) && ++rejections >= MAX_REJECTIONS) {
+                                onFatalError.accept(classifyFailure(cause));
                             } else {
-                                failed.accept(ofDisk(cause));
+                                failed.accept(classifyFailure(cause));
                             }
                         }));
     }
@@ -138,13 +138,13 @@ final class RowWriter {
      * Classifies a row write failure for partition placement. A base that rejects writes does not imply a corrupt
      * partition: the base is on the local disk, and an owner on another node has its own.
      */
-    static Throwable ofDisk(Throwable cause) {
-        return isRefusal(cause)
+    static Throwable classifyFailure(Throwable cause) {
+        return isRejection(cause)
                 ? new LogException(LogException.Kind.LOCAL, String.valueOf(cause.getMessage()), cause)
                 : cause;
     }
 
-    private static boolean isRefusal(Throwable cause) {
+    private static boolean isRejection(Throwable cause) {
         return cause instanceof LogException e && e.kind() == LogException.Kind.CORRUPT;
     }
 }

@@ -42,7 +42,7 @@ public interface StateMachine<C, R> {
      *
      * @throws io.headrace.engine.state.NotInMemory listing the missing rows
      */
-    default void need(int type, ByteBuf body) {}
+    default void checkRowsLoaded(int type, ByteBuf body) {}
 
     /**
      * Returns the durable state stored as rows outside the snapshot, or null if there is none. Always returns the same
@@ -97,7 +97,7 @@ public interface StateMachine<C, R> {
     long oldestFrame();
 
     /** Returns the state's heap usage as a fraction of its limit, or 0 if it is not measured. */
-    default double heapTaken() {
+    default double heapUsage() {
         return 0;
     }
 

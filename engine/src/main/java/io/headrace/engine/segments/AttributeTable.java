@@ -10,7 +10,7 @@ import java.util.Comparator;
  */
 final class AttributeTable {
     private static final int WIDTH = 3;
-    private static final int SMALLEST = 2;
+    private static final int MIN_CAPACITY = 2;
 
     /** Callback invoked for each attribute. */
     interface Visitor {
@@ -18,7 +18,7 @@ final class AttributeTable {
     }
 
     /** Three longs per slot: high ID bits, low ID bits and value. The slot count is a power of two. */
-    private long[] slots = emptySlots(SMALLEST);
+    private long[] slots = emptySlots(MIN_CAPACITY);
 
     private int count;
 
@@ -33,38 +33,40 @@ final class AttributeTable {
 
     /** Sets a value; {@link SegmentCommand#NO_VALUE} removes the attribute. */
     void put(long idHigh, long idLow, long value) {
-        int at = find(idHigh, idLow);
-        boolean present = slots[at + 2] != SegmentCommand.NO_VALUE;
+        int index = find(idHigh, idLow);
+        boolean present = slots[index + 2] != SegmentCommand.NO_VALUE;
         if (value == SegmentCommand.NO_VALUE) {
             if (present) {
-                removeAt(at / WIDTH);
+                removeAt(index / WIDTH);
             }
             return;
         }
         if (!present) {
             if ((count + 1) * 4L > capacity() * 3L) {
                 grow();
-                at = find(idHigh, idLow);
+                index = find(idHigh, idLow);
             }
-            slots[at] = idHigh;
-            slots[at + 1] = idLow;
+            slots[index] = idHigh;
+            slots[index + 1] = idLow;
             count++;
         }
-        slots[at + 2] = value;
+        slots[index + 2] = value;
     }
 
     /** Visits all attributes in ascending ID order, so that equal states produce identical snapshots. */
     void forEach(Visitor visitor) {
         Integer[] used = new Integer[count];
         int next = 0;
-        for (int at = 0; at < slots.length; at += WIDTH) {
-            if (slots[at + 2] != SegmentCommand.NO_VALUE) {
-                used[next++] = at;
+        for (int index = 0; index < slots.length; index += WIDTH) {
+            if (slots[index + 2] != SegmentCommand.NO_VALUE) {
+                used[next++] = index;
             }
         }
-        Arrays.sort(used, Comparator.<Integer>comparingLong(at -> slots[at]).thenComparingLong(at -> slots[at + 1]));
-        for (int at : used) {
-            visitor.visit(slots[at], slots[at + 1], slots[at + 2]);
+        Arrays.sort(
+                used,
+                Comparator.<Integer>comparingLong(index -> slots[index]).thenComparingLong(index -> slots[index + 1]));
+        for (int index : used) {
+            visitor.visit(slots[index], slots[index + 1], slots[index + 2]);
         }
     }
 
@@ -73,9 +75,9 @@ final class AttributeTable {
         int mask = capacity() - 1;
         int slot = hash(idHigh, idLow) & mask;
         while (true) {
-            int at = slot * WIDTH;
-            if (slots[at + 2] == SegmentCommand.NO_VALUE || (slots[at] == idHigh && slots[at + 1] == idLow)) {
-                return at;
+            int index = slot * WIDTH;
+            if (slots[index + 2] == SegmentCommand.NO_VALUE || (slots[index] == idHigh && slots[index + 1] == idLow)) {
+                return index;
             }
             slot = (slot + 1) & mask;
         }
@@ -88,13 +90,13 @@ final class AttributeTable {
         int next = slot;
         while (true) {
             next = (next + 1) & mask;
-            int at = next * WIDTH;
-            if (slots[at + 2] == SegmentCommand.NO_VALUE) {
+            int index = next * WIDTH;
+            if (slots[index + 2] == SegmentCommand.NO_VALUE) {
                 break;
             }
-            int home = hash(slots[at], slots[at + 1]) & mask;
+            int home = hash(slots[index], slots[index + 1]) & mask;
             if (((next - home) & mask) >= ((next - hole) & mask)) {
-                System.arraycopy(slots, at, slots, hole * WIDTH, WIDTH);
+                System.arraycopy(slots, index, slots, hole * WIDTH, WIDTH);
                 hole = next;
             }
         }
@@ -105,9 +107,9 @@ final class AttributeTable {
     private void grow() {
         long[] old = slots;
         slots = emptySlots(capacity() * 2);
-        for (int at = 0; at < old.length; at += WIDTH) {
-            if (old[at + 2] != SegmentCommand.NO_VALUE) {
-                System.arraycopy(old, at, slots, find(old[at], old[at + 1]), WIDTH);
+        for (int index = 0; index < old.length; index += WIDTH) {
+            if (old[index + 2] != SegmentCommand.NO_VALUE) {
+                System.arraycopy(old, index, slots, find(old[index], old[index + 1]), WIDTH);
             }
         }
     }

@@ -3,7 +3,7 @@ package io.headrace.engine.segments;
 
 /**
  * A chunk in long-term storage. A complete chunk is immutable and stored as a row, and this object is a copy of that
- * row. A growing chunk is held in memory and modified only by {@link Chunks}.
+ * row. A growing chunk is held in memory and modified only by {@link ChunkCatalog}.
  */
 public final class Chunk {
     /** A join source: the first {@code length} bytes of a chunk. */

@@ -4,7 +4,7 @@ package io.headrace.engine.segments;
 import io.headrace.engine.segments.Chunk.Source;
 import java.util.List;
 
-/** An in-progress join of a segment's chunks into a new chunk. Modified only by {@link Chunks}. */
+/** An in-progress join of a segment's chunks into a new chunk. Modified only by {@link ChunkCatalog}. */
 public final class ChunkJoin {
     /** Number of the target chunk. */
     public final long number;
@@ -18,7 +18,7 @@ public final class ChunkJoin {
     public long segment;
 
     /** Frame of the record that started the join, or 0 if the join was restored from a checkpoint. */
-    public long begunIn;
+    public long startFrame;
 
     public ChunkJoin(long number, long epoch, long segment, List<Source> sources) {
         this.number = number;
@@ -27,7 +27,7 @@ public final class ChunkJoin {
         this.sources = List.copyOf(sources);
     }
 
-    boolean has(long chunk) {
+    boolean hasSource(long chunk) {
         return sources.stream().anyMatch(source -> source.chunk() == chunk);
     }
 
@@ -47,7 +47,7 @@ public final class ChunkJoin {
         return segment;
     }
 
-    public long begunIn() {
-        return begunIn;
+    public long startFrame() {
+        return startFrame;
     }
 }

@@ -61,13 +61,13 @@ public final class ChunkRows {
         }
     }
 
-    private static LogException corrupt(long number, String what) {
-        return new LogException(LogException.Kind.CORRUPT, "row for chunk " + number + " " + what);
+    private static LogException corrupt(long number, String problem) {
+        return new LogException(LogException.Kind.CORRUPT, "row for chunk " + number + " " + problem);
     }
 
     /** Throws {@code NotInMemory} unless the rows of all given chunks are in memory. */
-    public void need(Collection<Long> numbers) {
-        complete.need(numbers.stream().map(ChunkRows::key).toList(), Integer.MAX_VALUE);
+    public void requireLoaded(Collection<Long> numbers) {
+        complete.requireLoaded(numbers.stream().map(ChunkRows::key).toList(), Integer.MAX_VALUE);
     }
 
     void put(Chunk chunk) {
@@ -99,7 +99,7 @@ public final class ChunkRows {
                 numbers.add(ByteBuffer.wrap(scan.key()).getLong());
             }
         }
-        need(numbers);
+        requireLoaded(numbers);
         List<Chunk> found = new ArrayList<>(numbers.size());
         for (long number : numbers) {
             Chunk chunk = find(number);

@@ -27,20 +27,20 @@ public final class DamageTable {
             new TreeMap<>(Comparator.comparingLong(Key::segment).thenComparingLong(Key::from));
 
     /** Cached result of {@link #all}; null after a change. */
-    private @Nullable List<DamagedRange> listed;
+    private @Nullable List<DamagedRange> cachedList;
 
     /** Returns an immutable list of all ranges, ordered by segment and offset. */
     public List<DamagedRange> all() {
-        if (listed == null) {
-            listed = List.copyOf(ranges.values());
+        if (cachedList == null) {
+            cachedList = List.copyOf(ranges.values());
         }
-        return listed;
+        return cachedList;
     }
 
     /** Returns the damaged range that contains the given segment offset, and logs the range if it is new. */
     public DamagedRange report(
             Segment segment, long offset, ChunkDamage damage, Turn<SegmentCommand, SegmentReply> turn) {
-        Extents extents = Objects.requireNonNull(segment.extents);
+        ExtentList extents = Objects.requireNonNull(segment.extents);
         int piece = extents.indexOf(offset);
         long base = extents.offset(piece) - extents.chunkOffset(piece);
         long from = Math.max(base + damage.from(), Math.max(extents.offset(piece), segment.startOffset));
@@ -63,7 +63,13 @@ public final class DamageTable {
             }
         }
         DamagedRange range = new DamagedRange(
-                segment.id, segment.name, from, to, segment.times.eventFrom(to, segment.length), false, damage.cause());
+                segment.id,
+                segment.name,
+                from,
+                to,
+                segment.times.nextEventBoundary(to, segment.length),
+                false,
+                damage.cause());
         if (fits) {
             new TierRecord.DamageRecorded(range).logTo(turn);
             turn.afterCommit(() -> LOG.error(
@@ -81,7 +87,7 @@ public final class DamageTable {
     }
 
     /** Clears any damage recorded for a range that was read successfully. */
-    public void verified(long segment, long from, long to, Turn<SegmentCommand, SegmentReply> turn) {
+    public void markVerified(long segment, long from, long to, Turn<SegmentCommand, SegmentReply> turn) {
         if (!overlapping(segment, from, to).isEmpty()) {
             new TierRecord.DamageCleared(segment, from, to).logTo(turn);
         }
@@ -112,13 +118,13 @@ public final class DamageTable {
     void put(DamagedRange range) {
         remove(range.segmentId(), range.from(), range.to());
         ranges.put(new Key(range.segmentId(), range.from()), range);
-        listed = null;
+        cachedList = null;
     }
 
     void remove(long segment, long from, long to) {
         for (DamagedRange range : overlapping(segment, from, to)) {
             ranges.remove(new Key(segment, range.from()));
-            listed = null;
+            cachedList = null;
             if (range.from() < from) {
                 put(range.withOffsets(range.from(), from));
             }

@@ -24,12 +24,12 @@ sealed interface DataRecord extends LogRecord {
     long segment();
 
     /** Writes the fields after the header. */
-    void writeRest(ByteBuf out);
+    void writePayload(ByteBuf out);
 
     @Override
     default void write(ByteBuf out) {
         out.writeByte(VERSION).writeLong(segment());
-        writeRest(out);
+        writePayload(out);
     }
 
     /** Reads and validates the version in the header. */
@@ -63,7 +63,7 @@ sealed interface DataRecord extends LogRecord {
         }
 
         @Override
-        public void writeRest(ByteBuf out) {
+        public void writePayload(ByteBuf out) {
             out.writeLong(time).writeLong(writerHigh).writeLong(writerLow);
             out.writeLong(eventNumber).writeInt(eventCount);
             out.writeBytes(data, data.readerIndex(), data.readableBytes());
@@ -93,7 +93,7 @@ sealed interface DataRecord extends LogRecord {
         }
 
         @Override
-        public void writeRest(ByteBuf out) {
+        public void writePayload(ByteBuf out) {
             out.writeBytes(data, data.readerIndex(), data.readableBytes());
         }
 

@@ -24,15 +24,15 @@ final class LoadMeter {
     private final long startMillis;
 
     /** End of the last tick included in {@link #sums}; always a whole number of ticks after the start. */
-    private long tickedMillis;
+    private long lastTickMillis;
 
     /** Bytes or events recorded since the last tick. */
     private double pending;
 
-    private long usedMillis;
+    private long lastWriteMillis;
     private long nextReportMillis;
 
-    /** Index in the meter list, maintained by {@link LoadMeters}. */
+    /** Index in the meter list, maintained by {@link SegmentLoadTracker}. */
     int index;
 
     private final double[] sums = new double[WINDOWS];
@@ -47,23 +47,23 @@ final class LoadMeter {
         this.scaleType = segment.scaleType;
         this.options = options;
         this.startMillis = startMillis;
-        this.tickedMillis = startMillis;
-        this.usedMillis = nowMillis;
+        this.lastTickMillis = startMillis;
+        this.lastWriteMillis = nowMillis;
         this.nextReportMillis = startMillis + options.reportMillis();
     }
 
     /** Returns whether this meter uses the unit of the segment's scaling policy. */
-    boolean fits(Segment changed) {
+    boolean matchesPolicy(Segment changed) {
         return scaleType == changed.scaleType;
     }
 
     /** Records a write at the current time. */
     void add(long bytes, long events, long nowMillis) {
-        if (nowMillis - tickedMillis >= options.tickMillis()) {
+        if (nowMillis - lastTickMillis >= options.tickMillis()) {
             tick(nowMillis);
         }
         pending += scaleType == KBYTES ? bytes : events;
-        usedMillis = nowMillis;
+        lastWriteMillis = nowMillis;
     }
 
     /** Records merged data as if it had been written at a constant rate since {@code fromMillis}. */
@@ -71,13 +71,13 @@ final class LoadMeter {
         add(0, 0, nowMillis);
         double amount = scaleType == KBYTES ? bytes : events;
         long span = nowMillis - fromMillis;
-        if (fromMillis >= tickedMillis || span <= 0) {
+        if (fromMillis >= lastTickMillis || span <= 0) {
             pending += amount;
             return;
         }
-        pending += amount * (nowMillis - tickedMillis) / span;
+        pending += amount * (nowMillis - lastTickMillis) / span;
         double rate = amount * 1000 / span;
-        long spread = tickedMillis - Math.max(fromMillis, startMillis);
+        long spread = lastTickMillis - Math.max(fromMillis, startMillis);
         for (int i = 0; i < WINDOWS; i++) {
             sums[i] += rate * weight(spread, i);
         }
@@ -86,7 +86,7 @@ final class LoadMeter {
     /** Folds the elapsed ticks into the averages, attributing all pending writes to the first of them. */
     private void tick(long nowMillis) {
         long tick = options.tickMillis();
-        long ticks = (nowMillis - tickedMillis) / tick;
+        long ticks = (nowMillis - lastTickMillis) / tick;
         if (ticks <= 0) {
             return;
         }
@@ -97,7 +97,7 @@ final class LoadMeter {
             sums[i] = ticks == 1 ? sum : sum * (1 - weight((ticks - 1) * tick, i));
         }
         pending = 0;
-        tickedMillis += ticks * tick;
+        lastTickMillis += ticks * tick;
     }
 
     /** Returns the fraction of the total weight that the last {@code millis} contribute. */
@@ -116,11 +116,11 @@ final class LoadMeter {
 
     /** Returns whether the idle timeout has elapsed since the last write. */
     boolean isIdle(long nowMillis) {
-        return nowMillis - usedMillis >= options.idleMillis();
+        return nowMillis - lastWriteMillis >= options.idleMillis();
     }
 
     /** Returns whether a report is due and, if so, schedules the next one. */
-    boolean takeReport(long nowMillis) {
+    boolean pollReportDue(long nowMillis) {
         if (nowMillis < nextReportMillis) {
             return false;
         }
@@ -128,13 +128,14 @@ final class LoadMeter {
         return true;
     }
 
-    Load load(long nowMillis, boolean silent) {
+    SegmentLoad load(long nowMillis, boolean silent) {
         tick(nowMillis);
-        return new Load(scaleType, rate(0), rate(1), rate(2), rate(3), nowMillis - startMillis, nowMillis, silent);
+        return new SegmentLoad(
+                scaleType, rate(0), rate(1), rate(2), rate(3), nowMillis - startMillis, nowMillis, silent);
     }
 
     private double rate(int window) {
-        long measured = tickedMillis - startMillis;
+        long measured = lastTickMillis - startMillis;
         if (measured == 0) {
             return 0;
         }

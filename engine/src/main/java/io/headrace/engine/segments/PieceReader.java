@@ -2,9 +2,9 @@
 package io.headrace.engine.segments;
 
 import io.headrace.engine.partition.Turn;
-import io.headrace.engine.segments.tier.ChunkReads;
-import io.headrace.engine.segments.tier.Gathering;
-import io.headrace.engine.segments.tier.Recent;
+import io.headrace.engine.segments.tier.BufferGatherer;
+import io.headrace.engine.segments.tier.ChunkFetcher;
+import io.headrace.engine.segments.tier.RecentExtentCache;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import org.jspecify.annotations.Nullable;
@@ -21,9 +21,9 @@ final class PieceReader {
      * Data that may share memory with frames and blocks.
      *
      * @param bytes a non-empty buffer, which the caller must release
-     * @param gate the frame that must be committed before the data becomes visible
+     * @param requiredFrame the frame that must be committed before the data becomes visible
      */
-    record Data(ByteBuf bytes, long gate) implements Result {}
+    record Data(ByteBuf bytes, long requiredFrame) implements Result {}
 
     /** The data is in a frame that must be loaded. */
     record InFrame(long frame) implements Result {}
@@ -31,8 +31,8 @@ final class PieceReader {
     /** The data is in a chunk, and the block containing {@code offset} must be loaded. */
     record InChunk(long chunk, int offset) implements Result {}
 
-    private final Gathering gathering;
-    private final @Nullable ChunkReads chunks;
+    private final BufferGatherer gatherer;
+    private final @Nullable ChunkFetcher chunks;
 
     /** The last frame read, or 0 if none. Cached so that many small pieces in one frame need a single lookup. */
     private long frame;
@@ -40,8 +40,8 @@ final class PieceReader {
     private @Nullable ByteBuf frameBytes;
 
     /** @param chunks the reader for long-term storage, or null if none is configured */
-    PieceReader(ByteBufAllocator allocator, @Nullable ChunkReads chunks) {
-        this.gathering = new Gathering(allocator, size -> allocator.buffer(size, size));
+    PieceReader(ByteBufAllocator allocator, @Nullable ChunkFetcher chunks) {
+        this.gatherer = new BufferGatherer(allocator, size -> allocator.buffer(size, size));
         this.chunks = chunks;
     }
 
@@ -52,19 +52,19 @@ final class PieceReader {
      * @param limit the maximum number of bytes to return
      */
     Result read(Segment segment, long offset, int limit, Turn<SegmentCommand, SegmentReply> turn) {
-        Extents extents = segment.extents;
+        ExtentList extents = segment.extents;
         if (extents == null) {
             throw new IllegalStateException("segment " + segment.name + " is not empty but has no extents");
         }
         int first = extents.indexOf(offset);
-        long gate = gather(segment, extents, first, offset, Math.min(segment.length, offset + limit), turn);
-        if (!gathering.isEmpty()) {
-            ByteBuf bytes = gathering.end();
+        long requiredFrame = gather(segment, extents, first, offset, Math.min(segment.length, offset + limit), turn);
+        if (!gatherer.isEmpty()) {
+            ByteBuf bytes = gatherer.build();
             if (chunks != null) {
                 // Read ahead only after the blocks are retained; otherwise their memory could be reused.
                 chunks.readAhead();
             }
-            return new Data(bytes, gate);
+            return new Data(bytes, requiredFrame);
         }
         return extents.isInChunk(first)
                 ? new InChunk(extents.chunk(first), extents.chunkOffset(first) + (int) (offset - extents.offset(first)))
@@ -78,44 +78,49 @@ final class PieceReader {
      */
     private long gather(
             Segment segment,
-            Extents extents,
+            ExtentList extents,
             int first,
             long offset,
             long end,
             Turn<SegmentCommand, SegmentReply> turn) {
-        boolean committedOnly = gate(segment, extents, first, offset) <= turn.committedFrame();
-        long all = 0;
+        boolean committedOnly = requiredFrame(segment, extents, first, offset) <= turn.committedFrame();
+        long maxRequiredFrame = 0;
         int index = first;
-        long at = offset;
-        gathering.begin();
+        long position = offset;
+        gatherer.reset();
         frame = 0;
-        while (at < end && !gathering.isFull()) {
-            long gate = gate(segment, extents, index, at);
-            int length = (int) (Math.min(end, extents.end(index, segment.length)) - at);
-            int got = committedOnly && gate > turn.committedFrame()
+        while (position < end && !gatherer.isFull()) {
+            long requiredFrame = requiredFrame(segment, extents, index, position);
+            int length = (int) (Math.min(end, extents.end(index, segment.length)) - position);
+            int gathered = committedOnly && requiredFrame > turn.committedFrame()
                     ? 0
-                    : gatherPiece(segment, extents, index, at, length, turn);
-            if (got == 0) {
+                    : gatherPiece(segment, extents, index, position, length, turn);
+            if (gathered == 0) {
                 break;
             }
-            all = Math.max(all, gate);
-            at += got;
-            if (got == length) {
+            maxRequiredFrame = Math.max(maxRequiredFrame, requiredFrame);
+            position += gathered;
+            if (gathered == length) {
                 index++;
             }
         }
-        return all;
+        return maxRequiredFrame;
     }
 
     /** Gathers up to {@code length} bytes of one piece and returns the number of bytes gathered. */
     private int gatherPiece(
-            Segment segment, Extents extents, int index, long at, int length, Turn<SegmentCommand, SegmentReply> turn) {
-        int within = (int) (at - extents.offset(index));
+            Segment segment,
+            ExtentList extents,
+            int index,
+            long position,
+            int length,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        int pieceOffset = (int) (position - extents.offset(index));
         if (extents.isInChunk(index)) {
-            int recent = Recent.gather(segment, at, length, gathering, turn);
+            int recent = RecentExtentCache.gather(segment, position, length, gatherer, turn);
             return recent > 0 || chunks == null
                     ? recent
-                    : chunks.gather(extents.chunk(index), extents.chunkOffset(index) + within, length, gathering);
+                    : chunks.gather(extents.chunk(index), extents.chunkOffset(index) + pieceOffset, length, gatherer);
         }
         if (extents.frame(index) != frame) {
             frame = extents.frame(index);
@@ -124,7 +129,7 @@ final class PieceReader {
         if (frameBytes == null) {
             return 0;
         }
-        gathering.add(frameBytes, extents.position(index) + within, length);
+        gatherer.add(frameBytes, extents.position(index) + pieceOffset, length);
         return length;
     }
 
@@ -132,9 +137,9 @@ final class PieceReader {
      * Returns the frame that must be committed before the data at an offset becomes visible: the frame that contains
      * the data, or the frame of the merge that added it. Data in chunks was committed before it was flushed.
      */
-    private static long gate(Segment segment, Extents extents, int index, long offset) {
-        long own = extents.isInChunk(index) ? 0 : extents.frame(index);
-        Attached attached = segment.attached;
-        return attached == null || offset < attached.mergedFrom ? own : Math.max(own, attached.mergedIn);
+    private static long requiredFrame(Segment segment, ExtentList extents, int index, long offset) {
+        long dataFrame = extents.isInChunk(index) ? 0 : extents.frame(index);
+        SegmentBindings bindings = segment.bindings;
+        return bindings == null || offset < bindings.mergeOffset ? dataFrame : Math.max(dataFrame, bindings.mergeFrame);
     }
 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores long piece lists in pages. A page is a row of bounded size, so that no turn has to read or write all pieces.
- * The page number is the piece number divided by {@link Extents#PAGE}; the trailing pieces are stored in the segment
+ * The page number is the piece number divided by {@link ExtentList#PIECES_PER_PAGE}; the trailing pieces are stored in the segment
  * row. Durable format, where {@code var} is an unsigned {@link Varint}:
  *
  * <pre>
@@ -32,42 +32,42 @@ import org.jspecify.annotations.Nullable;
  */
 final class PieceRows {
     /** Maximum number of pieces stored without pages. */
-    static final int MAX_INLINE = 2 * Extents.PAGE;
+    static final int MAX_INLINE = 2 * ExtentList.PIECES_PER_PAGE;
 
     /** Maximum number of pages loaded at a time. */
-    private static final int READ_TOGETHER = 64;
+    private static final int PAGES_PER_READ = 64;
 
     private static final int VERSION = 1;
 
     private final LayeredState state;
 
     /** Partially loaded segments. Loading resumes when the deferred command is re-executed. */
-    private final Map<Long, Reading> begun = new HashMap<>();
+    private final Map<Long, PartialLoad> partialLoads = new HashMap<>();
 
     private final ByteBuf scratch = Unpooled.buffer();
 
     /** Progress of loading a segment's pages. */
-    private static final class Reading {
+    private static final class PartialLoad {
         final byte[] row;
         final long number;
         final long end;
         long next;
 
         @Nullable
-        PiecesRead pieces;
+        ExtentListBuilder pieces;
 
-        Reading(byte[] row) {
+        PartialLoad(byte[] row) {
             ByteBuf head = Unpooled.wrappedBuffer(row, 1, row.length - 1);
             this.row = row;
             long pages = Varint.read(head);
             this.number = Varint.read(head);
-            this.next = number / Extents.PAGE;
+            this.next = number / ExtentList.PIECES_PER_PAGE;
             this.end = next + pages;
         }
 
         List<byte[]> keys() {
             List<byte[]> keys = new ArrayList<>();
-            for (long page = next; page < Math.min(end, next + READ_TOGETHER); page++) {
+            for (long page = next; page < Math.min(end, next + PAGES_PER_READ); page++) {
                 keys.add(key(page));
             }
             return keys;
@@ -79,13 +79,13 @@ final class PieceRows {
     }
 
     /** Returns the ID of the map that stores a segment's pages. */
-    static long mapOf(long segment) {
+    static long mapId(long segment) {
         return 1L << 62 | segment;
     }
 
     /** Returns the number of page rows that the segment requires. */
     static int pages(Segment segment) {
-        Extents extents = segment.extents;
+        ExtentList extents = segment.extents;
         return extents == null || extents.count() <= MAX_INLINE
                 ? 0
                 : Math.toIntExact(extents.lastPage() - extents.firstPage());
@@ -94,16 +94,16 @@ final class PieceRows {
     /**
      * Writes dirty pages until none remain or the byte limit is reached.
      *
-     * @param most the number of bytes after which no further page is written
+     * @param maxBytes the number of bytes after which no further page is written
      * @return the number of bytes written
      */
-    int write(Segment segment, int most) {
-        Extents extents = segment.extents;
+    int write(Segment segment, int maxBytes) {
+        ExtentList extents = segment.extents;
         if (extents == null || pages(segment) == 0) {
             return 0;
         }
         int bytes = 0;
-        ByteMap rows = state.map(mapOf(segment.id));
+        ByteMap rows = state.map(mapId(segment.id));
         if (extents.lastPage() < segment.pagesFrom) {
             // Numbering has restarted. A single range spanning the old and new pages would cover every page ever
             // written.
@@ -111,12 +111,12 @@ final class PieceRows {
                 rows.remove(key(--segment.pagesTo));
             }
         }
-        for (long page = extents.nextUnwritten(); page >= 0 && bytes < most; page = extents.nextUnwritten()) {
+        for (long page = extents.nextDirtyPage(); page >= 0 && bytes < maxBytes; page = extents.nextDirtyPage()) {
             scratch.clear();
             write(extents, page, segment.length);
             rows.put(key(page), ByteBufUtil.getBytes(scratch));
             bytes += scratch.readableBytes();
-            extents.written(page);
+            extents.markClean(page);
             boolean isFirst = segment.pagesFrom == segment.pagesTo;
             segment.pagesFrom = isFirst ? page : Math.min(segment.pagesFrom, page);
             segment.pagesTo = isFirst ? page + 1 : Math.max(segment.pagesTo, page + 1);
@@ -124,32 +124,32 @@ final class PieceRows {
         return bytes;
     }
 
-    private void write(Extents extents, long page, long segmentLength) {
+    private void write(ExtentList extents, long page, long segmentLength) {
         int from = extents.indexOfPage(page);
         scratch.writeByte(VERSION);
-        Varint.write(scratch, extents.number() + from - page * Extents.PAGE);
+        Varint.write(scratch, extents.number() + from - page * ExtentList.PIECES_PER_PAGE);
         Varint.write(scratch, extents.offset(from));
         SegmentFormat.writePieces(extents, from, extents.indexOfPage(page + 1), segmentLength, scratch);
     }
 
     /** Returns whether all pages are up to date. */
-    static boolean areWritten(Segment segment) {
-        return segment.extents == null || pages(segment) == 0 || segment.extents.nextUnwritten() < 0;
+    static boolean allPagesWritten(Segment segment) {
+        return segment.extents == null || pages(segment) == 0 || segment.extents.nextDirtyPage() < 0;
     }
 
     /** Removes the rows of obsolete pages. Must be called after all current pages have been written. */
-    void removeOthers(Segment segment) {
+    void removeObsoletePages(Segment segment) {
         int pages = pages(segment);
-        Extents extents = segment.extents;
+        ExtentList extents = segment.extents;
         long from = extents == null || pages == 0 ? 0 : extents.firstPage();
-        ByteMap rows = state.map(mapOf(segment.id));
+        ByteMap rows = state.map(mapId(segment.id));
         for (long page = segment.pagesFrom; page < segment.pagesTo; page++) {
             if (page < from || page >= from + pages) {
                 rows.remove(key(page));
             }
         }
         if (extents != null && pages == 0) {
-            extents.unwritten();
+            extents.markAllDirty();
         }
         segment.pagesFrom = from;
         segment.pagesTo = from + pages;
@@ -158,24 +158,24 @@ final class PieceRows {
     /** Drops the pages of a removed segment. */
     void drop(Segment segment) {
         if (segment.pagesTo > segment.pagesFrom) {
-            state.drop(mapOf(segment.id));
+            state.drop(mapId(segment.id));
         }
     }
 
     /** Returns the row of a partially loaded segment, or null if no load is in progress. */
-    byte @Nullable [] rowOf(long segment) {
-        Reading reading = begun.get(segment);
-        return reading == null ? null : reading.row;
+    byte @Nullable [] partiallyLoadedRow(long segment) {
+        PartialLoad load = partialLoads.get(segment);
+        return load == null ? null : load.row;
     }
 
     /** Throws {@link NotInMemory} with the pages that {@link #read} needs next, unless they are in memory. */
-    void need(long segment, byte[] row) {
-        Reading reading = begun.get(segment);
-        if (reading == null && SegmentFormat.hasPages(row)) {
-            reading = new Reading(row);
+    void requireLoaded(long segment, byte[] row) {
+        PartialLoad load = partialLoads.get(segment);
+        if (load == null && SegmentFormat.hasPages(row)) {
+            load = new PartialLoad(row);
         }
-        if (reading != null) {
-            state.map(mapOf(segment)).need(reading.keys(), Integer.MAX_VALUE);
+        if (load != null) {
+            state.map(mapId(segment)).requireLoaded(load.keys(), Integer.MAX_VALUE);
         }
     }
 
@@ -186,68 +186,68 @@ final class PieceRows {
      * @throws NotInMemory until all pages have been read, which may take several turns
      */
     @Nullable
-    PiecesRead read(long segment, byte[] row) {
-        Reading reading = begun.get(segment);
-        if (reading == null) {
+    ExtentListBuilder read(long segment, byte[] row) {
+        PartialLoad load = partialLoads.get(segment);
+        if (load == null) {
             if (!SegmentFormat.hasPages(row)) {
                 return null;
             }
-            reading = new Reading(row);
-            begun.put(segment, reading);
+            load = new PartialLoad(row);
+            partialLoads.put(segment, load);
         }
-        ByteMap rows = state.map(mapOf(segment));
-        List<byte[]> keys = reading.keys();
-        rows.need(keys, Integer.MAX_VALUE);
+        ByteMap rows = state.map(mapId(segment));
+        List<byte[]> keys = load.keys();
+        rows.requireLoaded(keys, Integer.MAX_VALUE);
         for (byte[] key : keys) {
-            read(segment, reading, rows.get(key));
+            read(segment, load, rows.get(key));
         }
-        if (reading.next == reading.end) {
-            begun.remove(segment);
-            return reading.pieces;
+        if (load.next == load.end) {
+            partialLoads.remove(segment);
+            return load.pieces;
         }
-        throw missing(segment, reading);
+        throw missing(segment, load);
     }
 
-    private static NotInMemory missing(long segment, Reading reading) {
+    private static NotInMemory missing(long segment, PartialLoad load) {
         List<RowRead> reads = new ArrayList<>();
-        reading.keys().forEach(key -> reads.add(new RowRead.Key(mapOf(segment), key, Integer.MAX_VALUE)));
+        load.keys().forEach(key -> reads.add(new RowRead.Key(mapId(segment), key, Integer.MAX_VALUE)));
         return new NotInMemory(reads);
     }
 
     /** Decodes the next page. */
-    private static void read(long segment, Reading reading, byte @Nullable [] row) {
+    private static void read(long segment, PartialLoad load, byte @Nullable [] row) {
         if (row == null) {
-            throw corrupt(segment, reading, "is missing");
+            throw corrupt(segment, load, "is missing");
         }
         ByteBuf in = Unpooled.wrappedBuffer(row);
         int version = in.readUnsignedByte();
         if (version != VERSION) {
-            throw corrupt(segment, reading, "has unsupported version " + version + ", expected " + VERSION);
+            throw corrupt(segment, load, "has unsupported version " + version + ", expected " + VERSION);
         }
-        long place = Varint.read(in);
+        long firstIndex = Varint.read(in);
         long offset = Varint.read(in);
-        PiecesRead pieces = reading.pieces;
+        ExtentListBuilder pieces = load.pieces;
         if (pieces == null) {
-            long gone = reading.number - reading.next * Extents.PAGE - place;
-            if (gone < 0 || gone >= Extents.PAGE) {
-                throw corrupt(segment, reading, "does not contain the segment's first piece");
+            long dropped = load.number - load.next * ExtentList.PIECES_PER_PAGE - firstIndex;
+            if (dropped < 0 || dropped >= ExtentList.PIECES_PER_PAGE) {
+                throw corrupt(segment, load, "does not contain the segment's first piece");
             }
-            pieces = new PiecesRead(offset);
-            pieces.skip((int) gone);
-            reading.pieces = pieces;
-        } else if (offset != pieces.end() || place != 0) {
-            throw corrupt(segment, reading, "starts at offset " + offset + ", expected " + pieces.end());
+            pieces = new ExtentListBuilder(offset);
+            pieces.skip((int) dropped);
+            load.pieces = pieces;
+        } else if (offset != pieces.end() || firstIndex != 0) {
+            throw corrupt(segment, load, "starts at offset " + offset + ", expected " + pieces.end());
         }
-        SegmentFormat.readPieces(pieces, segment, Extents.PAGE - place, in);
+        SegmentFormat.readPieces(pieces, segment, ExtentList.PIECES_PER_PAGE - firstIndex, in);
         if (in.isReadable()) {
-            throw corrupt(segment, reading, "has trailing bytes");
+            throw corrupt(segment, load, "has trailing bytes");
         }
-        reading.next++;
+        load.next++;
     }
 
-    private static LogException corrupt(long segment, Reading reading, String what) {
+    private static LogException corrupt(long segment, PartialLoad load, String problem) {
         return new LogException(
-                LogException.Kind.CORRUPT, "page " + reading.next + " of segment ID " + segment + " " + what);
+                LogException.Kind.CORRUPT, "page " + load.next + " of segment ID " + segment + " " + problem);
     }
 
     private static byte[] key(long page) {

@@ -1,19 +1,19 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import io.headrace.engine.segments.tier.Pipeline;
-import io.headrace.engine.segments.tier.Recent;
+import io.headrace.engine.segments.tier.FlushPipeline;
+import io.headrace.engine.segments.tier.RecentExtentCache;
 import io.headrace.engine.tables.Table;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The in-memory state of a segment. Idle segments may exist only as rows; see {@link HotSegments}. Durable fields
+ * The in-memory state of a segment. Idle segments may exist only as rows; see {@link SegmentCache}. Durable fields
  * change only when {@link SegmentsState} applies a record.
  */
 public final class Segment {
     /** High 64 bits of the attribute IDs reserved for the server. */
-    static final long SERVER_KEPT = Long.MIN_VALUE;
+    static final long RESERVED_ID_PREFIX = Long.MIN_VALUE;
 
     private static final long TYPE_STREAM = 0;
     private static final long TYPE_TRANSIENT = 0x80;
@@ -41,13 +41,13 @@ public final class Segment {
     public long logBytes;
 
     @Nullable
-    public Extents extents;
+    public ExtentList extents;
 
     /** The mirror with exclusive write access, or null if all writers are accepted. */
     @Nullable
     UUID mirror;
 
-    final Attributes attributes = new Attributes(this);
+    final SegmentAttributes attributes = new SegmentAttributes(this);
 
     final TimeIndex times = new TimeIndex();
 
@@ -57,24 +57,24 @@ public final class Segment {
 
     // Volatile state, local to this owner.
     /** Frame of the last record that changed this segment, or 0 if unchanged since it was loaded. */
-    long changedIn;
+    long lastChangeFrame;
 
     /** Flush state, or null if no flush work is tracked. */
     @Nullable
-    public Pipeline pipeline;
+    public FlushPipeline pipeline;
 
     /** Log locations of recently flushed data, or null if none are cached. */
-    public Recent.@Nullable Of recent;
+    public RecentExtentCache.@Nullable CachedExtents recent;
 
     @Nullable
-    Attached attached;
+    SegmentBindings bindings;
 
     /** Number of explicit pins that prevent this object from being evicted. */
-    int holds;
+    int pinCount;
 
     // Segment cache bookkeeping.
-    /** Sequence number of the change that made the segment dirty, or 0 if it is clean. See {@link ChangedSegments}. */
-    public long changed;
+    /** Sequence number of the change that made the segment dirty, or 0 if it is clean. See {@link DirtySegmentTracker}. */
+    public long dirtySequence;
 
     /** Whether the segment has been written to rows. */
     boolean stored;
@@ -90,11 +90,11 @@ public final class Segment {
 
     long pagesTo;
 
-    /** Estimated heap usage in bytes, as accounted by {@link HotSegments}. */
+    /** Estimated heap usage in bytes, as accounted by {@link SegmentCache}. */
     long weight;
 
     /** Whether the segment has been accessed since it was last considered for eviction. */
-    public boolean used;
+    public boolean accessed;
 
     @Nullable
     Segment older;
@@ -118,8 +118,8 @@ public final class Segment {
      * @throws io.headrace.engine.state.NotInMemory if the attribute's row is not in memory
      */
     long attribute(long idHigh, long idLow) {
-        if (idHigh == SERVER_KEPT) {
-            return serverKept(idLow);
+        if (idHigh == RESERVED_ID_PREFIX) {
+            return reservedAttribute(idLow);
         }
         return attributes.get(idHigh, idLow);
     }
@@ -133,11 +133,11 @@ public final class Segment {
      * Returns whether the writer may append. Until released, a mirrored segment accepts only writers whose IDs share
      * their high 64 bits with the mirror ID. A mirror needs a distinct writer ID for each segment on a connection.
      */
-    boolean takes(UUID writer) {
+    boolean acceptsWriter(UUID writer) {
         return mirror == null || mirror.getMostSignificantBits() == writer.getMostSignificantBits();
     }
 
-    private long serverKept(long idLow) {
+    private long reservedAttribute(long idLow) {
         if (idLow < 0 || idLow > 9) {
             return SegmentCommand.NO_VALUE;
         }
@@ -152,9 +152,9 @@ public final class Segment {
         };
     }
 
-    Extents extentsToAdd() {
+    ExtentList getOrCreateExtents() {
         if (extents == null) {
-            extents = new Extents();
+            extents = new ExtentList();
         }
         return extents;
     }
@@ -198,34 +198,34 @@ public final class Segment {
     }
 
     /** Returns the locations of the segment's data, or null if it has no data. */
-    public @Nullable Extents extents() {
+    public @Nullable ExtentList extents() {
         return extents;
     }
 
     /** Returns the flush state, or null if no flush work is tracked. */
-    public @Nullable Pipeline pipeline() {
+    public @Nullable FlushPipeline pipeline() {
         return pipeline;
     }
 
-    public void pipeline(@Nullable Pipeline next) {
+    public void pipeline(@Nullable FlushPipeline next) {
         pipeline = next;
     }
 
     /** Returns the log locations of recently flushed data, or null if none are cached. */
-    public Recent.@Nullable Of recent() {
+    public RecentExtentCache.@Nullable CachedExtents recent() {
         return recent;
     }
 
-    public void recent(Recent.@Nullable Of next) {
+    public void recent(RecentExtentCache.@Nullable CachedExtents next) {
         recent = next;
     }
 
-    /** Pins this object in memory until a matching call to {@link #release}. */
-    public void hold() {
-        holds++;
+    /** Pins this object in memory until a matching call to {@link #unpin}. */
+    public void pin() {
+        pinCount++;
     }
 
-    public void release() {
-        holds--;
+    public void unpin() {
+        pinCount--;
     }
 }

@@ -2,6 +2,7 @@
 package io.headrace.engine.segments;
 
 import io.headrace.engine.calls.CallStamp;
+import io.headrace.engine.codec.WireName;
 import io.headrace.engine.tables.TableCommand;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
@@ -132,7 +133,8 @@ public sealed interface SegmentCommand {
     record GetTimeOfOffset(String segment, long offset) implements Query {}
 
     /** Finds an event boundary at or shortly after an offset. */
-    record GetEventFrom(String segment, long offset) implements Query {}
+    @WireName("GetEventFrom")
+    record GetEventBoundary(String segment, long offset) implements Query {}
 
     record GetAttribute(String segment, UUID attribute) implements Query {}
 
@@ -169,14 +171,16 @@ public sealed interface SegmentCommand {
     /** Deletes a table segment. Rejected if the segment is not a table. */
     record DeleteTable(String segment, boolean mustBeEmpty) implements SegmentCommand {}
 
-    /** Executes a command on the entries of a table segment. The reply is {@link SegmentReply.OfTable}. */
-    record OnTable(String segment, TableCommand command) implements SegmentCommand {}
+    /** Executes a command on the entries of a table segment. The reply is {@link SegmentReply.TableResult}. */
+    @WireName("OnTable")
+    record TableOperation(String segment, TableCommand command) implements SegmentCommand {}
 
     /**
      * A command issued by a workflow. Stale calls are rejected with {@link SegmentReply.Outdated}; see
      * {@link CallStamp}. A replaced owner never replies, because the workflow acts on the reply.
      */
-    record Called(CallStamp stamp, SegmentCommand command) implements SegmentCommand {
+    @WireName("Called")
+    record WorkflowCall(CallStamp stamp, SegmentCommand command) implements SegmentCommand {
         @Override
         public String segment() {
             return command.segment();
@@ -195,7 +199,7 @@ public sealed interface SegmentCommand {
     }
 
     /** An internal command, submitted only by the partition itself. Has no reply. */
-    sealed interface Own extends SegmentCommand permits OwnCommand {
+    sealed interface Internal extends SegmentCommand permits InternalSegmentCommand {
         @Override
         default String segment() {
             return "";

@@ -48,7 +48,7 @@ final class SegmentFormat {
 
     /** @param pages the number of separate page rows, or 0 if all pieces are inline */
     static void writeRow(Segment segment, int pages, ByteBuf out) {
-        Extents extents = segment.extents;
+        ExtentList extents = segment.extents;
         int firstPiece = 0;
         out.writeByte(VERSION);
         Varint.write(out, pages);
@@ -68,23 +68,23 @@ final class SegmentFormat {
     /**
      * Reads a segment from its row.
      *
-     * @param older the pieces read from page rows, or null if there are none
+     * @param pagedPieces the pieces read from page rows, or null if there are none
      * @throws LogException if the row is corrupt or has an unsupported version
      */
-    static Segment readRow(long id, ByteBuf in, LayeredState rows, @Nullable PiecesRead older) {
+    static Segment readRow(long id, ByteBuf in, LayeredState rows, @Nullable ExtentListBuilder pagedPieces) {
         int version = in.readUnsignedByte();
         if (version != VERSION) {
             throw corrupt("row for segment ID " + id + " has unsupported version " + version + ", expected " + VERSION);
         }
         long pages = Varint.read(in);
         long number = pages > 0 ? Varint.read(in) : 0;
-        Segment segment = read(id, in, rows, older);
+        Segment segment = read(id, in, rows, pagedPieces);
         segment.times.read(in);
         if (in.isReadable()) {
             throw corrupt("row for segment " + segment.name + " has trailing bytes");
         }
         if (pages > 0 && segment.extents != null) {
-            segment.extents.restored(number);
+            segment.extents.markRestored(number);
             segment.pagesFrom = segment.extents.firstPage();
             segment.pagesTo = segment.pagesFrom + pages;
         }
@@ -98,7 +98,7 @@ final class SegmentFormat {
         out.writeByte((segment.sealed ? SEALED : 0)
                 | (segment.isTransient ? TRANSIENT : 0)
                 | (table == null ? 0 : TABLE)
-                | (segment.attributes.areRows() ? ATTRIBUTE_ROWS : 0)
+                | (segment.attributes.usesRows() ? ATTRIBUTE_ROWS : 0)
                 | (segment.mirror == null ? 0 : MIRRORED));
         out.writeByte(segment.scaleType);
         Varint.writeSigned(out, segment.targetRate);
@@ -108,7 +108,7 @@ final class SegmentFormat {
         Varint.write(out, segment.startOffset);
         Varint.write(out, segment.length - segment.startOffset);
         Varint.write(out, segment.eventCount);
-        if (segment.attributes.areRows()) {
+        if (segment.attributes.usesRows()) {
             Varint.write(out, 0);
         } else {
             Varint.write(out, segment.attributes.inMemory());
@@ -130,7 +130,7 @@ final class SegmentFormat {
     }
 
     private static void writePieces(Segment segment, int from, ByteBuf out) {
-        Extents extents = segment.extents;
+        ExtentList extents = segment.extents;
         int count = extents == null ? 0 : extents.count();
         Varint.write(out, count - from);
         if (extents == null || count == 0) {
@@ -143,7 +143,7 @@ final class SegmentFormat {
     }
 
     /** Writes the pieces in the index range {@code [from, to)}. */
-    static void writePieces(Extents extents, int from, int to, long segmentLength, ByteBuf out) {
+    static void writePieces(ExtentList extents, int from, int to, long segmentLength, ByteBuf out) {
         long previousFrame = 0;
         long previousChunk = 0;
         for (int i = from; i < to; i++) {
@@ -162,7 +162,7 @@ final class SegmentFormat {
         }
     }
 
-    private static Segment read(long id, ByteBuf in, LayeredState rows, @Nullable PiecesRead older) {
+    private static Segment read(long id, ByteBuf in, LayeredState rows, @Nullable ExtentListBuilder pagedPieces) {
         String name = readText(in);
         int flags = in.readUnsignedByte();
         int scaleType = in.readByte();
@@ -181,22 +181,23 @@ final class SegmentFormat {
             segment.attributes.put(in.readLong(), in.readLong(), Varint.readSigned(in), rows);
         }
         if ((flags & ATTRIBUTE_ROWS) != 0) {
-            segment.attributes.becomeRows(rows);
+            segment.attributes.switchToRows(rows);
         }
         long count = Varint.read(in);
         if (count > 0) {
-            PiecesRead all = older == null ? new PiecesRead(segment.startOffset - Varint.read(in)) : older;
-            readPieces(all, id, count, in);
-            if (all.end() != segment.length) {
+            ExtentListBuilder pieces =
+                    pagedPieces == null ? new ExtentListBuilder(segment.startOffset - Varint.read(in)) : pagedPieces;
+            readPieces(pieces, id, count, in);
+            if (pieces.end() != segment.length) {
                 throw corrupt(
-                        "data of segment " + name + " ends at offset " + all.end() + ", expected " + segment.length);
+                        "data of segment " + name + " ends at offset " + pieces.end() + ", expected " + segment.length);
             }
-            segment.extents = all.extents();
-            segment.logBytes = all.logBytes();
+            segment.extents = pieces.extents();
+            segment.logBytes = pieces.logBytes();
         }
         if ((flags & TABLE) != 0) {
             int keyLength = Math.toIntExact(Varint.read(in));
-            segment.table = Table.restored(rows, id, keyLength, Varint.read(in), Varint.read(in));
+            segment.table = Table.restore(rows, id, keyLength, Varint.read(in), Varint.read(in));
         }
         if ((flags & MIRRORED) != 0) {
             segment.mirror = new UUID(in.readLong(), in.readLong());
@@ -205,20 +206,20 @@ final class SegmentFormat {
     }
 
     /** Reads pieces and adds them to a list. */
-    static void readPieces(PiecesRead into, long segment, long count, ByteBuf in) {
+    static void readPieces(ExtentListBuilder builder, long segment, long count, ByteBuf in) {
         long frame = 0;
         long chunk = 0;
         for (long i = 0; i < count; i++) {
             long length = Varint.read(in);
-            int where = in.readByte();
-            if (where == IN_CHUNK) {
+            int locationType = in.readByte();
+            if (locationType == IN_CHUNK) {
                 chunk += Varint.readSigned(in);
-                into.addInChunk(length, chunk, Math.toIntExact(Varint.read(in)));
-            } else if (where == IN_LOG) {
+                builder.addInChunk(length, chunk, Math.toIntExact(Varint.read(in)));
+            } else if (locationType == IN_LOG) {
                 frame += Varint.readSigned(in);
-                into.addInLog(length, frame, (int) Varint.read(in));
+                builder.addInLog(length, frame, (int) Varint.read(in));
             } else {
-                throw corrupt("segment ID " + segment + " has a piece with unknown location type " + where);
+                throw corrupt("segment ID " + segment + " has a piece with unknown location type " + locationType);
             }
         }
     }
@@ -233,7 +234,7 @@ final class SegmentFormat {
         return in.readCharSequence(bytes, StandardCharsets.UTF_8).toString();
     }
 
-    private static LogException corrupt(String what) {
-        return new LogException(LogException.Kind.CORRUPT, what);
+    private static LogException corrupt(String message) {
+        return new LogException(LogException.Kind.CORRUPT, message);
     }
 }

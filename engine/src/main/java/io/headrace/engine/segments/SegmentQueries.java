@@ -10,22 +10,22 @@ final class SegmentQueries {
         return new SegmentReply.Info(segment.sealed, segment.lastModifiedMillis, length, segment.startOffset);
     }
 
-    static SegmentReply offsetAtTime(Segment segment, SegmentCommand.GetOffsetAtTime get) {
-        long offset = Math.max(segment.startOffset, segment.times.offsetAt(get.millis(), segment.length));
+    static SegmentReply offsetAtTime(Segment segment, SegmentCommand.GetOffsetAtTime query) {
+        long offset = Math.max(segment.startOffset, segment.times.offsetAt(query.millis(), segment.length));
         return new SegmentReply.OffsetAtTime(offset, segment.sealed && offset == segment.length);
     }
 
-    static SegmentReply timeOfOffset(Segment segment, SegmentCommand.GetTimeOfOffset get) {
-        long offset = Math.max(segment.startOffset, get.offset());
+    static SegmentReply timeOfOffset(Segment segment, SegmentCommand.GetTimeOfOffset query) {
+        long offset = Math.max(segment.startOffset, query.offset());
         return new SegmentReply.TimeOfOffset(
                 offset < segment.length ? segment.times.millisOf(offset) : SegmentCommand.NO_VALUE);
     }
 
     /** Finds an event boundary. The start offset qualifies, because streams are truncated at event boundaries. */
-    static SegmentReply eventFrom(Segment segment, SegmentCommand.GetEventFrom get) {
-        return new SegmentReply.EventFrom(
-                get.offset() <= segment.startOffset
+    static SegmentReply eventBoundary(Segment segment, SegmentCommand.GetEventBoundary query) {
+        return new SegmentReply.EventBoundary(
+                query.offset() <= segment.startOffset
                         ? segment.startOffset
-                        : segment.times.eventFrom(get.offset(), segment.length));
+                        : segment.times.nextEventBoundary(query.offset(), segment.length));
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.engine.codec.WireName;
 import io.headrace.engine.tables.TableReply;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
@@ -10,7 +11,8 @@ import java.util.UUID;
 public sealed interface SegmentReply {
 
     /** Wraps the reply to a table command, whether successful or not. */
-    record OfTable(TableReply reply) implements SegmentReply {}
+    @WireName("OfTable")
+    record TableResult(TableReply reply) implements SegmentReply {}
 
     /** Acknowledges a create, seal, truncate, delete, policy update or append at an offset. */
     record Ok() implements SegmentReply {
@@ -59,7 +61,8 @@ public sealed interface SegmentReply {
     record TimeOfOffset(long millis) implements SegmentReply {}
 
     /** The first known event boundary at or after the requested offset, or the segment length if none is known. */
-    record EventFrom(long offset) implements SegmentReply {}
+    @WireName("EventFrom")
+    record EventBoundary(long offset) implements SegmentReply {}
 
     /**
      * The result of one verification step.
@@ -95,46 +98,46 @@ public sealed interface SegmentReply {
      */
     record Merged(List<Long> lengths) implements SegmentReply {}
 
-    /** The {@link SegmentCommand.Called} was ignored because its workflow has advanced or has a newer owner. */
+    /** The {@link SegmentCommand.WorkflowCall} was ignored because its workflow has advanced or has a newer owner. */
     record Outdated() implements SegmentReply {}
 
     /** The command was rejected. State is unchanged unless the command documents otherwise. */
-    sealed interface Refusal extends SegmentReply {}
+    sealed interface Rejection extends SegmentReply {}
 
     /** The data at the read offset is corrupt or missing. */
-    record Damaged(DamagedRange range) implements Refusal {}
+    record Damaged(DamagedRange range) implements Rejection {}
 
-    record AlreadyExists() implements Refusal {}
+    record AlreadyExists() implements Rejection {}
 
     /**
      * The segment was never created, or has been deleted or merged.
      *
      * @param segment the name of the missing segment, which may be the source of a merge
      */
-    record NoSuchSegment(String segment) implements Refusal {}
+    record NoSuchSegment(String segment) implements Rejection {}
 
-    record Sealed(String segment) implements Refusal {}
+    record Sealed(String segment) implements Rejection {}
 
     /**
      * The offset is outside the segment's data range.
      *
      * @param startOffset the segment's start offset
      */
-    record Truncated(long startOffset) implements Refusal {}
+    record Truncated(long startOffset) implements Rejection {}
 
     /** The segment length did not match the expected length. The writer's last event number is unchanged. */
-    record ConditionFailed(UUID writer, long eventNumber) implements Refusal {}
+    record ConditionFailed(UUID writer, long eventNumber) implements Rejection {}
 
     /** The writer is not bound to this connection, or the event number does not exceed the writer's last one. */
-    record InvalidEventNumber(UUID writer, long eventNumber) implements Refusal {}
+    record InvalidEventNumber(UUID writer, long eventNumber) implements Rejection {}
 
     /** The segment is mirrored and the command did not come from its mirror. Retry after the segment is released. */
-    record Mirrored(String segment) implements Refusal {}
+    record Mirrored(String segment) implements Rejection {}
 
     /**
      * The command is invalid.
      *
      * @param message a human-readable description of the problem and the remedy
      */
-    record BadArgument(String message) implements Refusal {}
+    record BadArgument(String message) implements Rejection {}
 }

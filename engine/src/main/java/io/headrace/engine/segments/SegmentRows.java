@@ -30,7 +30,7 @@ public final class SegmentRows {
     static final int TRANSIENT = 0b0100;
     static final int MEASURED = 0b1000;
 
-    private static final int MARKS_AT_A_TIME = 256;
+    private static final int MAX_ROWS_PER_SCAN = 256;
 
     private final LayeredState state;
     private final ByteMap names;
@@ -54,11 +54,11 @@ public final class SegmentRows {
     }
 
     /** Throws {@code NotInMemory} with the rows that {@link #read} needs next, unless they are in memory. */
-    void need(long id) {
-        byte[] begun = pieces.rowOf(id);
-        byte[] row = begun == null ? segments.get(key(id)) : begun;
+    void requireLoaded(long id) {
+        byte[] partialRow = pieces.partiallyLoadedRow(id);
+        byte[] row = partialRow == null ? segments.get(key(id)) : partialRow;
         if (row != null) {
-            pieces.need(id, row);
+            pieces.requireLoaded(id, row);
         }
     }
 
@@ -70,8 +70,8 @@ public final class SegmentRows {
      */
     @Nullable
     Segment read(long id) {
-        byte[] begun = pieces.rowOf(id);
-        byte[] row = begun == null ? segments.get(key(id)) : begun;
+        byte[] partialRow = pieces.partiallyLoadedRow(id);
+        byte[] row = partialRow == null ? segments.get(key(id)) : partialRow;
         if (row == null) {
             return null;
         }
@@ -89,11 +89,11 @@ public final class SegmentRows {
     /**
      * Writes some of a segment's dirty pages; {@link #write} writes the rest.
      *
-     * @param most the number of bytes after which no further page is written
+     * @param maxBytes the number of bytes after which no further page is written
      * @return the number of bytes written
      */
-    int writePieces(Segment segment, int most) {
-        return pieces.write(segment, most);
+    int writePieces(Segment segment, int maxBytes) {
+        return pieces.write(segment, maxBytes);
     }
 
     /**
@@ -103,7 +103,7 @@ public final class SegmentRows {
      */
     int write(Segment segment) {
         pieces.write(segment, Integer.MAX_VALUE);
-        pieces.removeOthers(segment);
+        pieces.removeObsoletePages(segment);
         byte[] key = key(segment.id);
         scratch.clear();
         SegmentFormat.writeRow(segment, PieceRows.pages(segment), scratch);
@@ -111,13 +111,13 @@ public final class SegmentRows {
         if (!segment.stored) {
             names.put(key(segment.name), key);
         }
-        int now = marksOf(segment);
-        if (now == 0 && segment.marks != 0) {
+        int newMarks = marksOf(segment);
+        if (newMarks == 0 && segment.marks != 0) {
             marks.remove(key);
-        } else if (now != segment.marks) {
-            marks.put(key, new byte[] {(byte) now});
+        } else if (newMarks != segment.marks) {
+            marks.put(key, new byte[] {(byte) newMarks});
         }
-        segment.marks = now;
+        segment.marks = newMarks;
         segment.stored = true;
         return scratch.readableBytes();
     }
@@ -148,27 +148,27 @@ public final class SegmentRows {
      * @param segment the matching segment ID, or 0 if none was found yet
      * @param next the ID at which to resume, or 0 if the scan is complete
      */
-    record Marked(long segment, long next) {}
+    record ScanResult(long segment, long next) {}
 
     /**
      * Scans a bounded number of rows for the next segment with any of the given marks.
      *
      * @param from the lowest segment ID to consider
      */
-    Marked nextMarked(long from, int wanted) {
+    ScanResult nextMarked(long from, int mask) {
         try (ByteScan scan = marks.scan(key(from))) {
             long next = from;
-            for (int left = MARKS_AT_A_TIME; left > 0; left--) {
+            for (int left = MAX_ROWS_PER_SCAN; left > 0; left--) {
                 if (!scan.next()) {
-                    return new Marked(0, 0);
+                    return new ScanResult(0, 0);
                 }
                 long id = ByteBuffer.wrap(scan.key()).getLong();
                 next = id + 1;
-                if ((scan.value()[0] & wanted) != 0) {
-                    return new Marked(id, next);
+                if ((scan.value()[0] & mask) != 0) {
+                    return new ScanResult(id, next);
                 }
             }
-            return new Marked(0, next);
+            return new ScanResult(0, next);
         }
     }
 
@@ -180,12 +180,12 @@ public final class SegmentRows {
     }
 
     private static int marksOf(Segment segment) {
-        Extents extents = segment.extents;
+        ExtentList extents = segment.extents;
         boolean inChunks = extents != null && extents.count() > 1 && extents.isInChunk(0) && extents.isInChunk(1);
         return (segment.logBytes > 0 ? IN_LOG : 0)
                 | (inChunks ? IN_CHUNKS : 0)
                 | (segment.isTransient ? TRANSIENT : 0)
-                | (LoadMeters.isMeasured(segment) && !segment.sealed ? MEASURED : 0);
+                | (SegmentLoadTracker.isMeasured(segment) && !segment.sealed ? MEASURED : 0);
     }
 
     private static byte[] key(long id) {

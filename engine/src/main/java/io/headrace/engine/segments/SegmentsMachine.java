@@ -9,8 +9,8 @@ import io.headrace.engine.partition.ConfirmedTurn;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.StateMachine;
 import io.headrace.engine.partition.Turn;
-import io.headrace.engine.segments.tier.Tier;
-import io.headrace.engine.segments.tier.Tiering;
+import io.headrace.engine.segments.tier.TierContext;
+import io.headrace.engine.segments.tier.TieringManager;
 import io.headrace.engine.state.LayeredState;
 import io.headrace.engine.tables.TableCommand;
 import io.netty.buffer.ByteBuf;
@@ -31,30 +31,31 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentsMachine implements StateMachine<SegmentCommand, SegmentReply> {
     /** Maximum number of segments considered for eviction per command. */
-    private static final int SEGMENTS_PER_COMMAND = 16;
+    private static final int EVICTION_CHECKS_PER_COMMAND = 16;
 
     /** Maximum number of segments considered for eviction per tick. */
-    private static final int SEGMENTS_PER_TICK = 2_048;
+    private static final int EVICTION_CHECKS_PER_TICK = 2_048;
 
     private final CommandTable<SegmentCommand, SegmentReply, Turn<SegmentCommand, SegmentReply>> commands =
             new CommandTable<>(SegmentCommand.class);
     private final SegmentsState state;
-    private final Connections connections;
-    private final LoadMeters loads;
-    private final Reads reads;
-    private final Merges merges;
-    private final @Nullable Tiering tiering;
-    private final Appends appends;
-    private final TableSegments tables;
+    private final BindingRegistry connections;
+    private final SegmentLoadTracker loads;
+    private final SegmentReadHandler reads;
+    private final SegmentMergeHandler merges;
+    private final @Nullable TieringManager tiering;
+    private final SegmentAppendHandler appends;
+    private final TableSegmentHandler tables;
 
     /** Creates a state machine without load reporting or long-term storage. */
     public SegmentsMachine(ByteBufAllocator allocator) {
-        this(allocator, LoadOptions.DEFAULT, LoadReports.NONE, null);
+        this(allocator, LoadOptions.DEFAULT, SegmentLoadListener.NONE, null);
     }
 
-    /** Creates a state machine with {@link SegmentMemory#DEFAULT}. */
-    public SegmentsMachine(ByteBufAllocator allocator, LoadOptions options, LoadReports reports, @Nullable Tier tier) {
-        this(allocator, options, reports, tier, SegmentMemory.DEFAULT);
+    /** Creates a state machine with {@link SegmentMemoryLimits#DEFAULT}. */
+    public SegmentsMachine(
+            ByteBufAllocator allocator, LoadOptions options, SegmentLoadListener reports, @Nullable TierContext tier) {
+        this(allocator, options, reports, tier, SegmentMemoryLimits.DEFAULT);
     }
 
     /**
@@ -68,29 +69,30 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     public SegmentsMachine(
             ByteBufAllocator allocator,
             LoadOptions options,
-            LoadReports reports,
-            @Nullable Tier tier,
-            SegmentMemory memory) {
-        this.connections = new Connections(memory.tied());
-        this.state = new SegmentsState(memory.idle());
-        this.loads = new LoadMeters(options, reports);
-        this.tiering = tier == null ? null : new Tiering(state, tier, allocator, this::executeOrLater);
-        this.reads = new Reads(allocator, connections, state.damage(), tiering == null ? null : tiering.reads());
-        this.merges = new Merges(state, connections, reads, loads, tiering);
-        this.appends = new Appends(connections, loads, reads, tiering);
-        this.tables = new TableSegments(state);
-        addCommands();
+            SegmentLoadListener reports,
+            @Nullable TierContext tier,
+            SegmentMemoryLimits memory) {
+        this.connections = new BindingRegistry(memory.pinnedBytes());
+        this.state = new SegmentsState(memory.idleBytes());
+        this.loads = new SegmentLoadTracker(options, reports);
+        this.tiering = tier == null ? null : new TieringManager(state, tier, allocator, this::executeOrDefer);
+        this.reads = new SegmentReadHandler(
+                allocator, connections, state.damage(), tiering == null ? null : tiering.fetcher());
+        this.merges = new SegmentMergeHandler(state, connections, reads, loads, tiering);
+        this.appends = new SegmentAppendHandler(connections, loads, reads, tiering);
+        this.tables = new TableSegmentHandler(state);
+        registerHandlers();
     }
 
     @Override
     public void execute(
             SegmentCommand command, ReplyTo<? super SegmentReply> replyTo, Turn<SegmentCommand, SegmentReply> turn) {
-        state.trim(SEGMENTS_PER_COMMAND, turn.committedFrame());
+        state.trim(EVICTION_CHECKS_PER_COMMAND, turn.committedFrame());
         // The mirror seals and truncates through workflows, whose commands are wrapped and bypass this check.
         if (command instanceof SegmentCommand.Seal || command instanceof SegmentCommand.Truncate) {
             Segment segment = state.find(command.segment());
             if (segment != null && segment.mirror != null && !segment.sealed) {
-                turn.replyAfter(segment.changedIn, replyTo, new SegmentReply.Mirrored(segment.name));
+                turn.replyAfter(segment.lastChangeFrame, replyTo, new SegmentReply.Mirrored(segment.name));
                 return;
             }
         }
@@ -99,10 +101,11 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
 
     @Override
     public boolean changesManyRows(SegmentCommand command) {
-        return command instanceof SegmentCommand.OnTable onTable && onTable.command() instanceof TableCommand.Change;
+        return command instanceof SegmentCommand.TableOperation onTable
+                && onTable.command() instanceof TableCommand.Change;
     }
 
-    private void addCommands() {
+    private void registerHandlers() {
         commands.put(SegmentCommand.Create.class, this::create);
         commands.put(
                 SegmentCommand.CreateMirrored.class,
@@ -111,39 +114,39 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         commands.put(SegmentCommand.CreateTable.class, tables::create);
         commands.put(SegmentCommand.Merge.class, merges::merge);
         commands.put(SegmentCommand.MergeBatch.class, merges::mergeBatch);
-        commands.put(SegmentCommand.Called.class, this::called);
+        commands.put(SegmentCommand.WorkflowCall.class, this::executeWorkflowCall);
 
-        put(SegmentCommand.Append.class, Kind.BYTES, appends::append);
-        put(SegmentCommand.AppendAt.class, Kind.BYTES, appends::appendAt);
-        put(SegmentCommand.SetupAppend.class, Kind.BYTES, appends::setUp);
-        put(SegmentCommand.Read.class, Kind.BYTES, reads::read);
-        put(SegmentCommand.Truncate.class, Kind.BYTES, SegmentsMachine::truncate);
-        put(SegmentCommand.Skip.class, Kind.BYTES, this::skip);
-        put(SegmentCommand.SkipDamage.class, Kind.BYTES, state.damage()::skip);
-        put(SegmentCommand.Release.class, Kind.BYTES, this::release);
-        putQuery(SegmentCommand.GetOffsetAtTime.class, Kind.BYTES, SegmentQueries::offsetAtTime);
-        putQuery(SegmentCommand.GetTimeOfOffset.class, Kind.BYTES, SegmentQueries::timeOfOffset);
-        putQuery(SegmentCommand.GetEventFrom.class, Kind.BYTES, SegmentQueries::eventFrom);
-        putChange(SegmentCommand.UpdatePolicy.class, Kind.BYTES, this::updatePolicy);
+        register(SegmentCommand.Append.class, Kind.BYTES, appends::append);
+        register(SegmentCommand.AppendAt.class, Kind.BYTES, appends::appendAt);
+        register(SegmentCommand.SetupAppend.class, Kind.BYTES, appends::setUp);
+        register(SegmentCommand.Read.class, Kind.BYTES, reads::read);
+        register(SegmentCommand.Truncate.class, Kind.BYTES, SegmentsMachine::truncate);
+        register(SegmentCommand.Skip.class, Kind.BYTES, this::skip);
+        register(SegmentCommand.SkipDamage.class, Kind.BYTES, state.damage()::skip);
+        register(SegmentCommand.Release.class, Kind.BYTES, this::release);
+        registerQuery(SegmentCommand.GetOffsetAtTime.class, Kind.BYTES, SegmentQueries::offsetAtTime);
+        registerQuery(SegmentCommand.GetTimeOfOffset.class, Kind.BYTES, SegmentQueries::timeOfOffset);
+        registerQuery(SegmentCommand.GetEventBoundary.class, Kind.BYTES, SegmentQueries::eventBoundary);
+        registerMutation(SegmentCommand.UpdatePolicy.class, Kind.BYTES, this::updatePolicy);
 
-        put(SegmentCommand.OnTable.class, Kind.TABLE, tables::execute);
-        put(SegmentCommand.DeleteTable.class, Kind.TABLE, tables::delete);
+        register(SegmentCommand.TableOperation.class, Kind.TABLE, tables::execute);
+        register(SegmentCommand.DeleteTable.class, Kind.TABLE, tables::delete);
 
-        putQuery(SegmentCommand.GetInfo.class, Kind.ANY, (segment, get) -> SegmentQueries.info(segment));
-        putQuery(
+        registerQuery(SegmentCommand.GetInfo.class, Kind.ANY, (segment, get) -> SegmentQueries.info(segment));
+        registerQuery(
                 SegmentCommand.GetAttribute.class,
                 Kind.ANY,
                 (segment, get) -> new SegmentReply.Attribute(segment.attribute(get.attribute())));
-        putChange(SegmentCommand.UpdateAttribute.class, Kind.ANY, SegmentsMachine::updateAttribute);
-        putChange(SegmentCommand.Seal.class, Kind.ANY, this::seal);
-        put(SegmentCommand.Delete.class, Kind.ANY, (segment, delete, replyTo, turn) -> {
+        registerMutation(SegmentCommand.UpdateAttribute.class, Kind.ANY, SegmentsMachine::updateAttribute);
+        registerMutation(SegmentCommand.Seal.class, Kind.ANY, this::seal);
+        register(SegmentCommand.Delete.class, Kind.ANY, (segment, delete, replyTo, turn) -> {
             delete(segment, turn);
             turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
         });
 
         commands.put(SegmentCommand.Disconnected.class, (disconnected, replyTo, turn) -> {
             disconnect(disconnected.connection(), turn);
-            turn.executeAfterDeferred(new OwnCommand.Forget(disconnected.connection()));
+            turn.executeAfterDeferred(new InternalSegmentCommand.CleanUpConnection(disconnected.connection()));
         });
         commands.put(
                 SegmentCommand.ListDamage.class,
@@ -156,23 +159,25 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
                 tiering != null
                         ? tiering::verify
                         : (verify, replyTo, turn) -> replyTo.lost("no long-term storage is configured"));
-        commands.put(OwnCommand.Forget.class, (forget, replyTo, turn) -> disconnect(forget.connection(), turn));
-        commands.put(OwnCommand.StorageAnswered.class, (answered, replyTo, turn) -> {
+        commands.put(
+                InternalSegmentCommand.CleanUpConnection.class,
+                (cleanUp, replyTo, turn) -> disconnect(cleanUp.connection(), turn));
+        commands.put(InternalSegmentCommand.StorageCompleted.class, (completed, replyTo, turn) -> {
             if (tiering != null) {
                 turn.mustSucceed();
-                tiering.answered(turn);
+                tiering.processCompletions(turn);
             }
         });
-        commands.put(OwnCommand.FrameLoaded.class, (loaded, replyTo, turn) -> {
+        commands.put(InternalSegmentCommand.FrameLoaded.class, (loaded, replyTo, turn) -> {
             if (tiering != null) {
                 turn.mustSucceed();
-                tiering.loaded(loaded.frame(), turn);
+                tiering.onFrameLoaded(loaded.frame(), turn);
             }
         });
-        commands.put(OwnCommand.LoadSegment.class, (load, replyTo, turn) -> state.find(load.number()));
-        commands.put(OwnCommand.StorageTask.class, (task, replyTo, turn) -> task.task()
+        commands.put(InternalSegmentCommand.LoadSegment.class, (load, replyTo, turn) -> state.find(load.number()));
+        commands.put(InternalSegmentCommand.StorageTask.class, (task, replyTo, turn) -> task.task()
                 .accept(turn));
-        commands.put(OwnCommand.Review.class, this::review);
+        commands.put(InternalSegmentCommand.ScanSegments.class, this::scanSegments);
         commands.check();
     }
 
@@ -193,7 +198,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
                 Turn<SegmentCommand, SegmentReply> turn);
     }
 
-    private <C extends SegmentCommand> void put(Class<C> type, Kind kind, SegmentHandler<C> handler) {
+    private <C extends SegmentCommand> void register(Class<C> type, Kind kind, SegmentHandler<C> handler) {
         commands.put(type, (command, replyTo, turn) -> {
             Segment segment = state.find(command.segment());
             if (segment == null) {
@@ -201,27 +206,27 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             } else if (kind == Kind.ANY || (kind == Kind.TABLE) == (segment.table != null)) {
                 handler.execute(segment, command, replyTo, turn);
             } else {
-                String refusal =
+                String rejection =
                         "segment " + segment.name + (segment.table == null ? " is not a table" : " is a table");
-                turn.replyAfter(segment.changedIn, replyTo, new SegmentReply.BadArgument(refusal));
+                turn.replyAfter(segment.lastChangeFrame, replyTo, new SegmentReply.BadArgument(rejection));
             }
         });
     }
 
-    private <C extends SegmentCommand> void putQuery(
+    private <C extends SegmentCommand> void registerQuery(
             Class<C> type, Kind kind, BiFunction<Segment, C, SegmentReply> query) {
-        put(
+        register(
                 type,
                 kind,
                 (segment, command, replyTo, turn) ->
-                        turn.replyAfter(segment.changedIn, replyTo, query.apply(segment, command)));
+                        turn.replyAfter(segment.lastChangeFrame, replyTo, query.apply(segment, command)));
     }
 
     /** Registers a handler for a command that is rejected on sealed segments. */
-    private <C extends SegmentCommand> void putChange(Class<C> type, Kind kind, SegmentHandler<C> handler) {
-        put(type, kind, (segment, command, replyTo, turn) -> {
+    private <C extends SegmentCommand> void registerMutation(Class<C> type, Kind kind, SegmentHandler<C> handler) {
+        register(type, kind, (segment, command, replyTo, turn) -> {
             if (segment.sealed) {
-                turn.replyAfter(segment.changedIn, replyTo, new SegmentReply.Sealed(segment.name));
+                turn.replyAfter(segment.lastChangeFrame, replyTo, new SegmentReply.Sealed(segment.name));
             } else {
                 handler.execute(segment, command, replyTo, turn);
             }
@@ -230,7 +235,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
 
     private void disconnect(long connection, Turn<SegmentCommand, SegmentReply> turn) {
         if (tiering != null) {
-            tiering.reads().disconnect(connection);
+            tiering.fetcher().disconnect(connection);
         }
         for (Segment segment : connections.disconnect(connection)) {
             delete(segment, turn);
@@ -241,7 +246,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
      * Executes a read within another command's turn. If the read needs unloaded rows or fails, it is retried in a
      * separate turn, where a failure cannot affect other commands.
      */
-    private void executeOrLater(
+    private void executeOrDefer(
             SegmentCommand command, ReplyTo<? super SegmentReply> replyTo, Turn<SegmentCommand, SegmentReply> turn) {
         try {
             commands.execute(command, replyTo, turn);
@@ -251,55 +256,61 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     }
 
     /** Starts a scan of all segments that have any of the given marks. */
-    private void review(int marks, Turn<SegmentCommand, SegmentReply> turn) {
-        turn.executeLater(new OwnCommand.Review(1, marks, state.changed().last()), ReplyTo.none());
+    private void scanSegments(int marks, Turn<SegmentCommand, SegmentReply> turn) {
+        turn.executeLater(
+                new InternalSegmentCommand.ScanSegments(
+                        1, marks, state.dirtySegments().lastSequence()),
+                ReplyTo.none());
     }
 
-    private void review(
-            OwnCommand.Review review, ReplyTo<? super SegmentReply> replyTo, Turn<SegmentCommand, SegmentReply> turn) {
-        if (!state.changed().write(review.changes())) {
-            turn.executeLater(review, replyTo);
+    private void scanSegments(
+            InternalSegmentCommand.ScanSegments scan,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        if (!state.dirtySegments().write(scan.changes())) {
+            turn.executeLater(scan, replyTo);
             return;
         }
-        SegmentRows.Marked marked = state.rows().nextMarked(review.from(), review.marks());
+        SegmentRows.ScanResult marked = state.rows().nextMarked(scan.from(), scan.marks());
         Segment segment = marked.segment() == 0 ? null : state.find(marked.segment());
         if (segment == null) {
             // The segment may have been removed since it was marked.
-        } else if (review.marks() == SegmentRows.MEASURED) {
+        } else if (scan.marks() == SegmentRows.MEASURED) {
             loads.reportIfInherited(segment, turn);
-        } else if (segment.isTransient && (segment.attached == null || segment.attached.owner == null)) {
+        } else if (segment.isTransient && (segment.bindings == null || segment.bindings.owner == null)) {
             delete(segment, turn);
         } else if (tiering != null) {
-            tiering.found(segment, turn);
+            tiering.onSegmentScanned(segment, turn);
         }
-        if (tiering != null && review.marks() == Tiering.MARKS && (marked.next() == 0 || tiering.isFull())) {
-            tiering.reviewed(marked.next() == 0 ? 0 : Math.max(marked.segment(), review.from()));
+        if (tiering != null && scan.marks() == TieringManager.MARKS && (marked.next() == 0 || tiering.isFull())) {
+            tiering.finishScan(marked.next() == 0 ? 0 : Math.max(marked.segment(), scan.from()));
         } else if (marked.next() > 0) {
-            turn.executeLater(new OwnCommand.Review(marked.next(), review.marks(), review.changes()), replyTo);
+            turn.executeLater(
+                    new InternalSegmentCommand.ScanSegments(marked.next(), scan.marks(), scan.changes()), replyTo);
         }
     }
 
     /** Executes a workflow command unless it is stale. */
-    private void called(
-            SegmentCommand.Called called,
+    private void executeWorkflowCall(
+            SegmentCommand.WorkflowCall call,
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
-        CallStamp stamp = called.stamp();
-        int slot = Slots.of(called.segment());
+        CallStamp stamp = call.stamp();
+        int slot = Slots.of(call.segment());
         if (state.calls().isOutdated(slot, stamp)) {
             turn.replyConfirmed(replyTo, new SegmentReply.Outdated());
             return;
         }
-        if (replaces(called.command()) && state.calls().isAhead(slot, stamp)) {
-            merges.need(called.command());
+        if (supersedesEarlierCalls(call.command()) && state.calls().isAhead(slot, stamp)) {
+            merges.requireLoaded(call.command());
             new SegmentRecord.CallerProgress(slot, stamp.caller(), stamp.owner(), stamp.progress()).logTo(turn);
         }
         // Skip eviction here, so that the segments loaded before the record was logged stay in memory.
-        commands.execute(called.command(), replyTo, new ConfirmedTurn<>(turn));
+        commands.execute(call.command(), replyTo, new ConfirmedTurn<>(turn));
     }
 
     /** Returns whether a delayed earlier command from the same workflow could undo this one. */
-    private static boolean replaces(SegmentCommand command) {
+    private static boolean supersedesEarlierCalls(SegmentCommand command) {
         return command instanceof SegmentCommand.Delete
                 || command instanceof SegmentCommand.Merge
                 || command instanceof SegmentCommand.MergeBatch
@@ -312,7 +323,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
         new SegmentRecord.Seal(segment.id, turn.now()).logTo(turn);
-        loads.ended(segment);
+        loads.removeMeter(segment);
         reads.wake(segment, turn);
         turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
     }
@@ -323,7 +334,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
         new SegmentRecord.SetPolicy(segment.id, turn.now(), command.scaleType(), command.targetRate()).logTo(turn);
-        loads.policySet(segment, turn.now());
+        loads.onPolicyChanged(segment, turn.now());
         turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
     }
 
@@ -349,16 +360,16 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             SegmentCommand.CreateTransient command,
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
-        String refusal = connections.refusal();
-        if (refusal != null) {
-            turn.reply(replyTo, new SegmentReply.BadArgument(refusal));
+        String rejection = connections.rejectionReason();
+        if (rejection != null) {
+            turn.reply(replyTo, new SegmentReply.BadArgument(rejection));
             return;
         }
         String name = command.segment();
         if (create(new SegmentRecord.Create(state.nextId(), turn.now(), true, 0, 0, 0, name), null, replyTo, turn)) {
             Segment created = state.find(name);
             if (created != null) {
-                connections.own(created, command.connection());
+                connections.bindTransient(created, command.connection());
             }
         }
     }
@@ -368,7 +379,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             @Nullable UUID mirror,
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
-        if (!isFree(record.name(), state, replyTo, turn)) {
+        if (!checkNameAvailable(record.name(), state, replyTo, turn)) {
             return false;
         }
         record.logTo(turn);
@@ -377,14 +388,14 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         }
         Segment created = state.find(record.name());
         if (created != null) {
-            loads.policySet(created, turn.now());
+            loads.onPolicyChanged(created, turn.now());
         }
         turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
         return true;
     }
 
     /** Returns whether a segment with this name can be created. If not, sends the rejection. */
-    static boolean isFree(
+    static boolean checkNameAvailable(
             String name,
             SegmentsState state,
             ReplyTo<? super SegmentReply> replyTo,
@@ -410,10 +421,10 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
         UUID id = command.attribute();
-        if (id.getMostSignificantBits() == Segment.SERVER_KEPT) {
+        if (id.getMostSignificantBits() == Segment.RESERVED_ID_PREFIX) {
             turn.reply(replyTo, new SegmentReply.BadArgument("attribute " + id + " is reserved for the server"));
         } else if (segment.attribute(id) != command.expected()) {
-            turn.replyAfter(segment.changedIn, replyTo, new SegmentReply.AttributeUpdated(false));
+            turn.replyAfter(segment.lastChangeFrame, replyTo, new SegmentReply.AttributeUpdated(false));
         } else {
             new SegmentRecord.SetAttribute(
                             segment.id,
@@ -434,19 +445,19 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             Turn<SegmentCommand, SegmentReply> turn) {
         if (SegmentName.isTransactionSegment(segment.name)) {
             // A truncated segment cannot be merged, so the stream would retry the commit indefinitely.
-            String refusal = "segment " + segment.name + " cannot be truncated: abort its transaction instead";
-            turn.reply(replyTo, new SegmentReply.BadArgument(refusal));
+            String rejection = "segment " + segment.name + " cannot be truncated: abort its transaction instead";
+            turn.reply(replyTo, new SegmentReply.BadArgument(rejection));
             return;
         }
         long offset = command.offset();
         if (offset < segment.startOffset || offset > segment.length) {
-            turn.replyAfter(segment.changedIn, replyTo, new SegmentReply.Truncated(segment.startOffset));
+            turn.replyAfter(segment.lastChangeFrame, replyTo, new SegmentReply.Truncated(segment.startOffset));
             return;
         }
         if (offset > segment.startOffset) {
             new SegmentRecord.Truncate(segment.id, turn.now(), offset).logTo(turn);
         }
-        turn.replyAfter(segment.changedIn, replyTo, SegmentReply.Ok.INSTANCE);
+        turn.replyAfter(segment.lastChangeFrame, replyTo, SegmentReply.Ok.INSTANCE);
     }
 
     private void skip(
@@ -457,13 +468,13 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         if (command.mirror().equals(segment.mirror) && command.offset() > segment.startOffset) {
             if (command.offset() > segment.length && !segment.sealed) {
                 new SegmentRecord.Skip(segment.id, turn.now(), command.offset()).logTo(turn);
-                reads.refuseSkipped(segment, turn);
+                reads.rejectSkipped(segment, turn);
             } else {
                 long offset = Math.min(command.offset(), segment.length);
                 new SegmentRecord.Truncate(segment.id, turn.now(), offset).logTo(turn);
             }
         }
-        turn.replyAfter(segment.changedIn, replyTo, SegmentReply.Ok.INSTANCE);
+        turn.replyAfter(segment.lastChangeFrame, replyTo, SegmentReply.Ok.INSTANCE);
     }
 
     private void release(
@@ -474,18 +485,18 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         if (command.mirror().equals(segment.mirror)) {
             new SegmentRecord.SetMirror(segment.id, null).logTo(turn);
             // Load reports were ignored while the segment was mirrored.
-            loads.policySet(segment, turn.now());
+            loads.onPolicyChanged(segment, turn.now());
         }
-        turn.replyAfter(segment.changedIn, replyTo, SegmentReply.Ok.INSTANCE);
+        turn.replyAfter(segment.lastChangeFrame, replyTo, SegmentReply.Ok.INSTANCE);
     }
 
     private void delete(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
         new SegmentRecord.Delete(segment.id, turn.now()).logTo(turn);
-        loads.ended(segment);
+        loads.removeMeter(segment);
         if (tiering != null) {
-            tiering.ended(segment, turn);
+            tiering.onSegmentRemoved(segment, turn);
         }
-        reads.refuse(segment, turn);
+        reads.rejectAll(segment, turn);
         connections.detach(segment);
     }
 
@@ -495,13 +506,13 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     }
 
     @Override
-    public void need(int type, ByteBuf body) {
-        state.need(type, body);
+    public void checkRowsLoaded(int type, ByteBuf body) {
+        state.requireLoaded(type, body);
     }
 
     @Override
     public LayeredState rows() {
-        return state.keyed();
+        return state.rowStore();
     }
 
     @Override
@@ -511,18 +522,18 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
 
     @Override
     public boolean writeRows() {
-        return state.changed().writeMost();
+        return state.dirtySegments().prepareCheckpoint();
     }
 
     @Override
     public void snapshot(ByteBuf out) {
-        state.changed().writeAll();
-        Snapshot.write(state, out);
+        state.dirtySegments().writeAll();
+        SegmentsSnapshotFormat.write(state, out);
     }
 
     @Override
     public void restore(ByteBuf in) {
-        Snapshot.read(in, state);
+        SegmentsSnapshotFormat.read(in, state);
     }
 
     /**
@@ -531,18 +542,18 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
      */
     @Override
     public void recovered(Turn<SegmentCommand, SegmentReply> turn) {
-        loads.recovered(state, turn.now());
+        loads.onRecovered(state, turn.now());
         if (tiering != null) {
-            tiering.recovered(turn);
+            tiering.onRecovered(turn);
         }
-        review(SegmentRows.TRANSIENT, turn);
+        scanSegments(SegmentRows.TRANSIENT, turn);
     }
 
     @Override
     public void tick(Turn<SegmentCommand, SegmentReply> turn) {
-        state.trim(SEGMENTS_PER_TICK, turn.committedFrame());
+        state.trim(EVICTION_CHECKS_PER_TICK, turn.committedFrame());
         if (loads.tick(turn)) {
-            review(SegmentRows.MEASURED, turn);
+            scanSegments(SegmentRows.MEASURED, turn);
         }
         if (tiering != null) {
             tiering.tick(turn);
@@ -563,9 +574,9 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
 
     @Override
     public void lost(String reason) {
-        connections.lost(reason);
+        connections.onPartitionLost(reason);
         if (tiering != null) {
-            tiering.lost(reason);
+            tiering.onPartitionLost(reason);
         }
     }
 
@@ -574,8 +585,8 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     }
 
     /** Returns the number of segments in memory. */
-    public int hotSegments() {
-        return state.hotCount();
+    public int cachedSegmentCount() {
+        return state.cachedCount();
     }
 
     /**

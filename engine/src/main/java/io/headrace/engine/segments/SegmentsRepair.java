@@ -38,7 +38,7 @@ public final class SegmentsRepair {
         this.epoch = epoch;
         this.nowMillis = nowMillis;
         this.findings = findings;
-        state.changed().writeAll();
+        state.dirtySegments().writeAll();
     }
 
     /**
@@ -71,7 +71,7 @@ public final class SegmentsRepair {
      * Renames a segment that is absent from the stream metadata, so that a later segment with the same name does not
      * inherit its data.
      */
-    public void setAsideIf(long id, Predicate<String> isOrphan) {
+    public void renameIfOrphaned(long id, Predicate<String> isOrphan) {
         Segment segment = Objects.requireNonNull(state.find(id));
         if (segment.name.contains(ORPHAN_SUFFIX) || !isOrphan.test(segment.name)) {
             return;
@@ -93,7 +93,7 @@ public final class SegmentsRepair {
     public void discardLog(long id, Predicate<String> isStored) {
         Segment segment = Objects.requireNonNull(state.find(id));
         newestChangeMillis = Math.max(newestChangeMillis, segment.lastModifiedMillis);
-        Extents extents = segment.extents;
+        ExtentList extents = segment.extents;
         if (extents == null) {
             return;
         }
@@ -105,7 +105,7 @@ public final class SegmentsRepair {
             int last = first;
             while (last + 1 < extents.count()
                     && !extents.isInChunk(last + 1)
-                    && extents.end(last + 1, segment.length) - from <= Extents.MAX_CHUNK_BYTES) {
+                    && extents.end(last + 1, segment.length) - from <= ExtentList.MAX_CHUNK_BYTES) {
                 last++;
             }
             long to = extents.end(last, segment.length);
@@ -116,13 +116,13 @@ public final class SegmentsRepair {
         }
     }
 
-    private List<Integer> missingPieces(Extents extents, Predicate<String> isStored) {
+    private List<Integer> missingPieces(ExtentList extents, Predicate<String> isStored) {
         List<Integer> pieces = IntStream.range(0, extents.count())
                 .filter(extents::isInChunk)
                 .boxed()
                 .toList();
-        Chunks chunks = state.chunks();
-        chunks.rows().need(pieces.stream().map(extents::chunk).toList());
+        ChunkCatalog chunks = state.chunks();
+        chunks.rows().requireLoaded(pieces.stream().map(extents::chunk).toList());
         return pieces.stream()
                 .filter(piece -> {
                     Chunk chunk = Objects.requireNonNull(chunks.find(extents.chunk(piece)));
@@ -146,7 +146,7 @@ public final class SegmentsRepair {
         long knownLength = segment.length;
         while (segment.length < expected.minLength()) {
             Chunk absent = new Chunk(state.chunks().next(), epoch, (int)
-                    Math.min(expected.minLength() - segment.length, Extents.MAX_CHUNK_BYTES));
+                    Math.min(expected.minLength() - segment.length, ExtentList.MAX_CHUNK_BYTES));
             state.chunks().count(absent.number);
             state.chunks().rows().put(absent);
             state.extend(segment, absent);
@@ -164,7 +164,7 @@ public final class SegmentsRepair {
             state.repair(new SegmentRecord.Seal(segment.id, nowMillis));
         } else if (expected.sealing() == ExpectedSegment.Sealing.OPEN && segment.sealed && mayReopen) {
             segment.sealed = false;
-            state.changed().add(segment);
+            state.dirtySegments().add(segment);
             findings.accept(segment.name, "reopened: the segment is not sealed in the stream metadata");
         }
         state.trimAll();
@@ -209,7 +209,7 @@ public final class SegmentsRepair {
                 segment.name,
                 from,
                 to,
-                segment.times.eventFrom(to, segment.length),
+                segment.times.nextEventBoundary(to, segment.length),
                 isOrphan,
                 "lost in a rebuild: " + cause)));
         if (!isOrphan) {

@@ -23,28 +23,29 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentsState {
     /** Maximum overhead in bytes of a log extent, in memory and in the log, assuming one extent per frame. */
-    private static final int PIECE_BYTES = 256;
+    private static final int PIECE_OVERHEAD_BYTES = 256;
 
-    private final TypeTable<SegmentRecord, Change<SegmentRecord>> changes = new TypeTable<>(SegmentRecord.class);
-    private final FrameUse frames = new FrameUse();
-    private final LayeredState keyed = new LayeredState();
+    private final TypeTable<SegmentRecord, RecordHandler<SegmentRecord>> handlers =
+            new TypeTable<>(SegmentRecord.class);
+    private final FrameUsageTracker frames = new FrameUsageTracker();
+    private final LayeredState rowStore = new LayeredState();
     private final CallOrder calls = new CallOrder();
-    private final Chunks chunks = new Chunks(this, new ChunkRows(keyed));
-    private final SegmentRows rows = new SegmentRows(keyed);
+    private final ChunkCatalog chunks = new ChunkCatalog(this, new ChunkRows(rowStore));
+    private final SegmentRows rows = new SegmentRows(rowStore);
     private final DamageTable damage = new DamageTable();
-    private final HotSegments hot;
+    private final SegmentCache cache;
 
     /**
      * Segment names that the current command has found missing or has removed. Once a command has logged a record,
      * repeated lookups must succeed without waiting, even if the underlying rows have been evicted.
      */
-    private final Set<String> absent = new HashSet<>();
+    private final Set<String> absentNames = new HashSet<>();
 
     /**
      * Start offset of a split append whose final record, which carries the time, is not applied yet; -1 if there is
      * none.
      */
-    private long begun = -1;
+    private long splitAppendOffset = -1;
 
     private long nextId = 1;
     private long count;
@@ -55,11 +56,11 @@ public final class SegmentsState {
     /**
      * Creates an empty state.
      *
-     * @param hotBytes the cache size in bytes above which idle segments are evicted
+     * @param cacheBytes the cache size in bytes above which idle segments are evicted
      */
-    public SegmentsState(long hotBytes) {
-        this.hot = new HotSegments(rows, chunks, hotBytes);
-        addChanges();
+    public SegmentsState(long cacheBytes) {
+        this.cache = new SegmentCache(rows, chunks, cacheBytes);
+        registerHandlers();
     }
 
     /**
@@ -69,16 +70,16 @@ public final class SegmentsState {
      */
     @Nullable
     public Segment find(String name) {
-        Segment segment = hot.find(name);
+        Segment segment = cache.find(name);
         if (segment != null) {
             return segment;
         }
-        if (absent.contains(name)) {
+        if (absentNames.contains(name)) {
             return null;
         }
         long id = rows.find(name);
         if (id == 0) {
-            absent.add(name);
+            absentNames.add(name);
             return null;
         }
         return find(id);
@@ -86,11 +87,11 @@ public final class SegmentsState {
 
     @Nullable
     public Segment find(long id) {
-        Segment segment = hot.find(id);
+        Segment segment = cache.find(id);
         if (segment == null) {
             segment = rows.read(id);
             if (segment != null) {
-                hot.add(segment);
+                cache.add(segment);
             }
         }
         return segment;
@@ -98,12 +99,12 @@ public final class SegmentsState {
 
     /** Returns a cached segment, or null if it is not in memory or does not exist. */
     @Nullable
-    public Segment hot(long id) {
-        return hot.find(id);
+    public Segment findCached(long id) {
+        return cache.find(id);
     }
 
     /** Throws {@link NotInMemory} unless all names, including nonexistent ones, can be looked up without waiting. */
-    public void need(Collection<String> names) {
+    public void requireLoaded(Collection<String> names) {
         List<RowRead> missing = new ArrayList<>();
         for (String name : names) {
             try {
@@ -117,29 +118,29 @@ public final class SegmentsState {
         }
     }
 
-    /** Evicts segments if the cache is over capacity. See {@link HotSegments#trim}. */
+    /** Evicts segments if the cache is over capacity. See {@link SegmentCache#trim}. */
     void trim(int maxSegments, long committedFrame) {
-        absent.clear();
-        hot.trim(maxSegments, committedFrame);
+        absentNames.clear();
+        cache.trim(maxSegments, committedFrame);
     }
 
     /** Evicts segments during recovery, when all applied records are committed and no segment is in use. */
     void trimAll() {
-        absent.clear();
+        absentNames.clear();
         // Allow two passes, because the first may only clear a segment's access flag.
-        hot.trim(2 * hot.count(), Long.MAX_VALUE);
+        cache.trim(2 * cache.count(), Long.MAX_VALUE);
     }
 
     /** Returns the segments that are newer than their rows. */
-    public ChangedSegments changed() {
-        return hot.changed();
+    public DirtySegmentTracker dirtySegments() {
+        return cache.dirtySegments();
     }
 
     public SegmentRows rows() {
         return rows;
     }
 
-    FrameUse frames() {
+    FrameUsageTracker frames() {
         return frames;
     }
 
@@ -148,13 +149,13 @@ public final class SegmentsState {
     }
 
     /** Returns the approximate number of idle segments that fit in the cache. */
-    public int hotCapacity() {
-        return hot.capacity();
+    public int cacheCapacity() {
+        return cache.capacity();
     }
 
     /** Returns the number of segments in memory. */
-    int hotCount() {
-        return hot.count();
+    int cachedCount() {
+        return cache.count();
     }
 
     /** Returns the total number of readable bytes. */
@@ -168,8 +169,8 @@ public final class SegmentsState {
     }
 
     /** Returns all rows: segments, chunks, table entries, and attributes and pieces that are not stored inline. */
-    LayeredState keyed() {
-        return keyed;
+    LayeredState rowStore() {
+        return rowStore;
     }
 
     /** Returns the progress of workflow calls. */
@@ -178,7 +179,7 @@ public final class SegmentsState {
     }
 
     /** Returns the metadata of the chunks in long-term storage. */
-    public Chunks chunks() {
+    public ChunkCatalog chunks() {
         return chunks;
     }
 
@@ -193,13 +194,13 @@ public final class SegmentsState {
     }
 
     /** Returns the backlog size that limits apply to: {@link #logBytes} plus 256 bytes per piece. */
-    public long countedLogBytes() {
-        return logBytes + countedPieces();
+    public long backlogBytes() {
+        return logBytes + pieceOverheadBytes();
     }
 
     /** Returns the total overhead of the log extents in bytes, excluding their data. */
-    public long countedPieces() {
-        return PIECE_BYTES * frames.extents();
+    public long pieceOverheadBytes() {
+        return PIECE_OVERHEAD_BYTES * frames.extents();
     }
 
     /** Returns the bytes appended to all segments since this owner started recovery, as a measure of log growth. */
@@ -207,12 +208,12 @@ public final class SegmentsState {
         return appendedBytes;
     }
 
-    void logBytesChanged(long by) {
-        logBytes += by;
+    void adjustLogBytes(long delta) {
+        logBytes += delta;
     }
 
     /** Decrements the extent count of {@code frame}. */
-    void frameUnused(long frame) {
+    void releaseFrame(long frame) {
         frames.remove(frame);
     }
 
@@ -222,18 +223,18 @@ public final class SegmentsState {
 
     /**
      * Throws {@link NotInMemory} unless the rows of the segments that a record changes are in memory. See
-     * {@link io.headrace.engine.partition.StateMachine#need}.
+     * {@link io.headrace.engine.partition.StateMachine#checkRowsLoaded}.
      */
-    public void need(int type, ByteBuf body) {
+    public void requireLoaded(int type, ByteBuf body) {
         List<RowRead> missing = new ArrayList<>();
         if (hasData(type)) {
             DataRecord.readVersion(type, body);
-            need(body.readLong(), missing);
+            requireLoaded(body.readLong(), missing);
         } else {
             SegmentRecord record = SegmentRecord.CODEC.read(type, body);
-            need(record.segment(), missing);
+            requireLoaded(record.segment(), missing);
             if (record instanceof SegmentRecord.Merge merge) {
-                need(merge.source(), missing);
+                requireLoaded(merge.source(), missing);
             }
         }
         if (!missing.isEmpty()) {
@@ -250,10 +251,10 @@ public final class SegmentsState {
     }
 
     /** @param id the segment ID; ignored if 0 or not created yet */
-    private void need(long id, List<RowRead> missing) {
-        if (id > 0 && id < nextId && hot.find(id) == null) {
+    private void requireLoaded(long id, List<RowRead> missing) {
+        if (id > 0 && id < nextId && cache.find(id) == null) {
             try {
-                rows.need(id);
+                rows.requireLoaded(id);
             } catch (NotInMemory e) {
                 missing.addAll(e.reads());
             }
@@ -263,7 +264,7 @@ public final class SegmentsState {
     void apply(int type, ByteBuf body, long frame, int offset) {
         if (!hasData(type)) {
             SegmentRecord record = SegmentRecord.CODEC.read(type, body);
-            changes.get(record).apply(record, frame);
+            handlers.get(record).apply(record, frame);
             return;
         }
         int start = body.readerIndex();
@@ -271,21 +272,21 @@ public final class SegmentsState {
         switch (type) {
             case DataRecord.APPEND -> {
                 DataRecord.Append append = DataRecord.Append.read(body);
-                Segment segment = changing(append.segment(), frame);
-                long from = begun < 0 ? segment.length : begun;
-                begun = -1;
+                Segment segment = getForUpdate(append.segment(), frame);
+                long from = splitAppendOffset < 0 ? segment.length : splitAppendOffset;
+                splitAppendOffset = -1;
                 append(segment, body.readableBytes(), frame, offset + body.readerIndex() - start);
                 if (segment.length > from) {
                     segment.times.add(from, append.time());
                 }
-                segment.attributes.put(append.writerHigh(), append.writerLow(), append.eventNumber(), keyed);
+                segment.attributes.put(append.writerHigh(), append.writerLow(), append.eventNumber(), rowStore);
                 segment.eventCount += append.eventCount();
                 segment.lastModifiedMillis = append.time();
             }
             case DataRecord.APPEND_PART -> {
                 DataRecord.AppendPart part = DataRecord.AppendPart.read(body);
-                Segment segment = changing(part.segment(), frame);
-                begun = begun < 0 ? segment.length : begun;
+                Segment segment = getForUpdate(part.segment(), frame);
+                splitAppendOffset = splitAppendOffset < 0 ? segment.length : splitAppendOffset;
                 append(segment, body.readableBytes(), frame, offset + body.readerIndex() - start);
             }
             default -> changeTable(type, body, frame);
@@ -294,35 +295,35 @@ public final class SegmentsState {
 
     /** Applies logged records of one type. */
     @FunctionalInterface
-    interface Change<R> {
+    interface RecordHandler<R> {
         void apply(R record, long frame);
     }
 
     /** Registers the handler for a record type. */
-    public <R extends SegmentRecord> void add(Class<R> type, Change<R> change) {
-        changes.put(type, (record, frame) -> change.apply(type.cast(record), frame));
+    public <R extends SegmentRecord> void add(Class<R> type, RecordHandler<R> handler) {
+        handlers.put(type, (record, frame) -> handler.apply(type.cast(record), frame));
     }
 
-    private void addChanges() {
+    private void registerHandlers() {
         add(SegmentRecord.Create.class, this::create);
         add(SegmentRecord.CreateTable.class, this::createTable);
         add(SegmentRecord.Seal.class, (seal, frame) -> {
-            Segment segment = changing(seal.segment(), frame);
+            Segment segment = getForUpdate(seal.segment(), frame);
             segment.sealed = true;
             segment.lastModifiedMillis = seal.time();
         });
         add(SegmentRecord.Truncate.class, this::truncate);
-        add(SegmentRecord.Delete.class, (delete, frame) -> delete(changing(delete.segment(), frame), frame));
+        add(SegmentRecord.Delete.class, (delete, frame) -> delete(getForUpdate(delete.segment(), frame), frame));
         add(SegmentRecord.Merge.class, this::merge);
-        add(SegmentRecord.SetAttribute.class, (set, frame) -> changing(set.segment(), frame)
+        add(SegmentRecord.SetAttribute.class, (set, frame) -> getForUpdate(set.segment(), frame)
                 .attributes
-                .put(set.idHigh(), set.idLow(), set.value(), keyed));
+                .put(set.idHigh(), set.idLow(), set.value(), rowStore));
         add(SegmentRecord.SetPolicy.class, (set, frame) -> {
-            Segment segment = changing(set.segment(), frame);
+            Segment segment = getForUpdate(set.segment(), frame);
             segment.scaleType = set.scaleType();
             segment.targetRate = set.targetRate();
         });
-        add(SegmentRecord.SetMirror.class, (set, frame) -> changing(set.segment(), frame).mirror = set.mirror());
+        add(SegmentRecord.SetMirror.class, (set, frame) -> getForUpdate(set.segment(), frame).mirror = set.mirror());
         add(SegmentRecord.Skip.class, this::skip);
         add(
                 SegmentRecord.CallerProgress.class,
@@ -331,8 +332,8 @@ public final class SegmentsState {
         add(
                 TierRecord.DamageCleared.class,
                 (cleared, frame) -> damage.remove(cleared.segmentId(), cleared.from(), cleared.to()));
-        chunks.addChanges();
-        changes.check();
+        chunks.registerHandlers();
+        handlers.check();
     }
 
     private void create(SegmentRecord.Create record, long frame) {
@@ -340,21 +341,21 @@ public final class SegmentsState {
                 record.segment(), record.name(), record.isTransient(), record.time(), record.rolloverBytes());
         segment.scaleType = record.scaleType();
         segment.targetRate = record.targetRate();
-        segment.changedIn = frame;
+        segment.lastChangeFrame = frame;
         nextId = record.segment() + 1;
         add(segment);
     }
 
     private void createTable(SegmentRecord.CreateTable record, long frame) {
         Segment segment = new Segment(record.segment(), record.name(), false, record.time(), record.rolloverBytes());
-        segment.table = new Table(keyed, segment.id, record.keyLength());
-        segment.changedIn = frame;
+        segment.table = new Table(rowStore, segment.id, record.keyLength());
+        segment.lastChangeFrame = frame;
         nextId = record.segment() + 1;
         add(segment);
     }
 
     private void changeTable(int type, ByteBuf body, long frame) {
-        Segment segment = changing(body.readLong(), frame);
+        Segment segment = getForUpdate(body.readLong(), frame);
         Table table = segment.table;
         if (table == null) {
             throw new LogException(
@@ -367,7 +368,7 @@ public final class SegmentsState {
 
     private void append(Segment segment, int length, long frame, int position) {
         if (length > 0) {
-            segment.extentsToAdd().add(segment.length, frame, position);
+            segment.getOrCreateExtents().add(segment.length, frame, position);
             frames.add(frame);
             segment.length += length;
             segment.logBytes += length;
@@ -378,13 +379,13 @@ public final class SegmentsState {
     }
 
     private void truncate(SegmentRecord.Truncate record, long frame) {
-        Segment segment = changing(record.segment(), frame);
+        Segment segment = getForUpdate(record.segment(), frame);
         dropBelow(segment, record.offset(), frame);
         segment.lastModifiedMillis = record.time();
     }
 
     private void skip(SegmentRecord.Skip record, long frame) {
-        Segment segment = changing(record.segment(), frame);
+        Segment segment = getForUpdate(record.segment(), frame);
         dropBelow(segment, segment.length, frame);
         segment.startOffset = record.offset();
         segment.length = record.offset();
@@ -398,10 +399,10 @@ public final class SegmentsState {
 
     private void merge(SegmentRecord.Merge record, long frame) {
         find(record.source());
-        Segment target = changing(record.segment(), frame);
-        Segment source = changing(record.source(), frame);
+        Segment target = getForUpdate(record.segment(), frame);
+        Segment source = getForUpdate(record.source(), frame);
         if (source.extents != null && source.extents.count() > 0) {
-            target.extentsToAdd().addAll(source.extents, target.length);
+            target.getOrCreateExtents().addAll(source.extents, target.length);
             target.times.add(target.length, record.time());
             target.length += source.length;
             target.logBytes += source.logBytes;
@@ -409,7 +410,7 @@ public final class SegmentsState {
             // Most transactions are merged before any of their data is flushed, so avoid scanning all open chunks for
             // them.
             if (source.logBytes < source.length - source.startOffset) {
-                chunks.merged(source, target);
+                chunks.onSegmentMerged(source, target);
             }
         }
         remove(source);
@@ -418,21 +419,21 @@ public final class SegmentsState {
     private void dropBelow(Segment segment, long offset, long frame) {
         if (segment.extents != null) {
             Set<Long> unused = new TreeSet<>();
-            segment.extents.dropBelow(offset, segment.length, new Extents.Dropped() {
+            segment.extents.dropBelow(offset, segment.length, new ExtentList.DropListener() {
                 @Override
-                public void inLog(long dropped, long length) {
+                public void onLogExtent(long dropped, long length) {
                     frames.remove(dropped);
                     segment.logBytes -= length;
                     logBytes -= length;
                 }
 
                 @Override
-                public void inChunk(long chunk) {
+                public void onChunkPiece(long chunk) {
                     unused.add(chunk);
                 }
             });
             segment.extents.removeChunks(unused);
-            chunks.unused(unused, frame);
+            chunks.markUnused(unused, frame);
             if (segment.extents.count() == 0) {
                 segment.extents = null;
             }
@@ -443,44 +444,44 @@ public final class SegmentsState {
         segment.startOffset = offset;
     }
 
-    private Segment changing(long id, long frame) {
+    private Segment getForUpdate(long id, long frame) {
         Segment segment = find(id);
         if (segment == null) {
             throw new LogException(
                     LogException.Kind.CORRUPT,
                     "frame " + frame + " modifies segment ID " + id + ", which does not exist");
         }
-        segment.changedIn = frame;
-        hot.change(segment);
+        segment.lastChangeFrame = frame;
+        cache.markDirty(segment);
         return segment;
     }
 
     /** Applies a record without logging it. This and the next two methods are used only by {@link SegmentsRepair}. */
     void repair(SegmentRecord record) {
-        changes.get(record).apply(record, 0);
+        handlers.get(record).apply(record, 0);
     }
 
     void rename(Segment segment, String name) {
-        hot.remove(segment);
+        cache.remove(segment);
         rows.removeName(segment);
         segment.name = name;
-        hot.add(segment);
-        hot.change(segment);
+        cache.add(segment);
+        cache.markDirty(segment);
     }
 
     /** Appends an entire chunk to a segment. */
     void extend(Segment segment, Chunk chunk) {
-        segment.extentsToAdd().addInChunk(segment.length, chunk.number, 0);
+        segment.getOrCreateExtents().addInChunk(segment.length, chunk.number, 0);
         segment.times.add(segment.length, segment.lastModifiedMillis);
         segment.length += chunk.length;
         bytes += chunk.length;
-        hot.change(segment);
+        cache.markDirty(segment);
     }
 
     private void add(Segment segment) {
-        absent.remove(segment.name);
-        hot.add(segment);
-        hot.change(segment);
+        absentNames.remove(segment.name);
+        cache.add(segment);
+        cache.markDirty(segment);
         count++;
     }
 
@@ -488,11 +489,11 @@ public final class SegmentsState {
         if (segment.table != null) {
             segment.table.drop();
         }
-        chunks.ended(segment);
+        chunks.onSegmentRemoved(segment);
         damage.remove(segment.id, 0, Long.MAX_VALUE);
         rows.remove(segment);
-        hot.remove(segment);
-        absent.add(segment.name);
+        cache.remove(segment);
+        absentNames.add(segment.name);
         count--;
     }
 

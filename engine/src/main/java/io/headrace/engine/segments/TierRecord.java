@@ -27,7 +27,7 @@ public sealed interface TierRecord extends SegmentRecord {
 
     /** Marks an abandoned chunk, which may or may not exist in storage, for deletion. */
     @TypeId(33)
-    record ChunkGivenUp(long chunk, long epoch) implements TierRecord {}
+    record ChunkAbandoned(long chunk, long epoch) implements TierRecord {}
 
     /** Records that a chunk was deleted from storage. */
     @TypeId(34)
@@ -35,8 +35,8 @@ public sealed interface TierRecord extends SegmentRecord {
 
     /** Records the intent to join a segment's chunks into a new chunk. The join may consume its sources. */
     @TypeId(35)
-    record JoinBegun(long segment, long chunk, long epoch, List<Source> sources) implements TierRecord {
-        public JoinBegun {
+    record JoinStarted(long segment, long chunk, long epoch, List<Source> sources) implements TierRecord {
+        public JoinStarted {
             sources = List.copyOf(sources);
         }
     }

@@ -31,21 +31,21 @@ final class TimeIndex {
     private static final long DAY = 24 * HOUR;
 
     /** Minimum entry count that triggers downsampling. */
-    private static final int UNTHINNED_ENTRIES = 128;
+    private static final int DOWNSAMPLE_THRESHOLD = 128;
 
     /**
-     * Downsampling may leave gaps of this many bytes, or of the total size divided by {@link #NEAR_PART} if that is
+     * Downsampling may leave gaps of this many bytes, or of the total size divided by {@link #GAP_DIVISOR} if that is
      * larger.
      */
-    private static final long NEAR_BYTES = 16L << 20;
+    private static final long BASE_GAP_BYTES = 16L << 20;
 
     /**
      * Entry spacing in bytes within one second. Limits the intact data that readers lose when they skip a damaged
      * range.
      */
-    private static final long ENTRY_BYTES = 1 << 20;
+    private static final long ENTRY_INTERVAL_BYTES = 1 << 20;
 
-    private static final int NEAR_PART = 512;
+    private static final int GAP_DIVISOR = 512;
 
     private static final long[] NONE = {};
 
@@ -82,10 +82,10 @@ final class TimeIndex {
      */
     void add(long offset, long millis) {
         long second = Math.max(millis / 1000, count == 0 ? 0 : last(count - 1));
-        if (count == 0 || second > last(count - 1) || offset - offset(count - 1) >= ENTRY_BYTES) {
+        if (count == 0 || second > last(count - 1) || offset - offset(count - 1) >= ENTRY_INTERVAL_BYTES) {
             add(offset, second, second);
-            if (count >= UNTHINNED_ENTRIES && Integer.bitCount(count) == 1) {
-                thinOut(second);
+            if (count >= DOWNSAMPLE_THRESHOLD && Integer.bitCount(count) == 1) {
+                downsample(second);
             }
         }
     }
@@ -98,13 +98,13 @@ final class TimeIndex {
         set(count++, offset, first, last);
     }
 
-    private void thinOut(long now) {
+    private void downsample(long now) {
         int kept = 1;
-        long near = Math.max(NEAR_BYTES, (offset(count - 1) - offset(0)) / NEAR_PART);
+        long maxGap = Math.max(BASE_GAP_BYTES, (offset(count - 1) - offset(0)) / GAP_DIVISOR);
         for (int i = 1; i < count; i++) {
-            long unit = unit(now - first(i));
-            boolean isNear = i + 1 == count || offset(i + 1) - offset(kept - 1) <= near;
-            if (isNear && first(i) / unit == first(kept - 1) / unit) {
+            long resolution = resolution(now - first(i));
+            boolean isNear = i + 1 == count || offset(i + 1) - offset(kept - 1) <= maxGap;
+            if (isNear && first(i) / resolution == first(kept - 1) / resolution) {
                 set(kept - 1, offset(kept - 1), first(kept - 1), last(i));
             } else {
                 set(kept++, offset(i), first(i), last(i));
@@ -117,7 +117,7 @@ final class TimeIndex {
      * Returns the resolution in seconds for data that is {@code age} seconds old. Each resolution is a multiple of the
      * next finer one.
      */
-    private static long unit(long age) {
+    private static long resolution(long age) {
         if (age < MINUTE) {
             return 1;
         } else if (age < HOUR) {
@@ -130,13 +130,13 @@ final class TimeIndex {
 
     /** Drops the entries for truncated data. */
     void dropBelow(long offset) {
-        int gone = 0;
-        while (gone + 1 < count && offset(gone + 1) <= offset) {
-            gone++;
+        int dropped = 0;
+        while (dropped + 1 < count && offset(dropped + 1) <= offset) {
+            dropped++;
         }
-        if (gone > 0) {
-            count -= gone;
-            System.arraycopy(packed, 2 * gone, packed, 0, 2 * count);
+        if (dropped > 0) {
+            count -= dropped;
+            System.arraycopy(packed, 2 * dropped, packed, 0, 2 * count);
         }
     }
 
@@ -177,7 +177,7 @@ final class TimeIndex {
     }
 
     /** Returns the first known event boundary at or after an offset, or {@code length} if none is known. */
-    long eventFrom(long offset, long length) {
+    long nextEventBoundary(long offset, long length) {
         int low = 0;
         int high = count;
         while (low < high) {

@@ -25,7 +25,7 @@ public interface ByteMap {
      *
      * @throws NotInMemory listing all missing rows, so that they can be loaded together
      */
-    void need(Collection<byte[]> keys, int length);
+    void requireLoaded(Collection<byte[]> keys, int length);
 
     /** Sets the value for a key, replacing any existing value. */
     void put(byte[] key, byte[] value);
@@ -44,7 +44,7 @@ public interface ByteMap {
     /**
      * Like {@link #scan(byte[])}, for callers that can resume in another turn.
      *
-     * @param maxRemoved the number of skipped tombstones at which the scan throws {@link LongWalk}
+     * @param maxRemoved the number of skipped tombstones at which the scan throws {@link ScanLimitReached}
      */
     ByteScan scan(byte[] from, int maxRemoved);
 }

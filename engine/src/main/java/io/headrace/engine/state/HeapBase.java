@@ -56,7 +56,7 @@ public final class HeapBase implements StateBase {
     }
 
     /** Serializes all rows. */
-    public void image(ByteBuf out) {
+    public void serialize(ByteBuf out) {
         Varint.write(out, maps.values().stream().filter(rows -> !rows.isEmpty()).count());
         long previous = 0;
         for (Map.Entry<Long, TreeMap<byte[], byte[]>> numbered : maps.entrySet()) {
@@ -73,7 +73,7 @@ public final class HeapBase implements StateBase {
         }
     }
 
-    /** Reads the output of {@link #image} and passes each row to the visitor. */
+    /** Reads the output of {@link #serialize} and passes each row to the visitor. */
     public static void read(ByteBuf in, Layer.Visitor visitor) {
         long number = 0;
         for (long left = Varint.read(in); left > 0; left--) {

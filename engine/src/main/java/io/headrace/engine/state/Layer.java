@@ -18,7 +18,7 @@ public final class Layer {
     static final byte[] REMOVED = new byte[0];
 
     /** Heap overhead per row: two arrays and a tree node. */
-    private static final int ROW_BYTES = 80;
+    private static final int ROW_OVERHEAD_BYTES = 80;
 
     private final TreeMap<Long, TreeMap<byte[], byte[]>> maps = new TreeMap<>();
     private final TreeSet<Long> dropped = new TreeSet<>();
@@ -72,14 +72,14 @@ public final class Layer {
             maps.put(map, rows);
         }
         byte[] before = rows.put(key, value);
-        bytes += before == null ? ROW_BYTES + key.length + value.length : value.length - before.length;
+        bytes += before == null ? ROW_OVERHEAD_BYTES + key.length + value.length : value.length - before.length;
     }
 
     void drop(long map) {
         TreeMap<byte[], byte[]> rows = maps.remove(map);
         if (rows != null) {
             for (Map.Entry<byte[], byte[]> row : rows.entrySet()) {
-                bytes -= ROW_BYTES + row.getKey().length + row.getValue().length;
+                bytes -= ROW_OVERHEAD_BYTES + row.getKey().length + row.getValue().length;
             }
         }
         dropped.add(map);

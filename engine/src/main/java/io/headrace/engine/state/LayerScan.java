@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** A scan over on-heap rows. */
 final class LayerScan implements ByteScan {
     private final Iterator<Map.Entry<byte[], byte[]>> rows;
-    private Map.@Nullable Entry<byte[], byte[]> present;
+    private Map.@Nullable Entry<byte[], byte[]> current;
 
     private LayerScan(Iterator<Map.Entry<byte[], byte[]>> rows) {
         this.rows = rows;
@@ -24,22 +24,22 @@ final class LayerScan implements ByteScan {
 
     @Override
     public boolean next() {
-        present = rows.hasNext() ? rows.next() : null;
-        return present != null;
+        current = rows.hasNext() ? rows.next() : null;
+        return current != null;
     }
 
     @Override
     public byte[] key() {
-        return present().getKey();
+        return current().getKey();
     }
 
     @Override
     public byte[] value() {
-        return present().getValue();
+        return current().getValue();
     }
 
-    private Map.Entry<byte[], byte[]> present() {
-        Map.Entry<byte[], byte[]> row = present;
+    private Map.Entry<byte[], byte[]> current() {
+        Map.Entry<byte[], byte[]> row = current;
         if (row == null) {
             throw new IllegalStateException("scan has no current entry");
         }

@@ -26,8 +26,8 @@ public final class LayeredState implements KeyedState {
     private long generation;
 
     /** Attaches the base. The state must not have one yet. */
-    public void attach(StateBase under) {
-        base = under;
+    public void attach(StateBase newBase) {
+        base = newBase;
     }
 
     @Override
@@ -56,7 +56,7 @@ public final class LayeredState implements KeyedState {
     }
 
     /**
-     * Freezes the newest layer for writing to the base. The caller must then call {@link #written} on success or
+     * Freezes the newest layer for writing to the base. The caller must then call {@link #markWritten} on success or
      * {@link #unfreeze} on failure.
      */
     public Layer freeze() {
@@ -70,7 +70,7 @@ public final class LayeredState implements KeyedState {
     }
 
     /** Discards the frozen layer after it has been written to the base. */
-    public void written() {
+    public void markWritten() {
         frozen = null;
         generation++;
     }
@@ -86,17 +86,17 @@ public final class LayeredState implements KeyedState {
     }
 
     /** Creates an empty container for the rows to be loaded for a command. */
-    public LoadedRows missing() {
+    public LoadedRows newLoadedRows() {
         return new LoadedRows(generation);
     }
 
     /** Sets the rows loaded for the command about to be executed. Pass null after execution. */
-    public void use(@Nullable LoadedRows rows) {
+    public void setLoadedRows(@Nullable LoadedRows rows) {
         LoadedRows current = rows != null && isCurrent(rows) ? rows : null;
         if (current != null) {
             // Rows shadowed by a layer stay shadowed until it is written, so a scan over tombstones need not retain
             // them.
-            current.removeIf((map, key) -> new LayeredMap(map).changed(key) != null);
+            current.removeIf((map, key) -> new LayeredMap(map).findChange(key) != null);
         }
         loaded = current;
     }
@@ -113,22 +113,22 @@ public final class LayeredState implements KeyedState {
 
     /** Returns the layers above the base, oldest first. Used by invariant checks. */
     public List<Layer> layers() {
-        Layer below = frozen;
-        return below == null ? List.of(newest) : List.of(below, newest);
+        Layer frozenLayer = frozen;
+        return frozenLayer == null ? List.of(newest) : List.of(frozenLayer, newest);
     }
 
     private byte @Nullable [] baseHead(long map, byte[] key, int length) {
         LoadedRows rows = loaded;
-        LoadedRows.Found found = rows == null ? null : rows.find(map, key, length);
+        LoadedRows.LoadedValue found = rows == null ? null : rows.find(map, key, length);
         return found == null ? base.head(map, key, length) : found.head();
     }
 
     private ByteScan baseScan(long map, byte[] from) {
-        LoadedRows.Part part = loadedPart(map, from);
+        LoadedRows.LoadedRange part = loadedPart(map, from);
         return part == null ? base.scan(map, from) : new LoadedScan(part);
     }
 
-    private LoadedRows.@Nullable Part loadedPart(long map, byte[] from) {
+    private LoadedRows.@Nullable LoadedRange loadedPart(long map, byte[] from) {
         LoadedRows rows = loaded;
         return rows == null ? null : rows.find(map, from);
     }
@@ -147,7 +147,7 @@ public final class LayeredState implements KeyedState {
 
         @Override
         public byte @Nullable [] head(byte[] key, int length) {
-            byte[] changed = changed(key);
+            byte[] changed = findChange(key);
             if (changed != null) {
                 return changed == Layer.REMOVED ? null : changed;
             }
@@ -158,24 +158,26 @@ public final class LayeredState implements KeyedState {
          * Returns the key's value or {@link Layer#REMOVED} from the newest layer that contains the key, or null if no
          * layer does.
          */
-        private byte @Nullable [] changed(byte[] key) {
-            byte[] changed = changed(newest, key);
-            Layer below = frozen;
-            return changed == null && below != null && !newest.hasDropped(number) ? changed(below, key) : changed;
+        private byte @Nullable [] findChange(byte[] key) {
+            byte[] changed = findChange(newest, key);
+            Layer frozenLayer = frozen;
+            return changed == null && frozenLayer != null && !newest.hasDropped(number)
+                    ? findChange(frozenLayer, key)
+                    : changed;
         }
 
-        private byte @Nullable [] changed(Layer layer, byte[] key) {
+        private byte @Nullable [] findChange(Layer layer, byte[] key) {
             NavigableMap<byte[], byte[]> rows = layer.rows(number);
             return rows == null ? null : rows.get(key);
         }
 
         private boolean isBaseHidden() {
-            Layer below = frozen;
-            return newest.hasDropped(number) || (below != null && below.hasDropped(number));
+            Layer frozenLayer = frozen;
+            return newest.hasDropped(number) || (frozenLayer != null && frozenLayer.hasDropped(number));
         }
 
         @Override
-        public void need(Collection<byte[]> keys, int length) {
+        public void requireLoaded(Collection<byte[]> keys, int length) {
             List<RowRead> missing = new ArrayList<>();
             for (byte[] key : keys) {
                 try {
@@ -203,9 +205,9 @@ public final class LayeredState implements KeyedState {
         public ByteScan scan(byte[] from, int maxRemoved) {
             List<ByteScan> sources = new ArrayList<>(3);
             sources.add(LayerScan.of(newest.rows(number), from));
-            Layer below = frozen;
-            if (below != null && !newest.hasDropped(number)) {
-                sources.add(LayerScan.of(below.rows(number), from));
+            Layer frozenLayer = frozen;
+            if (frozenLayer != null && !newest.hasDropped(number)) {
+                sources.add(LayerScan.of(frozenLayer.rows(number), from));
             }
             if (!isBaseHidden()) {
                 sources.add(baseScan(number, from));
@@ -216,27 +218,27 @@ public final class LayeredState implements KeyedState {
 
     /** Scans the loaded ranges in order, then continues in the base. */
     private final class LoadedScan implements ByteScan {
-        private LoadedRows.Part part;
+        private LoadedRows.LoadedRange part;
         private int index = -1;
         private @Nullable ByteScan rest;
 
-        LoadedScan(LoadedRows.Part part) {
+        LoadedScan(LoadedRows.LoadedRange part) {
             this.part = part;
         }
 
         @Override
         public boolean next() {
-            ByteScan behind = rest;
-            while (behind == null && ++index == part.rows().size()) {
-                behind = endPart();
+            ByteScan remainder = rest;
+            while (remainder == null && ++index == part.rows().size()) {
+                remainder = advancePart();
             }
-            return behind == null || behind.next();
+            return remainder == null || remainder.next();
         }
 
         /** Advances to the next loaded range. If there is none, opens and returns a scan of the base. */
-        private @Nullable ByteScan endPart() {
+        private @Nullable ByteScan advancePart() {
             byte[] from = part.next();
-            LoadedRows.Part following = from == null ? null : loadedPart(part.map(), from);
+            LoadedRows.LoadedRange following = from == null ? null : loadedPart(part.map(), from);
             if (following != null) {
                 part = following;
                 index = -1;
@@ -248,14 +250,14 @@ public final class LayeredState implements KeyedState {
 
         @Override
         public byte[] key() {
-            ByteScan behind = rest;
-            return behind == null ? part.rows().get(index).key() : behind.key();
+            ByteScan remainder = rest;
+            return remainder == null ? part.rows().get(index).key() : remainder.key();
         }
 
         @Override
         public byte[] value() {
-            ByteScan behind = rest;
-            return behind == null ? part.rows().get(index).value() : behind.value();
+            ByteScan remainder = rest;
+            return remainder == null ? part.rows().get(index).value() : remainder.value();
         }
 
         @Override

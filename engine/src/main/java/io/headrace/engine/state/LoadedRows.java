@@ -21,17 +21,17 @@ public final class LoadedRows {
     public static final int MAX_RANGE_ROWS = 1024;
 
     /** Maximum number of times the row limit is doubled for subsequent ranges. */
-    private static final int DOUBLINGS = 4;
+    private static final int MAX_DOUBLINGS = 4;
 
     /** A loaded range ends once it reaches this many bytes. */
     public static final int MAX_RANGE_BYTES = 2 << 20;
 
     /** A loaded value, or the requested prefix of it. */
-    static final class Found {
+    static final class LoadedValue {
         private final byte @Nullable [] head;
         private final int length;
 
-        private Found(byte @Nullable [] head, int length) {
+        private LoadedValue(byte @Nullable [] head, int length) {
             this.head = head;
             this.length = length;
         }
@@ -43,12 +43,12 @@ public final class LoadedRows {
     }
 
     /** A range of consecutive rows loaded for a scan. */
-    static final class Part {
+    static final class LoadedRange {
         private final RowRead.Range read;
         private final ArrayList<StoredRow> rows;
         private final byte @Nullable [] next;
 
-        private Part(RowRead.Range read, List<StoredRow> rows, byte @Nullable [] next) {
+        private LoadedRange(RowRead.Range read, List<StoredRow> rows, byte @Nullable [] next) {
             this.read = read;
             this.rows = new ArrayList<>(rows);
             this.next = next;
@@ -68,8 +68,8 @@ public final class LoadedRows {
         }
     }
 
-    private final Map<Long, Map<byte[], Found>> keys = new TreeMap<>();
-    private final Map<Long, Map<byte[], Part>> parts = new TreeMap<>();
+    private final Map<Long, Map<byte[], LoadedValue>> keys = new TreeMap<>();
+    private final Map<Long, Map<byte[], LoadedRange>> parts = new TreeMap<>();
     private final long generation;
     private int count;
 
@@ -79,7 +79,7 @@ public final class LoadedRows {
 
     /** Adds a key's value or value prefix; null means that the key is absent. */
     public void add(RowRead.Key read, byte @Nullable [] head) {
-        of(read.map(), keys).put(read.key(), new Found(head, read.length()));
+        of(read.map(), keys).put(read.key(), new LoadedValue(head, read.length()));
         count++;
     }
 
@@ -95,7 +95,7 @@ public final class LoadedRows {
             byte[] last = rows.get(rows.size() - 1).key();
             next = Arrays.copyOf(last, last.length + 1);
         }
-        of(read.map(), parts).put(read.key(), new Part(read, rows, next));
+        of(read.map(), parts).put(read.key(), new LoadedRange(read, rows, next));
         count += rows.size();
     }
 
@@ -104,11 +104,11 @@ public final class LoadedRows {
     }
 
     /** Removes rows that match by map and key from the loaded ranges, preserving each range's resume position. */
-    void removeIf(BiPredicate<Long, byte[]> isUseless) {
-        for (Map<byte[], Part> ofMap : parts.values()) {
-            for (Part part : ofMap.values()) {
+    void removeIf(BiPredicate<Long, byte[]> filter) {
+        for (Map<byte[], LoadedRange> byKey : parts.values()) {
+            for (LoadedRange part : byKey.values()) {
                 count -= part.rows.size();
-                part.rows.removeIf(row -> isUseless.test(part.map(), row.key()));
+                part.rows.removeIf(row -> filter.test(part.map(), row.key()));
                 part.rows.trimToSize();
                 count += part.rows.size();
             }
@@ -120,8 +120,8 @@ public final class LoadedRows {
      * needs many ranges is skipping tombstones and rescans all ranges after every load.
      */
     public int nextRangeRows(long map) {
-        Map<byte[], Part> ofMap = parts.get(map);
-        return MAX_RANGE_ROWS << Math.min(DOUBLINGS, ofMap == null ? 0 : ofMap.size());
+        Map<byte[], LoadedRange> byKey = parts.get(map);
+        return MAX_RANGE_ROWS << Math.min(MAX_DOUBLINGS, byKey == null ? 0 : byKey.size());
     }
 
     /** Returns the number of loaded rows. */
@@ -138,16 +138,16 @@ public final class LoadedRows {
      * requested.
      */
     @Nullable
-    Found find(long map, byte[] key, int length) {
-        Map<byte[], Found> ofMap = keys.get(map);
-        Found found = ofMap == null ? null : ofMap.get(key);
+    LoadedValue find(long map, byte[] key, int length) {
+        Map<byte[], LoadedValue> byKey = keys.get(map);
+        LoadedValue found = byKey == null ? null : byKey.get(key);
         return found == null || found.length < length ? null : found;
     }
 
     /** Returns the loaded range that starts exactly at {@code from}, or null if there is none. */
     @Nullable
-    Part find(long map, byte[] from) {
-        Map<byte[], Part> ofMap = parts.get(map);
-        return ofMap == null ? null : ofMap.get(from);
+    LoadedRange find(long map, byte[] from) {
+        Map<byte[], LoadedRange> byKey = parts.get(map);
+        return byKey == null ? null : byKey.get(from);
     }
 }

@@ -9,19 +9,19 @@ final class MergedScan implements ByteScan {
     /** Ordered newest first, so that the base, whose rows may not be in memory, comes last. */
     private final List<ByteScan> sources;
 
-    private final boolean[] ended;
-    private final boolean[] behind;
+    private final boolean[] exhausted;
+    private final boolean[] consumed;
     private final int maxRemoved;
     private int removed;
-    private int present = -1;
+    private int current = -1;
 
-    /** @param maxRemoved the number of skipped tombstones at which the scan throws {@link LongWalk} */
+    /** @param maxRemoved the number of skipped tombstones at which the scan throws {@link ScanLimitReached} */
     MergedScan(List<ByteScan> sources, int maxRemoved) {
         this.sources = sources;
         this.maxRemoved = maxRemoved;
-        this.ended = new boolean[sources.size()];
-        this.behind = new boolean[sources.size()];
-        Arrays.fill(behind, true);
+        this.exhausted = new boolean[sources.size()];
+        this.consumed = new boolean[sources.size()];
+        Arrays.fill(consumed, true);
     }
 
     @Override
@@ -31,7 +31,7 @@ final class MergedScan implements ByteScan {
                 return true;
             }
             if (++removed == maxRemoved) {
-                throw new LongWalk(key());
+                throw new ScanLimitReached(key());
             }
         }
         return false;
@@ -39,37 +39,37 @@ final class MergedScan implements ByteScan {
 
     /** Advances to the next row, including tombstones. Returns false if there is none. */
     private boolean step() {
-        present = -1;
-        catchUp();
-        for (int i = 0; i < ended.length; i++) {
-            if (!ended[i]) {
-                int order = present < 0 ? -1 : Arrays.compareUnsigned(key(i), key(present));
+        current = -1;
+        advanceConsumed();
+        for (int i = 0; i < exhausted.length; i++) {
+            if (!exhausted[i]) {
+                int order = current < 0 ? -1 : Arrays.compareUnsigned(key(i), key(current));
                 if (order < 0) {
-                    present = i;
+                    current = i;
                 }
             }
         }
-        if (present < 0) {
+        if (current < 0) {
             return false;
         }
-        markBehind();
+        markConsumed();
         return true;
     }
 
-    private void catchUp() {
-        for (int i = 0; i < ended.length; i++) {
-            if (behind[i]) {
-                ended[i] = !sources.get(i).next();
-                behind[i] = false;
+    private void advanceConsumed() {
+        for (int i = 0; i < exhausted.length; i++) {
+            if (consumed[i]) {
+                exhausted[i] = !sources.get(i).next();
+                consumed[i] = false;
             }
         }
     }
 
     /** Marks all sources positioned on the current key, so that the next step advances them. */
-    private void markBehind() {
-        byte[] key = key(present);
-        for (int i = present; i < ended.length; i++) {
-            behind[i] = !ended[i] && (i == present || Arrays.equals(key(i), key));
+    private void markConsumed() {
+        byte[] key = key(current);
+        for (int i = current; i < exhausted.length; i++) {
+            consumed[i] = !exhausted[i] && (i == current || Arrays.equals(key(i), key));
         }
     }
 
@@ -79,12 +79,12 @@ final class MergedScan implements ByteScan {
 
     @Override
     public byte[] key() {
-        return key(present);
+        return key(current);
     }
 
     @Override
     public byte[] value() {
-        return sources.get(present).value();
+        return sources.get(current).value();
     }
 
     @Override

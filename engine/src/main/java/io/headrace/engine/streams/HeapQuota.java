@@ -15,46 +15,46 @@ import org.slf4j.LoggerFactory;
  */
 final class HeapQuota {
     private static final Logger LOG = LoggerFactory.getLogger(HeapQuota.class);
-    private static final long MILLIS_PER_WARNING = 3_600_000;
+    private static final long WARNING_INTERVAL_MILLIS = 3_600_000;
 
-    private final StateSize size;
+    private final StateSizeEstimator size;
     private final int partition;
-    private final long forNew;
-    private final long forMore;
+    private final long creationLimit;
+    private final long growthLimit;
     private long nextWarning;
 
-    HeapQuota(StateSize size, StreamsOptions options) {
+    HeapQuota(StateSizeEstimator size, StreamsOptions options) {
         this.size = size;
         this.partition = options.partition();
-        this.forMore = options.heapBytes();
-        this.forNew = forMore / 5 * 4;
+        this.growthLimit = options.heapBytes();
+        this.creationLimit = growthLimit / 5 * 4;
     }
 
     /** Returns whether another scope, stream, reader group or table may be created. */
-    boolean allowsNew() {
-        return size.bytes() < forNew;
+    boolean allowsCreation() {
+        return size.bytes() < creationLimit;
     }
 
     /** Returns whether existing streams, reader groups and tables may grow. */
     boolean allowsGrowth() {
-        return size.bytes() < forMore;
+        return size.bytes() < growthLimit;
     }
 
     /**
-     * Returns whether a row may replace {@code former}, which is null for an insert. A replacement of equal or smaller
+     * Returns whether a row may replace {@code previous}, which is null for an insert. A replacement of equal or smaller
      * size is always allowed.
      */
-    boolean allows(Row next, @Nullable Row former) {
-        return allowsGrowth() || (former != null && size.of(next) <= size.of(former));
+    boolean allows(Row next, @Nullable Row previous) {
+        return allowsGrowth() || (previous != null && size.estimate(next) <= size.estimate(previous));
     }
 
     /** Creates the reply for a rejected command, and logs a warning at most once per hour. */
-    Failed refusal(long now) {
+    Failed rejection(long now) {
         String message = "metadata heap quota exceeded: streams, reader groups, tables and transactions use "
-                + mib(size.bytes()) + " (creation limit " + mib(forNew) + ", growth limit " + mib(forMore)
+                + mib(size.bytes()) + " (creation limit " + mib(creationLimit) + ", growth limit " + mib(growthLimit)
                 + "); delete unused resources or increase the server's heap size";
         if (now >= nextWarning) {
-            nextWarning = now + MILLIS_PER_WARNING;
+            nextWarning = now + WARNING_INTERVAL_MILLIS;
             LOG.warn("Partition streams-{} is rejecting requests: {}", partition, message);
         }
         return new Failed(Code.RESOURCE_EXHAUSTED, message);
@@ -65,12 +65,12 @@ final class HeapQuota {
     }
 
     /** Returns the remaining quota in bytes. */
-    long left() {
-        return Math.max(0, forMore - size.bytes());
+    long remainingBytes() {
+        return Math.max(0, growthLimit - size.bytes());
     }
 
     /** Returns the heap usage as a fraction of the limit. */
-    double taken() {
-        return (double) size.bytes() / forMore;
+    double utilization() {
+        return (double) size.bytes() / growthLimit;
     }
 }

@@ -6,12 +6,12 @@ import io.headrace.engine.codec.Since;
 import io.headrace.engine.codec.TypeId;
 import io.headrace.engine.streams.api.Preparation;
 import io.headrace.engine.streams.api.ReaderGroupConfiguration;
+import io.headrace.engine.streams.api.ScalingVerdict;
 import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply.TransactionState;
 import io.headrace.engine.streams.api.TableConfiguration;
-import io.headrace.engine.streams.api.Verdict;
 import io.headrace.engine.streams.epochs.Epoch;
 import io.headrace.engine.streams.epochs.Watermark;
 import java.util.SortedMap;
@@ -82,7 +82,7 @@ sealed interface Row {
     @TypeId(6)
     record TruncationRow(StreamName name, StreamCut cut, long sizeBefore) implements Row {}
 
-    /** Outlives its stream so that segment names are never reused; see {@link RetiredNumbers}. */
+    /** Outlives its stream so that segment names are never reused; see {@link RetiredSegmentNumbers}. */
     @TypeId(7)
     record RetiredRow(StreamName name, int nextNumber) implements Row {}
 
@@ -94,7 +94,7 @@ sealed interface Row {
      * An open, committing or aborting transaction.
      *
      * @param epoch the reference epoch at creation time
-     * @param lastMillis the time beyond which the lease cannot be extended
+     * @param deadlineMillis the time beyond which the lease cannot be extended
      * @param order the position in the stream's commit order, or 0 if not committing
      * @param writer the writer for which the commit records the timestamp, or empty if none
      * @param timestamp the writer's timestamp, or {@link Long#MIN_VALUE} if none
@@ -107,21 +107,30 @@ sealed interface Row {
             TransactionState state,
             int epoch,
             long createdMillis,
-            long lastMillis,
+            long deadlineMillis,
             long order,
             String writer,
             long timestamp,
             @Since(2) @Nullable Preparation preparation)
             implements Row {
 
-        static TransactionRow open(StreamName name, UUID id, int epoch, long createdMillis, long lastMillis) {
+        static TransactionRow open(StreamName name, UUID id, int epoch, long createdMillis, long deadlineMillis) {
             return new TransactionRow(
-                    name, id, TransactionState.OPEN, epoch, createdMillis, lastMillis, 0, "", Long.MIN_VALUE, null);
+                    name, id, TransactionState.OPEN, epoch, createdMillis, deadlineMillis, 0, "", Long.MIN_VALUE, null);
         }
 
         TransactionRow prepared(Preparation newPreparation, String newWriter, long newTimestamp) {
             return new TransactionRow(
-                    name, id, state, epoch, createdMillis, lastMillis, order, newWriter, newTimestamp, newPreparation);
+                    name,
+                    id,
+                    state,
+                    epoch,
+                    createdMillis,
+                    deadlineMillis,
+                    order,
+                    newWriter,
+                    newTimestamp,
+                    newPreparation);
         }
 
         TransactionRow committing(long newOrder, String newWriter, long newTimestamp) {
@@ -131,7 +140,7 @@ sealed interface Row {
                     TransactionState.COMMITTING,
                     epoch,
                     createdMillis,
-                    lastMillis,
+                    deadlineMillis,
                     newOrder,
                     newWriter,
                     newTimestamp,
@@ -140,7 +149,16 @@ sealed interface Row {
 
         TransactionRow aborting() {
             return new TransactionRow(
-                    name, id, TransactionState.ABORTING, epoch, createdMillis, lastMillis, 0, "", Long.MIN_VALUE, null);
+                    name,
+                    id,
+                    TransactionState.ABORTING,
+                    epoch,
+                    createdMillis,
+                    deadlineMillis,
+                    0,
+                    "",
+                    Long.MIN_VALUE,
+                    null);
         }
     }
 
@@ -151,7 +169,8 @@ sealed interface Row {
      * @param atMillis the time of the latest commit
      */
     @TypeId(24)
-    record NumbersRow(StreamName name, String owner, SortedMap<Long, Long> numbers, long atMillis) implements Row {}
+    record CommitNumbersRow(StreamName name, String owner, SortedMap<Long, Long> numbers, long atMillis)
+            implements Row {}
 
     @TypeId(10)
     record CompletedRow(StreamName name, UUID id, boolean committed, long atMillis) implements Row {}
@@ -182,7 +201,7 @@ sealed interface Row {
     @TypeId(13)
     record SubscriberRow(StreamName name, String subscriber, UUID groupId, long generation, StreamCut cut)
             implements Row {
-        SubscriberRow at(StreamCut position) {
+        SubscriberRow withCut(StreamCut position) {
             return new SubscriberRow(name, subscriber, groupId, generation, position);
         }
     }
@@ -201,10 +220,10 @@ sealed interface Row {
      */
     @TypeId(15)
     record ColdRow(StreamName name, long segmentId, long untilMillis) implements Row {
-        static final long FOR_EVER = Long.MAX_VALUE;
+        static final long NO_EXPIRY = Long.MAX_VALUE;
 
-        boolean isForEver() {
-            return untilMillis == FOR_EVER;
+        boolean neverExpires() {
+            return untilMillis == NO_EXPIRY;
         }
     }
 
@@ -214,7 +233,7 @@ sealed interface Row {
      * @param number the sequence number within the stream
      */
     @TypeId(20)
-    record VerdictRow(StreamName name, long number, Verdict verdict) implements Row {}
+    record VerdictRow(StreamName name, long number, ScalingVerdict verdict) implements Row {}
 
     /** The latest timestamp and position reported by a writer. */
     @TypeId(16)
@@ -230,14 +249,14 @@ sealed interface Row {
      * @param last the latest fully emitted watermark, or null if none
      * @param attribute the mark stream's revision mark before this emission
      * @param startOffset the segment's start offset before this emission
-     * @param milestones see {@link Milestones}
+     * @param milestones see {@link WatermarkMilestones}
      */
     @TypeId(19)
     record MarkRow(
             StreamName name,
             long segmentId,
-            @Nullable Emitted last,
-            @Nullable Emitted next,
+            @Nullable EmittedWatermark last,
+            @Nullable EmittedWatermark next,
             boolean written,
             long attribute,
             long startOffset,
@@ -248,7 +267,7 @@ sealed interface Row {
             return new MarkRow(name, segmentId, last, next, true, attribute, startOffset, newMilestones);
         }
 
-        MarkRow endedWith(@Nullable Emitted newest) {
+        MarkRow completedWith(@Nullable EmittedWatermark newest) {
             return new MarkRow(name, segmentId, newest, null, false, attribute, startOffset, milestones);
         }
     }
@@ -258,7 +277,7 @@ sealed interface Row {
      *
      * @param offset -1 if the watermark is in a previous segment of the mark stream
      */
-    record Emitted(Watermark watermark, long offset) {}
+    record EmittedWatermark(Watermark watermark, long offset) {}
 
     @TypeId(17)
     record TableRow(String scope, String table, TableState state, int firstNumber, TableConfiguration configuration)

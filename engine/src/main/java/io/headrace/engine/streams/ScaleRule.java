@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
-import io.headrace.engine.segments.Load;
+import io.headrace.engine.segments.SegmentLoad;
 import io.headrace.engine.streams.Row.ColdRow;
 import io.headrace.engine.streams.api.Decision;
 import io.headrace.engine.streams.api.Decision.Cold;
@@ -48,7 +48,7 @@ final class ScaleRule {
     /**
      * Returns the scaling decision for a segment's load. Any returned split or merge is valid for the current epoch.
      */
-    static Decision decide(View stream, long segmentId, Load load, ScaleLimits limits, long now) {
+    static Decision decide(View stream, long segmentId, SegmentLoad load, ScaleLimits limits, long now) {
         ScalingPolicy policy = stream.policy();
         SegmentRange segment = stream.epoch().find(segmentId);
         if (policy.isFixed()) {
@@ -57,15 +57,15 @@ final class ScaleRule {
             return new None(Reason.NOT_CURRENT);
         } else if (load.scaleType() != policy.storeType()) {
             return new None(Reason.OTHER_UNIT);
-        } else if (now - load.atMillis() > limits.validMillis()) {
+        } else if (now - load.atMillis() > limits.maxReportAgeMillis()) {
             return new None(Reason.TOO_OLD);
         } else if (load.silent()) {
-            return down(stream, segment, load, limits, now);
+            return scaleDown(stream, segment, load, limits, now);
         }
         int target = policy.targetRate();
         boolean low = isLow(load, target);
         boolean cooledDown = load.ageMillis() > limits.coolDownMillis();
-        Reason high = cooledDown ? high(load, target, limits) : null;
+        Reason high = cooledDown ? splitReason(load, target, limits) : null;
         if (high != null) {
             return split(stream, segment, parts(load, policy), high);
         } else if (!low && stream.cold().containsKey(segmentId)) {
@@ -74,28 +74,28 @@ final class ScaleRule {
             return new None(Reason.COOLING_DOWN);
         } else if (!low) {
             return new None(Reason.WITHIN_LIMITS);
-        } else if (load.ageMillis() <= limits.measured().longestMillis()) {
+        } else if (load.ageMillis() <= limits.windows().longestMillis()) {
             return new None(Reason.LOW_TOO_BRIEFLY);
         }
-        return down(stream, segment, load, limits, now);
+        return scaleDown(stream, segment, load, limits, now);
     }
 
-    private static @Nullable Reason high(Load load, int target, ScaleLimits limits) {
+    private static @Nullable Reason splitReason(SegmentLoad load, int target, ScaleLimits limits) {
         long age = load.ageMillis();
         if (load.shortRate() > target * ScaleLimits.SHORT_FACTOR
-                && age > limits.measured().shortMillis()) {
+                && age > limits.windows().shortMillis()) {
             return Reason.BURST;
         } else if (load.mediumRate() > target * ScaleLimits.MEDIUM_FACTOR
-                && age > limits.measured().mediumMillis()) {
+                && age > limits.windows().mediumMillis()) {
             return Reason.HIGH;
         } else if (load.longRate() > target * ScaleLimits.LONG_FACTOR
-                && age > limits.measured().longMillis()) {
+                && age > limits.windows().longMillis()) {
             return Reason.ABOVE_TARGET;
         }
         return null;
     }
 
-    private static boolean isLow(Load load, int target) {
+    private static boolean isLow(SegmentLoad load, int target) {
         return load.shortRate() < target
                 && load.mediumRate() < target
                 && load.longRate() < target
@@ -106,60 +106,61 @@ final class ScaleRule {
      * Returns the number of parts for a split: the highest rate divided by the target, at least 2 and capped by the
      * scale factor.
      */
-    private static int parts(Load load, ScalingPolicy policy) {
+    private static int parts(SegmentLoad load, ScalingPolicy policy) {
         double highest = Math.max(load.shortRate(), Math.max(load.mediumRate(), load.longRate()));
-        double wanted = Math.max(2, Math.floor(highest / policy.targetRate()));
-        return (int) Math.min(wanted, Math.max(2, policy.scaleFactor()));
+        double desiredParts = Math.max(2, Math.floor(highest / policy.targetRate()));
+        return (int) Math.min(desiredParts, Math.max(2, policy.scaleFactor()));
     }
 
-    private static Decision split(View stream, SegmentRange segment, int wanted, Reason reason) {
-        int room = ScalingPolicy.MAX_SEGMENTS - stream.epoch().segments().size() + 1;
-        if (room < 2) {
+    private static Decision split(View stream, SegmentRange segment, int desiredParts, Reason reason) {
+        int maxParts = ScalingPolicy.MAX_SEGMENTS - stream.epoch().segments().size() + 1;
+        if (maxParts < 2) {
             return new None(Reason.AT_MAXIMUM);
         }
-        Split split = new Split(segment.id(), Math.min(wanted, room), reason);
-        boolean divides = ranges(stream.epoch(), split).stream().allMatch(part -> part.low() < part.high());
-        return divides ? split : new None(Reason.TOO_NARROW);
+        Split split = new Split(segment.id(), Math.min(desiredParts, maxParts), reason);
+        boolean isDivisible = ranges(stream.epoch(), split).stream().allMatch(part -> part.low() < part.high());
+        return isDivisible ? split : new None(Reason.TOO_NARROW);
     }
 
-    private static Decision down(View stream, SegmentRange segment, Load load, ScaleLimits limits, long now) {
-        int dispensable = stream.epoch().segments().size() - stream.policy().minSegments();
-        if (dispensable <= 0) {
+    private static Decision scaleDown(
+            View stream, SegmentRange segment, SegmentLoad load, ScaleLimits limits, long now) {
+        int removable = stream.epoch().segments().size() - stream.policy().minSegments();
+        if (removable <= 0) {
             return new None(Reason.AT_MINIMUM);
         }
-        List<Long> merged = coldAround(stream, segment, Math.min(ScaleLimits.MAX_MERGED, dispensable + 1), now);
+        List<Long> merged = withColdNeighbours(stream, segment, Math.min(ScaleLimits.MAX_MERGED, removable + 1), now);
         if (merged.size() > 1) {
             return new Merge(merged, load.silent() ? Reason.SILENT : Reason.LOW);
         }
-        return mark(stream, segment.id(), load, limits, now);
+        return markCold(stream, segment.id(), load, limits, now);
     }
 
     /**
      * Returns a decision to mark a segment as cold, unless it is already marked. Unlike a merge, this is allowed while
      * the stream is busy.
      */
-    static Decision mark(View stream, long segmentId, Load load, ScaleLimits limits, long now) {
+    static Decision markCold(View stream, long segmentId, SegmentLoad load, ScaleLimits limits, long now) {
         ColdRow marker = stream.cold().get(segmentId);
         long marked = marker == null ? Long.MIN_VALUE : marker.untilMillis();
-        if (load.silent() ? marked == ColdRow.FOR_EVER : marked > now) {
+        if (load.silent() ? marked == ColdRow.NO_EXPIRY : marked > now) {
             return new None(Reason.COLD_ALREADY);
         }
         return load.silent()
-                ? new Cold(segmentId, ColdRow.FOR_EVER, Reason.SILENT)
+                ? new Cold(segmentId, ColdRow.NO_EXPIRY, Reason.SILENT)
                 : new Cold(segmentId, Math.min(now, load.atMillis()) + limits.coldMillis(), Reason.LOW);
     }
 
-    /** Returns the segment and its cold neighbours, preferring the left one if {@code most} does not allow both. */
-    private static List<Long> coldAround(View stream, SegmentRange segment, int most, long now) {
+    /** Returns the segment and its cold neighbours, preferring the left one if {@code maxSegments} does not allow both. */
+    private static List<Long> withColdNeighbours(View stream, SegmentRange segment, int maxSegments, long now) {
         List<SegmentRange> segments = stream.epoch().segments();
-        int place = segments.indexOf(segment);
+        int index = segments.indexOf(segment);
         List<Long> ids = new ArrayList<>(ScaleLimits.MAX_MERGED);
-        if (place > 0 && stream.isCold(segments.get(place - 1), now)) {
-            ids.add(segments.get(place - 1).id());
+        if (index > 0 && stream.isCold(segments.get(index - 1), now)) {
+            ids.add(segments.get(index - 1).id());
         }
         ids.add(segment.id());
-        if (ids.size() < most && place < segments.size() - 1 && stream.isCold(segments.get(place + 1), now)) {
-            ids.add(segments.get(place + 1).id());
+        if (ids.size() < maxSegments && index < segments.size() - 1 && stream.isCold(segments.get(index + 1), now)) {
+            ids.add(segments.get(index + 1).id());
         }
         return ids;
     }

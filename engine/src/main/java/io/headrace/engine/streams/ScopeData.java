@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A scope and its contents. Modified only by {@link State}. */
+/** A scope and its contents. Modified only by {@link StreamsState}. */
 final class ScopeData {
     ScopeRow row;
     final NavigableMap<String, StreamData> streams = new TreeMap<>();

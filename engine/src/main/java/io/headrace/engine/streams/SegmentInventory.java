@@ -32,7 +32,7 @@ public final class SegmentInventory {
      */
     private static final long MAX_UNVERIFIED_BYTES = 1L << 40;
 
-    private final State state;
+    private final StreamsState state;
 
     /** The names of all table segments and open transaction segments. */
     private final Set<String> otherSegments = new HashSet<>();
@@ -40,10 +40,10 @@ public final class SegmentInventory {
     /** Keyed by mark stream name. */
     private final Map<StreamName, Row.MarkRow> marks = new HashMap<>();
 
-    SegmentInventory(State state) {
+    SegmentInventory(StreamsState state) {
         this.state = state;
         for (ScopeData scope : state.scopes.values()) {
-            scope.tables.values().forEach(table -> KeyValueTables.creations(table)
+            scope.tables.values().forEach(table -> KeyValueTableLifecycle.createCommands(table)
                     .forEach(create -> otherSegments.add(create.segment())));
             scope.streams.values().forEach(this::index);
         }
@@ -78,7 +78,7 @@ public final class SegmentInventory {
     }
 
     /** Returns whether a segment in one of this partition's scopes belongs to a known stream, table or transaction. */
-    public boolean knows(String segment) {
+    public boolean contains(String segment) {
         if (otherSegments.contains(segment) || SegmentName.isTransientSegment(segment)) {
             return true;
         }
@@ -113,7 +113,7 @@ public final class SegmentInventory {
             }
             for (Row.TableRow table : scope.tables.values()) {
                 if (table.state() == Row.TableState.ACTIVE) {
-                    KeyValueTables.creations(table)
+                    KeyValueTableLifecycle.createCommands(table)
                             .forEach(create -> visitor.accept(new ExpectedSegment(create, Sealing.OPEN, 0, 0)));
                 }
             }
@@ -137,7 +137,7 @@ public final class SegmentInventory {
                 sealing = Sealing.EITHER;
             }
             visitor.accept(new ExpectedSegment(
-                    Calls.create(stream, id, stream.configuration).command(),
+                    WorkflowCalls.create(stream, id, stream.configuration).command(),
                     sealing,
                     head.getOrDefault(id, 0L),
                     lengths.getOrDefault(id, 0L)));
@@ -157,7 +157,7 @@ public final class SegmentInventory {
         stream.samples.values().forEach(sample -> cuts.add(sample.cut()));
         Map<Long, Long> lengths = new HashMap<>(stream.sealedSizes);
         cuts.forEach(cut -> cut.offsets().forEach((id, offset) -> lengths.merge(id, offset, Math::max)));
-        for (StreamCut position : Subscriptions.positions(stream, state)) {
+        for (StreamCut position : SubscriptionManager.positions(stream, state)) {
             position.offsets().forEach((id, offset) -> {
                 if (!stream.sealedSizes.containsKey(id)
                         && offset <= lengths.getOrDefault(id, 0L) + MAX_UNVERIFIED_BYTES) {
@@ -173,7 +173,7 @@ public final class SegmentInventory {
     }
 
     private static long endOfWatermarks(Row.MarkRow mark) {
-        Row.Emitted newest = mark.written() ? mark.next() : mark.last();
+        Row.EmittedWatermark newest = mark.written() ? mark.next() : mark.last();
         return newest == null || newest.offset() < 0 ? 0 : newest.offset() + WatermarkEntry.length(newest.watermark());
     }
 

@@ -8,7 +8,7 @@ import io.headrace.engine.streams.Row.ConfigurationRow;
 import io.headrace.engine.streams.Row.EpochRow;
 import io.headrace.engine.streams.Row.StreamRow;
 import io.headrace.engine.streams.Row.StreamState;
-import io.headrace.engine.streams.Waiters.Event;
+import io.headrace.engine.streams.WaiterRegistry.Event;
 import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.api.InternalCommand.EnsureStream;
 import io.headrace.engine.streams.api.ScalingPolicy;
@@ -30,21 +30,21 @@ import java.util.List;
  */
 final class StreamCreation implements Workflow {
 
-    void create(StreamCommand.CreateStream command, ReplyTo<? super StreamReply> replyTo, Context c) {
+    void create(StreamCommand.CreateStream command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         ScopeData scope = c.state().scope(command.scope());
         if (!Names.isStreamName(command.stream().stream())) {
             c.reply(replyTo, CreateStreamStatus.INVALID_STREAM_NAME);
         } else if (scope == null || scope.row.removing()) {
             c.reply(replyTo, CreateStreamStatus.SCOPE_NOT_FOUND);
         } else if (!scope.streams.containsKey(command.stream().stream())
-                && !c.quota().allowsNew()) {
-            c.failForQuota(replyTo);
+                && !c.quota().allowsCreation()) {
+            c.failQuotaExceeded(replyTo);
         } else {
             create(scope, command.stream(), command.configuration(), replyTo, c);
         }
     }
 
-    void ensure(EnsureStream command, ReplyTo<? super StreamReply> replyTo, Context c) {
+    void ensure(EnsureStream command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         ScopeData scope = c.state().scope(command.scope());
         if (scope == null) {
             c.reply(replyTo, CreateStreamStatus.SCOPE_NOT_FOUND);
@@ -58,7 +58,7 @@ final class StreamCreation implements Workflow {
             StreamName name,
             StreamConfiguration configuration,
             ReplyTo<? super StreamReply> replyTo,
-            Context c) {
+            StreamsContext c) {
         Subject subject = new Subject.OfStream(name);
         StreamData stream = scope.streams.get(name.stream());
         if (stream != null) {
@@ -88,27 +88,27 @@ final class StreamCreation implements Workflow {
     }
 
     @Override
-    public List<Call> calls(Subject subject, Context c) {
+    public List<Call> calls(Subject subject, StreamsContext c) {
         StreamName name = ((Subject.OfStream) subject).stream();
         StreamData stream = c.state().stream(name);
         if (stream == null) {
             return List.of();
         }
-        List<Call> calls = Calls.createAll(stream, stream.current().segments(), stream.configuration);
-        if (!name.isMark() && stream.isOwn()) {
-            calls.add(Calls.to(new EnsureStream(name.mark(), StreamConfiguration.of(ScalingPolicy.fixed(1)))));
+        List<Call> calls = WorkflowCalls.createAll(stream, stream.current().segments(), stream.configuration);
+        if (!name.isMark() && stream.isLocallyManaged()) {
+            calls.add(WorkflowCalls.to(new EnsureStream(name.mark(), StreamConfiguration.of(ScalingPolicy.fixed(1)))));
         }
         return calls;
     }
 
     @Override
-    public void completed(Subject subject, Answers answers, Context c) {
+    public void onStepCompleted(Subject subject, CallResults results, StreamsContext c) {
         StreamData stream = c.state().stream(((Subject.OfStream) subject).stream());
         if (stream != null) {
             c.put(stream.row.with(StreamState.ACTIVE));
 
             c.end(subject);
-            c.answer(subject, Event.CREATED, CreateStreamStatus.SUCCESS);
+            c.notifyWaiters(subject, Event.CREATED, CreateStreamStatus.SUCCESS);
         }
     }
 }

@@ -2,8 +2,8 @@
 package io.headrace.engine.streams;
 
 import io.headrace.engine.streams.Row.ColdRow;
+import io.headrace.engine.streams.Row.CommitNumbersRow;
 import io.headrace.engine.streams.Row.MarkRow;
-import io.headrace.engine.streams.Row.NumbersRow;
 import io.headrace.engine.streams.Row.SampleRow;
 import io.headrace.engine.streams.Row.SealedSizesRow;
 import io.headrace.engine.streams.Row.StreamRow;
@@ -31,7 +31,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of one stream and their indexes. Modified only by {@link State}. */
+/** The rows of one stream and their indexes. Modified only by {@link StreamsState}. */
 final class StreamData {
     /** Maximum number of retained auto-scaling decisions. */
     static final int MAX_VERDICTS = 16;
@@ -56,7 +56,7 @@ final class StreamData {
     final SortedMap<String, Set<UUID>> prepared = new TreeMap<>();
 
     /** Commit numbers by owner. */
-    final SortedMap<String, NumbersRow> numbers = new TreeMap<>();
+    final SortedMap<String, CommitNumbersRow> numbers = new TreeMap<>();
 
     /** Number of OPEN transactions per epoch. */
     private final Map<Integer, Integer> open = new HashMap<>();
@@ -100,7 +100,7 @@ final class StreamData {
     }
 
     /** Returns whether the stream's own policies apply. A mirrored stream changes only when its source does. */
-    boolean isOwn() {
+    boolean isLocallyManaged() {
         return mirror == null;
     }
 
@@ -141,8 +141,8 @@ final class StreamData {
      */
     @Nullable
     VerdictRow put(VerdictRow verdict) {
-        VerdictRow former = verdicts.put(verdict.number(), verdict);
-        return verdicts.size() > MAX_VERDICTS ? verdicts.pollFirstEntry().getValue() : former;
+        VerdictRow previous = verdicts.put(verdict.number(), verdict);
+        return verdicts.size() > MAX_VERDICTS ? verdicts.pollFirstEntry().getValue() : previous;
     }
 
     void put(TransactionRow transaction) {
@@ -164,23 +164,23 @@ final class StreamData {
     }
 
     void remove(UUID transaction) {
-        TransactionRow former = transactions.remove(transaction);
-        if (former != null && former.state() == TransactionState.OPEN) {
-            open.computeIfPresent(former.epoch(), (epoch, count) -> count == 1 ? null : count - 1);
+        TransactionRow previous = transactions.remove(transaction);
+        if (previous != null && previous.state() == TransactionState.OPEN) {
+            open.computeIfPresent(previous.epoch(), (epoch, count) -> count == 1 ? null : count - 1);
         }
-        if (former != null && former.preparation() != null) {
+        if (previous != null && previous.preparation() != null) {
             preparedCount--;
-            prepared.computeIfPresent(former.preparation().owner(), (owner, ids) -> {
+            prepared.computeIfPresent(previous.preparation().owner(), (owner, ids) -> {
                 ids.remove(transaction);
                 return ids.isEmpty() ? null : ids;
             });
         }
-        if (former != null && former.state() == TransactionState.COMMITTING) {
-            NavigableMap<Long, UUID> orders = committing.get(former.epoch());
+        if (previous != null && previous.state() == TransactionState.COMMITTING) {
+            NavigableMap<Long, UUID> orders = committing.get(previous.epoch());
             if (orders != null) {
-                orders.remove(former.order());
+                orders.remove(previous.order());
                 if (orders.isEmpty()) {
-                    committing.remove(former.epoch());
+                    committing.remove(previous.epoch());
                 }
             }
         }

@@ -4,7 +4,7 @@ package io.headrace.engine.streams;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.streams.Row.StreamState;
 import io.headrace.engine.streams.Row.TruncationRow;
-import io.headrace.engine.streams.Waiters.Event;
+import io.headrace.engine.streams.WaiterRegistry.Event;
 import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.Work.TruncateStream;
 import io.headrace.engine.streams.Work.VerifyCut;
@@ -22,16 +22,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Advances the head of a stream, on request or for {@link Retention}, which also truncates sealed streams. Verifies
+ * Advances the head of a stream, on request or for {@link RetentionManager}, which also truncates sealed streams. Verifies
  * that the cut is within the data, logs it as the new head, then truncates the segments in the cut and deletes all
  * earlier segments.
  */
 final class StreamTruncation implements Workflow {
 
     /** Maximum number of segments in a stream cut. */
-    static final int MAX_CUT = 2 * ScalingPolicy.MAX_SEGMENTS;
+    static final int MAX_CUT_SEGMENTS = 2 * ScalingPolicy.MAX_SEGMENTS;
 
-    void truncate(StreamCommand.TruncateStream command, ReplyTo<? super StreamReply> replyTo, Context c) {
+    void truncate(StreamCommand.TruncateStream command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         Subject subject = new Subject.OfStream(command.stream());
         StreamData stream = c.state().stream(command.stream());
         if (stream == null) {
@@ -44,7 +44,7 @@ final class StreamTruncation implements Workflow {
         } else if (stream.work instanceof VerifyCut || stream.work instanceof TruncateStream) {
             if (cut.equals(cutOf(stream.work))) {
                 c.park(subject, Event.TRUNCATED, replyTo);
-            } else if (c.isAwaited(subject, Event.TRUNCATED)) {
+            } else if (c.hasWaiters(subject, Event.TRUNCATED)) {
                 c.reply(replyTo, UpdateStreamStatus.FAILURE);
             } else {
                 // Not a conflict: the running truncation was started by retention, or its caller is no longer waiting.
@@ -52,7 +52,7 @@ final class StreamTruncation implements Workflow {
             }
         } else if (stream.isBusy()) {
             c.enqueue(subject, command, replyTo);
-        } else if (cut.offsets().size() > MAX_CUT || !StreamCuts.isValid(stream.graph, cut)) {
+        } else if (cut.offsets().size() > MAX_CUT_SEGMENTS || !StreamCuts.isValid(stream.graph, cut)) {
             c.reply(replyTo, UpdateStreamStatus.FAILURE);
         } else if (cut.equals(stream.head())) {
             c.reply(replyTo, UpdateStreamStatus.SUCCESS);
@@ -67,7 +67,7 @@ final class StreamTruncation implements Workflow {
      * Starts truncating a stream at a valid cut. The stream must not be busy. Returns false if the cut precedes the
      * head for any key.
      */
-    static boolean begin(StreamData stream, StreamCut cut, Context c) {
+    static boolean begin(StreamData stream, StreamCut cut, StreamsContext c) {
         if (StreamCuts.compare(stream.graph, cut, stream.head()) != Order.EQUAL_OR_AFTER) {
             return false;
         }
@@ -83,25 +83,25 @@ final class StreamTruncation implements Workflow {
     }
 
     @Override
-    public List<Call> calls(Subject subject, Context c) {
+    public List<Call> calls(Subject subject, StreamsContext c) {
         StreamName name = ((Subject.OfStream) subject).stream();
         StreamData stream = c.state().stream(name);
         if (stream == null) {
             return List.of();
         }
         if (stream.work instanceof VerifyCut verify) {
-            return Calls.lengths(name, unmeasured(stream, verify.cut()));
+            return WorkflowCalls.lengths(name, segmentsToMeasure(stream, verify.cut()));
         }
         List<Call> calls = new ArrayList<>();
         if (stream.work instanceof TruncateStream truncate) {
             truncate.cut().offsets().forEach((id, offset) -> {
                 if (offset > 0) {
-                    calls.add(Calls.truncate(stream, id, offset));
+                    calls.add(WorkflowCalls.truncate(stream, id, offset));
                 }
             });
-            for (SegmentRange s : StreamCuts.segmentsBetween(stream.graph, truncate.former(), truncate.cut())) {
+            for (SegmentRange s : StreamCuts.segmentsBetween(stream.graph, truncate.previousHead(), truncate.cut())) {
                 if (!truncate.cut().offsets().containsKey(s.id())) {
-                    calls.add(Calls.delete(SegmentNames.segment(name, s.id())));
+                    calls.add(WorkflowCalls.delete(SegmentNames.segment(name, s.id())));
                 }
             }
         }
@@ -109,7 +109,7 @@ final class StreamTruncation implements Workflow {
     }
 
     /** Returns the segments whose lengths must be fetched to verify the cut. */
-    private static List<Long> unmeasured(StreamData stream, StreamCut cut) {
+    private static List<Long> segmentsToMeasure(StreamData stream, StreamCut cut) {
         List<Long> ids = new ArrayList<>();
         cut.offsets().forEach((id, offset) -> {
             if (offset > 0 && !stream.sealedSizes.containsKey(id)) {
@@ -120,27 +120,29 @@ final class StreamTruncation implements Workflow {
     }
 
     @Override
-    public void completed(Subject subject, Answers answers, Context c) {
+    public void onStepCompleted(Subject subject, CallResults results, StreamsContext c) {
         StreamData stream = c.state().stream(((Subject.OfStream) subject).stream());
         if (stream == null) {
             return;
         }
         if (stream.work instanceof VerifyCut verify) {
             StreamCut cut = verify.cut();
-            if (liesWithin(stream, cut, Calls.lengths(stream.name(), unmeasured(stream, cut), answers))) {
-                StreamCut former = stream.head();
-                long size = stream.sizeBeforeHead() + StreamCuts.size(stream.graph, stream.sealedSizes, former, cut);
+            if (isWithinData(
+                    stream, cut, WorkflowCalls.lengths(stream.name(), segmentsToMeasure(stream, cut), results))) {
+                StreamCut previousHead = stream.head();
+                long size =
+                        stream.sizeBeforeHead() + StreamCuts.size(stream.graph, stream.sealedSizes, previousHead, cut);
                 c.put(new TruncationRow(stream.name(), cut, size));
-                c.begin(subject, new TruncateStream(former, cut));
+                c.begin(subject, new TruncateStream(previousHead, cut));
             } else {
-                end(subject, stream, UpdateStreamStatus.FAILURE, c);
+                finish(subject, stream, UpdateStreamStatus.FAILURE, c);
             }
         } else {
-            end(subject, stream, UpdateStreamStatus.SUCCESS, c);
+            finish(subject, stream, UpdateStreamStatus.SUCCESS, c);
         }
     }
 
-    private static boolean liesWithin(StreamData stream, StreamCut cut, Map<Long, Long> lengths) {
+    private static boolean isWithinData(StreamData stream, StreamCut cut, Map<Long, Long> lengths) {
         for (Map.Entry<Long, Long> entry : cut.offsets().entrySet()) {
             long length = stream.sealedSizes.getOrDefault(entry.getKey(), lengths.getOrDefault(entry.getKey(), 0L));
             if (entry.getValue() > length) {
@@ -150,11 +152,11 @@ final class StreamTruncation implements Workflow {
         return true;
     }
 
-    private static void end(Subject subject, StreamData stream, UpdateStreamStatus status, Context c) {
+    private static void finish(Subject subject, StreamData stream, UpdateStreamStatus status, StreamsContext c) {
         if (!stream.isSealed()) {
             c.put(stream.row.with(StreamState.ACTIVE));
         }
         c.end(subject);
-        c.answer(subject, Event.TRUNCATED, status);
+        c.notifyWaiters(subject, Event.TRUNCATED, status);
     }
 }

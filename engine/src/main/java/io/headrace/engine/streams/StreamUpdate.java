@@ -5,7 +5,7 @@ import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.streams.Row.ConfigurationRow;
 import io.headrace.engine.streams.Row.StreamState;
-import io.headrace.engine.streams.Waiters.Event;
+import io.headrace.engine.streams.WaiterRegistry.Event;
 import io.headrace.engine.streams.Work.ResplitStream;
 import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.Work.UpdateStream;
@@ -26,59 +26,59 @@ import java.util.List;
  */
 final class StreamUpdate implements Workflow {
 
-    void update(StreamCommand.UpdateStream command, ReplyTo<? super StreamReply> replyTo, Context c) {
+    void update(StreamCommand.UpdateStream command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         Subject subject = new Subject.OfStream(command.stream());
         StreamData stream = c.state().stream(command.stream());
         if (stream == null) {
             c.reply(replyTo, UpdateStreamStatus.STREAM_NOT_FOUND);
             return;
         }
-        StreamConfiguration wanted = command.configuration();
+        StreamConfiguration requested = command.configuration();
         if (stream.isSealed()) {
             c.reply(replyTo, UpdateStreamStatus.STREAM_SEALED);
-        } else if (!wanted.isValid()) {
+        } else if (!requested.isValid()) {
             c.reply(replyTo, UpdateStreamStatus.FAILURE);
         } else if (stream.work instanceof UpdateStream || stream.work instanceof ResplitStream) {
-            if (wanted.equals(wantedBy(stream.work))) {
+            if (requested.equals(targetConfiguration(stream.work))) {
                 c.park(subject, Event.UPDATED, replyTo);
             } else {
                 c.reply(replyTo, UpdateStreamStatus.FAILURE);
             }
         } else if (stream.isBusy()) {
             c.enqueue(subject, command, replyTo);
-        } else if (!hasRoom(stream, wanted, c)) {
-            c.failForQuota(replyTo);
-        } else if (wanted.equalsIgnoringTags(stream.configuration)
-                && (!wanted.tags().equals(stream.configuration.tags()) || !needsResplit(stream, wanted))) {
-            if (!wanted.equals(stream.configuration)) {
-                c.put(new ConfigurationRow(command.stream(), wanted));
+        } else if (!isWithinQuota(stream, requested, c)) {
+            c.failQuotaExceeded(replyTo);
+        } else if (requested.equalsIgnoringTags(stream.configuration)
+                && (!requested.tags().equals(stream.configuration.tags()) || !needsResplit(stream, requested))) {
+            if (!requested.equals(stream.configuration)) {
+                c.put(new ConfigurationRow(command.stream(), requested));
             }
             c.reply(replyTo, UpdateStreamStatus.SUCCESS);
         } else {
             c.put(stream.row.with(StreamState.UPDATING));
             c.park(subject, Event.UPDATED, replyTo);
-            c.begin(subject, new UpdateStream(wanted));
+            c.begin(subject, new UpdateStream(requested));
         }
     }
 
-    private static boolean hasRoom(StreamData stream, StreamConfiguration wanted, Context c) {
-        ConfigurationRow present = new ConfigurationRow(stream.name(), stream.configuration);
-        return c.quota().allows(new ConfigurationRow(stream.name(), wanted), present)
-                && (c.quota().allowsGrowth() || !needsResplit(stream, wanted));
+    private static boolean isWithinQuota(StreamData stream, StreamConfiguration requested, StreamsContext c) {
+        ConfigurationRow current = new ConfigurationRow(stream.name(), stream.configuration);
+        return c.quota().allows(new ConfigurationRow(stream.name(), requested), current)
+                && (c.quota().allowsGrowth() || !needsResplit(stream, requested));
     }
 
-    private static boolean needsResplit(StreamData stream, StreamConfiguration wanted) {
+    private static boolean needsResplit(StreamData stream, StreamConfiguration requested) {
         int count = stream.current().segments().size();
-        int min = wanted.scaling().minSegments();
-        return stream.isOwn() && (count < min || (wanted.scaling().isFixed() && count != min));
+        int min = requested.scaling().minSegments();
+        return stream.isLocallyManaged() && (count < min || (requested.scaling().isFixed() && count != min));
     }
 
-    private static StreamConfiguration wantedBy(Work work) {
+    private static StreamConfiguration targetConfiguration(Work work) {
         return work instanceof UpdateStream update ? update.configuration() : ((ResplitStream) work).configuration();
     }
 
     @Override
-    public List<Call> calls(Subject subject, Context c) {
+    public List<Call> calls(Subject subject, StreamsContext c) {
         StreamName name = ((Subject.OfStream) subject).stream();
         StreamData stream = c.state().stream(name);
         List<Call> calls = new ArrayList<>();
@@ -86,7 +86,7 @@ final class StreamUpdate implements Workflow {
             return calls;
         }
         if (stream.work instanceof ResplitStream resplit) {
-            return Scale.calls(stream, resplit.step(), resplit.transition(), resplit.configuration());
+            return ScaleWorkflow.calls(stream, resplit.step(), resplit.transition(), resplit.configuration());
         }
         if (stream.work instanceof UpdateStream update) {
             ScalingPolicy policy = update.configuration().scaling();
@@ -99,7 +99,7 @@ final class StreamUpdate implements Workflow {
     }
 
     @Override
-    public void completed(Subject subject, Answers answers, Context c) {
+    public void onStepCompleted(Subject subject, CallResults results, StreamsContext c) {
         StreamData stream = c.state().stream(((Subject.OfStream) subject).stream());
         if (stream == null) {
             return;
@@ -108,12 +108,13 @@ final class StreamUpdate implements Workflow {
             if (needsResplit(stream, update.configuration())) {
                 int count = update.configuration().scaling().minSegments();
                 Transition transition = Transition.resplit(stream.current(), count);
-                c.begin(subject, new ResplitStream(Scale.Step.CREATE, update.configuration(), transition));
+                c.begin(subject, new ResplitStream(ScaleWorkflow.Step.CREATE, update.configuration(), transition));
             } else {
                 finish(subject, stream, update.configuration(), c);
             }
         } else if (stream.work instanceof ResplitStream resplit) {
-            Scale.Step next = Scale.completed(stream, resplit.step(), resplit.transition(), c.now(), answers, c);
+            ScaleWorkflow.Step next =
+                    ScaleWorkflow.completed(stream, resplit.step(), resplit.transition(), c.now(), results, c);
             if (next == null) {
                 finish(subject, stream, resplit.configuration(), c);
             } else {
@@ -122,10 +123,11 @@ final class StreamUpdate implements Workflow {
         }
     }
 
-    private static void finish(Subject subject, StreamData stream, StreamConfiguration configuration, Context c) {
+    private static void finish(
+            Subject subject, StreamData stream, StreamConfiguration configuration, StreamsContext c) {
         c.put(new ConfigurationRow(stream.name(), configuration));
         c.put(stream.row.with(StreamState.ACTIVE));
         c.end(subject);
-        c.answer(subject, Event.UPDATED, UpdateStreamStatus.SUCCESS);
+        c.notifyWaiters(subject, Event.UPDATED, UpdateStreamStatus.SUCCESS);
     }
 }

@@ -12,8 +12,8 @@ import io.headrace.engine.streams.Row.CallerRow;
 import io.headrace.engine.streams.Row.OwnerRow;
 import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.api.InternalCommand;
-import io.headrace.engine.streams.api.SegmentCalls;
-import io.headrace.engine.streams.api.StreamCalls;
+import io.headrace.engine.streams.api.SegmentCallSender;
+import io.headrace.engine.streams.api.StreamCallSender;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
@@ -36,9 +36,10 @@ import java.util.function.Consumer;
 public final class StreamsMachine implements StateMachine<StreamCommand, StreamReply> {
     private static final int SNAPSHOT_VERSION = 1;
 
-    private final CommandTable<StreamCommand, StreamReply, Context> commands = new CommandTable<>(StreamCommand.class);
+    private final CommandTable<StreamCommand, StreamReply, StreamsContext> commands =
+            new CommandTable<>(StreamCommand.class);
     private final StreamsOptions options;
-    private final State state = new State();
+    private final StreamsState state = new StreamsState();
 
     /**
      * Size of the latest snapshot, used to presize the buffer. Growing the buffer incrementally takes longer than
@@ -47,32 +48,32 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     private int snapshotBytes;
 
     // In-memory state of the current partition owner; not persisted.
-    private final Workflows workflows;
-    private final Waiters waiters;
+    private final WorkflowRunner workflows;
+    private final WaiterRegistry waiters;
     private final HeapQuota quota;
     private final Set<Subject> released = new LinkedHashSet<>();
     private final Set<StreamName> committedLast = new HashSet<>();
 
-    private final Scopes scopes = new Scopes();
+    private final ScopeLifecycle scopes = new ScopeLifecycle();
     private final StreamCreation creation = new StreamCreation();
-    private final StreamQueries queries = new StreamQueries();
+    private final StreamQueryHandler queries = new StreamQueryHandler();
     private final StreamUpdate update = new StreamUpdate();
     private final StreamTruncation truncation = new StreamTruncation();
-    private final StreamEnd end = new StreamEnd();
-    private final Scale scale = new Scale();
-    private final AutoScaling autoScaling;
-    private final Transactions transactions;
-    private final PreparedTransactions prepared;
+    private final StreamTermination termination = new StreamTermination();
+    private final ScaleWorkflow scale = new ScaleWorkflow();
+    private final AutoScaler autoScaling;
+    private final TransactionCoordinator transactions;
+    private final PreparedTransactionManager prepared;
     private final TransactionCommit commit;
     private final WatermarkEmission emission = new WatermarkEmission();
-    private final Watermarks watermarks;
-    private final Retention retention;
-    private final GroupLifecycle groups = new GroupLifecycle();
-    private final Subscriptions subscriptions = new Subscriptions();
+    private final WatermarkCoordinator watermarks;
+    private final RetentionManager retention;
+    private final ReaderGroupLifecycle groups = new ReaderGroupLifecycle();
+    private final SubscriptionManager subscriptions = new SubscriptionManager();
     private final SubscriptionRenewal renewal = new SubscriptionRenewal();
-    private final KeyValueTables tables = new KeyValueTables();
-    private final TimeQueries times = new TimeQueries();
-    private final Mirroring mirroring = new Mirroring();
+    private final KeyValueTableLifecycle tables = new KeyValueTableLifecycle();
+    private final TimeQueryHandler times = new TimeQueryHandler();
+    private final MirroredStreamHandler mirroring = new MirroredStreamHandler();
 
     /**
      * Creates a state machine with empty state.
@@ -83,27 +84,30 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
      *     not execute the command synchronously. Commands submitted after the partition has closed are dropped
      */
     public StreamsMachine(
-            StreamsOptions options, SegmentCalls segments, StreamCalls streams, Consumer<StreamCommand> self) {
+            StreamsOptions options,
+            SegmentCallSender segments,
+            StreamCallSender streams,
+            Consumer<StreamCommand> self) {
         this.options = options;
-        this.workflows = new Workflows(segments, streams, self, options);
-        this.waiters = Waiters.failing(options.waitMillis());
+        this.workflows = new WorkflowRunner(segments, streams, self, options);
+        this.waiters = WaiterRegistry.failing(options.waitMillis());
         this.quota = new HeapQuota(state.size, options);
-        this.autoScaling = new AutoScaling(options.scaling());
-        this.transactions = new Transactions(options);
-        this.prepared = new PreparedTransactions(transactions);
-        this.watermarks = new Watermarks(options, emission);
+        this.autoScaling = new AutoScaler(options.scaling());
+        this.transactions = new TransactionCoordinator(options);
+        this.prepared = new PreparedTransactionManager(transactions);
+        this.watermarks = new WatermarkCoordinator(options, emission);
         this.commit = new TransactionCommit(transactions, watermarks);
-        this.retention = new Retention(options);
-        addCommands();
-        addWorkflows();
+        this.retention = new RetentionManager(options);
+        registerCommands();
+        registerWorkflows();
     }
 
     @Override
     public void execute(
             StreamCommand command, ReplyTo<? super StreamReply> replyTo, Turn<StreamCommand, StreamReply> turn) {
-        Context c = context(turn);
+        StreamsContext c = context(turn);
         // Workflow calls are wrapped in an internal command and bypass this check.
-        if (!mirroring.refuses(command, replyTo, c)) {
+        if (!mirroring.rejectIfMirrored(command, replyTo, c)) {
             commands.execute(command, replyTo, c);
         }
         runReady(c);
@@ -114,11 +118,11 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         return new SegmentInventory(state);
     }
 
-    private Context context(Turn<StreamCommand, StreamReply> turn) {
-        return new Context(turn, state, workflows, waiters, quota, released);
+    private StreamsContext context(Turn<StreamCommand, StreamReply> turn) {
+        return new StreamsContext(turn, state, workflows, waiters, quota, released);
     }
 
-    private void addCommands() {
+    private void registerCommands() {
         queries.addTo(commands);
         commands.put(StreamCommand.CreateScope.class, scopes::create);
         commands.put(StreamCommand.DeleteScope.class, scopes::delete);
@@ -140,14 +144,14 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         commands.put(StreamCommand.GetTableConfiguration.class, tables::configuration);
         commands.put(StreamCommand.GetTableSegments.class, tables::segments);
         commands.put(StreamCommand.DeleteTable.class, tables::delete);
-        commands.put(StreamCommand.GetCutAtTime.class, times::ask);
-        commands.put(StreamCommand.GetTimesOfCut.class, times::ask);
-        commands.put(StreamCommand.GetEventsFrom.class, times::ask);
+        commands.put(StreamCommand.GetCutAtTime.class, times::handle);
+        commands.put(StreamCommand.GetTimesOfCut.class, times::handle);
+        commands.put(StreamCommand.GetEventsFrom.class, times::handle);
         commands.put(StreamCommand.CreateStream.class, creation::create);
         commands.put(StreamCommand.UpdateStream.class, update::update);
         commands.put(StreamCommand.TruncateStream.class, truncation::truncate);
-        commands.put(StreamCommand.SealStream.class, end::seal);
-        commands.put(StreamCommand.DeleteStream.class, end::delete);
+        commands.put(StreamCommand.SealStream.class, termination::seal);
+        commands.put(StreamCommand.DeleteStream.class, termination::delete);
         commands.put(StreamCommand.Scale.class, scale::scale);
         commands.put(StreamCommand.CheckScale.class, scale::check);
         commands.put(StreamCommand.GetScaling.class, autoScaling::describe);
@@ -161,66 +165,69 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         commands.put(StreamCommand.PrepareTransaction.class, prepared::prepare);
         commands.put(StreamCommand.CommitTransactions.class, prepared::commit);
         commands.put(StreamCommand.AbortTransactions.class, prepared::abort);
-        commands.put(StreamCommand.NoteTimestamp.class, watermarks::note);
+        commands.put(StreamCommand.NoteTimestamp.class, watermarks::noteTimestamp);
         commands.put(StreamCommand.RemoveWriter.class, watermarks::removeWriter);
         commands.put(StreamCommand.ListSubscribers.class, subscriptions::list);
         commands.put(StreamCommand.UpdateSubscriberCut.class, subscriptions::update);
         commands.put(InternalCommand.EnsureStream.class, creation::ensure);
         commands.put(InternalCommand.AddSubscriber.class, subscriptions::add);
         commands.put(InternalCommand.RemoveSubscriber.class, subscriptions::remove);
-        commands.put(InternalCommand.ReportLoad.class, autoScaling::report);
-        commands.put(InternalCommand.Called.class, this::called);
+        commands.put(InternalCommand.ReportLoad.class, autoScaling::onLoadReport);
+        commands.put(InternalCommand.WorkflowCall.class, this::executeCall);
         commands.put(InternalCommand.CallDone.class, (done, replyTo, c) -> {
             c.turn().mustSucceed();
-            workflows.callDone(done, c);
+            workflows.onCallDone(done, c);
         });
         commands.check();
     }
 
-    private void addWorkflows() {
-        workflows.put(Work.CreateStream.class, creation);
-        workflows.put(Work.UpdateStream.class, update);
-        workflows.put(Work.ResplitStream.class, update);
-        workflows.put(Work.VerifyCut.class, truncation);
-        workflows.put(Work.TruncateStream.class, truncation);
-        workflows.put(Work.SealStream.class, end);
-        workflows.put(Work.DeleteStream.class, end);
-        workflows.put(Work.ScaleStream.class, scale);
-        workflows.put(Work.Commit.class, commit);
-        workflows.put(Work.AdvanceStream.class, mirroring);
-        workflows.put(Work.SkipData.class, mirroring);
-        workflows.put(Work.ReleaseStream.class, mirroring);
-        workflows.put(Work.DeleteScope.class, scopes);
-        workflows.put(Work.CreateTable.class, tables);
-        workflows.put(Work.DeleteTable.class, tables);
-        workflows.put(Work.CreateGroup.class, groups);
-        workflows.put(Work.UpdateGroup.class, groups);
-        workflows.put(Work.DeleteGroup.class, groups);
-        workflows.putVolatile(Subject.OfTransaction.class, transactions);
-        workflows.putVolatile(Subject.OfSample.class, retention);
-        workflows.putVolatile(Subject.OfMark.class, emission);
-        workflows.putVolatile(Subject.OfQuestion.class, times);
-        workflows.putVolatile(Subject.OfSubscriptions.class, renewal);
+    private void registerWorkflows() {
+        workflows.register(Work.CreateStream.class, creation);
+        workflows.register(Work.UpdateStream.class, update);
+        workflows.register(Work.ResplitStream.class, update);
+        workflows.register(Work.VerifyCut.class, truncation);
+        workflows.register(Work.TruncateStream.class, truncation);
+        workflows.register(Work.SealStream.class, termination);
+        workflows.register(Work.DeleteStream.class, termination);
+        workflows.register(Work.ScaleStream.class, scale);
+        workflows.register(Work.Commit.class, commit);
+        workflows.register(Work.AdvanceStream.class, mirroring);
+        workflows.register(Work.SkipData.class, mirroring);
+        workflows.register(Work.ReleaseStream.class, mirroring);
+        workflows.register(Work.DeleteScope.class, scopes);
+        workflows.register(Work.CreateTable.class, tables);
+        workflows.register(Work.DeleteTable.class, tables);
+        workflows.register(Work.CreateGroup.class, groups);
+        workflows.register(Work.UpdateGroup.class, groups);
+        workflows.register(Work.DeleteGroup.class, groups);
+        workflows.registerTransient(Subject.OfTransaction.class, transactions);
+        workflows.registerTransient(Subject.OfSample.class, retention);
+        workflows.registerTransient(Subject.OfMark.class, emission);
+        workflows.registerTransient(Subject.OfTimeQuery.class, times);
+        workflows.registerTransient(Subject.OfSubscriptions.class, renewal);
         workflows.check();
     }
 
     /** Executes a workflow call unless it is outdated. */
-    private void called(InternalCommand.Called called, ReplyTo<? super StreamReply> replyTo, Context c) {
+    private void executeCall(
+            InternalCommand.WorkflowCall called, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         CallStamp stamp = called.stamp();
         int slot = Slots.ofScope(called.scope());
-        boolean own = stamp.caller() == options.partition();
-        if (own ? !workflows.isOpen(stamp, called.command()) : state.calls().isOutdated(slot, stamp)) {
+        boolean isSelfCall = stamp.caller() == options.partition();
+        if (isSelfCall
+                ? !workflows.isInFlight(stamp, called.command())
+                : state.calls().isOutdated(slot, stamp)) {
             c.reply(replyTo, StreamReply.Outdated.INSTANCE);
             return;
         }
-        if (!own && state.calls().isAhead(slot, stamp)) {
+        if (!isSelfCall && state.calls().isAhead(slot, stamp)) {
             c.put(new CallerRow(slot, stamp.caller(), stamp.owner(), stamp.progress()));
         }
         commands.execute(called.command(), replyTo, c);
     }
 
     /** Runs everything unblocked in this turn: queued commands, pending work and steps without calls. */
-    private void runReady(Context c) {
+    private void runReady(StreamsContext c) {
         do {
             while (!released.isEmpty()) {
                 Subject subject = released.iterator().next();
@@ -234,35 +241,35 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
      * Starts a subject's pending operations unless work is in progress. On a stream, commits alternate with other
      * changes.
      */
-    private void proceed(Subject subject, Context c) {
-        if (!(subject instanceof Subject.OfStream of)) {
+    private void proceed(Subject subject, StreamsContext c) {
+        if (!(subject instanceof Subject.OfStream key)) {
             executeQueue(subject, c);
             return;
         }
-        StreamData stream = state.stream(of.stream());
+        StreamData stream = state.stream(key.stream());
         if (stream != null && stream.work != null) {
             // A commit was requested during other work. It starts when that work completes.
             return;
         }
-        boolean wasCommit = committedLast.remove(of.stream());
+        boolean wasCommit = committedLast.remove(key.stream());
         if (stream != null && !wasCommit && beginCommit(stream, c)) {
             return;
         }
         if (stream == null || !stream.isBusy()) {
             executeQueue(subject, c);
         }
-        retention.proceed(of.stream(), c);
-        stream = state.stream(of.stream());
+        retention.proceed(key.stream(), c);
+        stream = state.stream(key.stream());
         if (stream != null) {
             autoScaling.proceed(stream, c);
         }
         if (stream == null || beginCommit(stream, c)) {
             return;
         }
-        end.proceed(stream, transactions, c);
+        termination.proceed(stream, transactions, c);
     }
 
-    private boolean beginCommit(StreamData stream, Context c) {
+    private boolean beginCommit(StreamData stream, StreamsContext c) {
         if (!commit.begin(stream, c)) {
             return false;
         }
@@ -271,9 +278,9 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     }
 
     /** Executes a subject's queued commands until one starts new work. Re-queued commands wait for a later pass. */
-    private void executeQueue(Subject subject, Context c) {
-        for (int left = waiters.queued(subject); left > 0 && state.work(subject) == null; left--) {
-            Waiters.Queued queued = waiters.take(subject);
+    private void executeQueue(Subject subject, StreamsContext c) {
+        for (int remaining = waiters.queued(subject); remaining > 0 && state.work(subject) == null; remaining--) {
+            WaiterRegistry.QueuedCommand queued = waiters.take(subject);
             c.turn().setCaller(queued.replyTo());
             commands.execute(queued.command(), queued.replyTo(), c);
         }
@@ -292,8 +299,8 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         }
     }
 
-    private static LogException corrupt(String what) {
-        return new LogException(LogException.Kind.CORRUPT, what);
+    private static LogException corrupt(String message) {
+        return new LogException(LogException.Kind.CORRUPT, message);
     }
 
     /** Writes a version byte followed by all rows. */
@@ -320,10 +327,10 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
 
     @Override
     public void recovered(Turn<StreamCommand, StreamReply> turn) {
-        Context c = context(turn);
+        StreamsContext c = context(turn);
         // The epoch is stored outside the log, so owner numbers stay unique even if the log tail is lost.
         c.put(new OwnerRow(Math.max(state.owner() + 1, turn.epoch())));
-        workflows.begin(state.owner(), turn.random().nextLong() >>> 2);
+        workflows.initialize(state.owner(), turn.random().nextLong() >>> 2);
         scopes.createSystemScope(options, c);
         for (ScopeData scope : state.scopes.values()) {
             String name = scope.row.scope();
@@ -350,7 +357,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
 
     @Override
     public void tick(Turn<StreamCommand, StreamReply> turn) {
-        Context c = context(turn);
+        StreamsContext c = context(turn);
         waiters.tick(turn);
         transactions.tick(c);
         commit.tick(c);
@@ -362,8 +369,8 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     }
 
     @Override
-    public double heapTaken() {
-        return quota.taken();
+    public double heapUsage() {
+        return quota.utilization();
     }
 
     /** Returns {@link Long#MAX_VALUE}: rows are copied out of the log, so no frames need to be retained. */
@@ -374,7 +381,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
 
     @Override
     public void lost(String reason) {
-        waiters.lost(reason);
-        transactions.lost(reason);
+        waiters.onPartitionLost(reason);
+        transactions.onPartitionLost(reason);
     }
 }

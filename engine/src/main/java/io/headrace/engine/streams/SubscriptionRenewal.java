@@ -10,7 +10,7 @@ import java.util.List;
  */
 final class SubscriptionRenewal implements Workflow {
 
-    void recovered(ScopeData scope, Context c) {
+    void recovered(ScopeData scope, StreamsContext c) {
         for (Row.GroupRow group : scope.groups.values()) {
             if (group.state() == Row.GroupState.ACTIVE && group.configuration().isSubscriber()) {
                 c.start(new Work.Subject.OfSubscriptions(group.scope(), group.group()));
@@ -22,24 +22,24 @@ final class SubscriptionRenewal implements Workflow {
      * Returns whether a renewal is in progress. Changes to the group must wait for it, because a retried call could
      * undo an unsubscription.
      */
-    static boolean isRunning(Row.GroupRow group, Context c) {
+    static boolean isRunning(Row.GroupRow group, StreamsContext c) {
         return c.isRunning(new Work.Subject.OfSubscriptions(group.scope(), group.group()));
     }
 
     @Override
-    public List<Call> calls(Work.Subject subject, Context c) {
-        Work.Subject.OfSubscriptions of = (Work.Subject.OfSubscriptions) subject;
-        Row.GroupRow group = GroupLifecycle.find(of.scope(), of.group(), c);
+    public List<Call> calls(Work.Subject subject, StreamsContext c) {
+        Work.Subject.OfSubscriptions key = (Work.Subject.OfSubscriptions) subject;
+        Row.GroupRow group = ReaderGroupLifecycle.find(key.scope(), key.group(), c);
         List<Call> calls = new ArrayList<>();
         if (group != null) {
-            GroupLifecycle.subscribe(group, group.configuration(), calls);
+            ReaderGroupLifecycle.subscribe(group, group.configuration(), calls);
         }
         return calls;
     }
 
     @Override
-    public void completed(Work.Subject subject, Answers answers, Context c) {
-        Work.Subject.OfSubscriptions of = (Work.Subject.OfSubscriptions) subject;
-        c.release(new Work.Subject.OfGroup(of.scope(), of.group()));
+    public void onStepCompleted(Work.Subject subject, CallResults results, StreamsContext c) {
+        Work.Subject.OfSubscriptions key = (Work.Subject.OfSubscriptions) subject;
+        c.release(new Work.Subject.OfGroup(key.scope(), key.group()));
     }
 }

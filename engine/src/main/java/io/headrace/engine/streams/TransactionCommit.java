@@ -39,10 +39,10 @@ final class TransactionCommit implements Workflow {
     private static final int MAX_BATCH = 100;
 
     /** Maximum number of transactions per roll. */
-    private static final int MAX_ROLLED = 1_000;
+    private static final int MAX_ROLL_BATCH = 1_000;
 
     /** Maximum time that a roll waits for more transactions. */
-    private static final long ROLL_MILLIS = 1_000;
+    private static final long ROLL_DELAY_MILLIS = 1_000;
 
     /** The next step to run. Persisted by ordinal; do not reorder. */
     enum Step {
@@ -64,8 +64,8 @@ final class TransactionCommit implements Workflow {
         ROLL_MEASURE
     }
 
-    private final Transactions transactions;
-    private final Watermarks watermarks;
+    private final TransactionCoordinator transactions;
+    private final WatermarkCoordinator watermarks;
 
     /**
      * Streams with a delayed roll and the start of the delay, oldest first. Not persisted: a new owner restarts the
@@ -73,81 +73,82 @@ final class TransactionCommit implements Workflow {
      */
     private final Map<StreamName, Long> waiting = new LinkedHashMap<>();
 
-    TransactionCommit(Transactions transactions, Watermarks watermarks) {
+    TransactionCommit(TransactionCoordinator transactions, WatermarkCoordinator watermarks) {
         this.transactions = transactions;
         this.watermarks = watermarks;
     }
 
     /** Resumes rolls whose delay has elapsed. */
-    void tick(Context c) {
+    void tick(StreamsContext c) {
         for (Map.Entry<StreamName, Long> roll : waiting.entrySet()) {
-            if (c.now() < roll.getValue() + ROLL_MILLIS) {
+            if (c.now() < roll.getValue() + ROLL_DELAY_MILLIS) {
                 return;
             }
             c.release(new Subject.OfStream(roll.getKey()));
         }
     }
 
-    private boolean mustWait(StreamData stream, int epoch, Context c) {
+    private boolean shouldDelayRoll(StreamData stream, int epoch, StreamsContext c) {
         boolean canBeJoined = stream.state() == StreamState.ACTIVE && stream.hasOpenTransactions(epoch);
-        return canBeJoined && c.now() < waiting.computeIfAbsent(stream.name(), name -> c.now()) + ROLL_MILLIS;
+        return canBeJoined && c.now() < waiting.computeIfAbsent(stream.name(), name -> c.now()) + ROLL_DELAY_MILLIS;
     }
 
     /** Starts a commit if the stream has committing transactions and no other work. */
-    boolean begin(StreamData stream, Context c) {
+    boolean begin(StreamData stream, StreamsContext c) {
         boolean ready = stream.state() == StreamState.ACTIVE || stream.state() == StreamState.SEALING;
         if (!ready || stream.work != null || stream.committing.isEmpty()) {
             return false;
         }
         int epoch = stream.committing.firstKey();
         Epoch active = stream.current();
-        boolean rolls = active.reference() != epoch;
-        if (rolls && mustWait(stream, epoch, c)) {
+        boolean needsRoll = active.reference() != epoch;
+        if (needsRoll && shouldDelayRoll(stream, epoch, c)) {
             return false;
         }
         waiting.remove(stream.name());
         List<UUID> batch = stream.committing.firstEntry().getValue().values().stream()
-                .limit(rolls ? MAX_ROLLED : MAX_BATCH)
+                .limit(needsRoll ? MAX_ROLL_BATCH : MAX_BATCH)
                 .toList();
         if (stream.state() == StreamState.ACTIVE) {
             c.put(stream.row.with(StreamState.COMMITTING_TXN));
         }
-        Step first = rolls ? Step.ROLL_CREATE : Step.MERGE;
+        Step first = needsRoll ? Step.ROLL_CREATE : Step.MERGE;
         c.begin(new Subject.OfStream(stream.name()), new Commit(first, epoch, batch, active.number()));
         return true;
     }
 
     @Override
-    public List<Call> calls(Subject subject, Context c) {
+    public List<Call> calls(Subject subject, StreamsContext c) {
         StreamData stream = c.state().stream(((Subject.OfStream) subject).stream());
         if (stream == null || !(stream.work instanceof Commit commit)) {
             return List.of();
         }
         StreamName name = stream.name();
         return switch (commit.step()) {
-            case MERGE -> merges(stream, commit, stream.graph.epoch(commit.active()));
+            case MERGE -> mergeCalls(stream, commit, stream.graph.epoch(commit.active()));
             case ROLL_CREATE -> {
                 List<Call> calls = new ArrayList<>();
                 for (SegmentRange segment : duplicate(stream, commit).segments()) {
-                    calls.add(Calls.createPlain(SegmentNames.segment(name, segment.id()), stream.configuration));
+                    calls.add(WorkflowCalls.createUnmetered(
+                            SegmentNames.segment(name, segment.id()), stream.configuration));
                 }
                 yield calls;
             }
-            case ROLL_MERGE -> merges(stream, commit, duplicate(stream, commit));
-            case ROLL_SEAL -> Calls.sealAll(name, ids(duplicate(stream, commit)));
+            case ROLL_MERGE -> mergeCalls(stream, commit, duplicate(stream, commit));
+            case ROLL_SEAL -> WorkflowCalls.sealAll(name, ids(duplicate(stream, commit)));
             case ROLL_CREATE_NEXT ->
-                Calls.createAll(stream, nextActive(stream, commit).segments(), stream.configuration);
-            case ROLL_SEAL_ACTIVE -> Calls.sealAll(name, ids(stream.graph.epoch(commit.active())));
+                WorkflowCalls.createAll(stream, nextActive(stream, commit).segments(), stream.configuration);
+            case ROLL_SEAL_ACTIVE -> WorkflowCalls.sealAll(name, ids(stream.graph.epoch(commit.active())));
             case ROLL_MEASURE -> {
-                List<Call> calls = Calls.lengths(name, ids(stream.graph.epoch(commit.active())));
-                calls.addAll(Calls.lengths(name, ids(stream.graph.epoch(commit.active() + 1))));
+                List<Call> calls = WorkflowCalls.lengths(name, ids(stream.graph.epoch(commit.active())));
+                calls.addAll(WorkflowCalls.lengths(name, ids(stream.graph.epoch(commit.active() + 1))));
                 yield calls;
             }
         };
     }
 
     /** Returns one call per target segment, each merging all transactions in order. */
-    private static List<Call> merges(StreamData stream, Commit commit, Epoch target) {
+    private static List<Call> mergeCalls(StreamData stream, Commit commit, Epoch target) {
         List<Call> calls = new ArrayList<>();
         for (SegmentRange segment : target.segments()) {
             int number = SegmentName.numberOf(segment.id());
@@ -183,26 +184,26 @@ final class TransactionCommit implements Workflow {
     }
 
     @Override
-    public void completed(Subject subject, Answers answers, Context c) {
+    public void onStepCompleted(Subject subject, CallResults results, StreamsContext c) {
         StreamData stream = c.state().stream(((Subject.OfStream) subject).stream());
         if (stream == null || !(stream.work instanceof Commit commit)) {
             return;
         }
         switch (commit.step()) {
             case MERGE -> {
-                if (answers.replies().stream().anyMatch(Call::isEnd)) {
-                    go(subject, commit, Step.ROLL_CREATE, c);
+                if (results.replies().stream().anyMatch(Call::isSealedOrDeleted)) {
+                    advanceTo(subject, commit, Step.ROLL_CREATE, c);
                 } else {
-                    noteWriters(stream, commit, stream.graph.epoch(commit.active()), answers, c);
+                    recordWriterTimestamps(stream, commit, stream.graph.epoch(commit.active()), results, c);
                     finish(subject, stream, commit, c);
                 }
             }
-            case ROLL_CREATE -> go(subject, commit, Step.ROLL_MERGE, c);
+            case ROLL_CREATE -> advanceTo(subject, commit, Step.ROLL_MERGE, c);
             case ROLL_MERGE -> {
-                noteWriters(stream, commit, duplicate(stream, commit), answers, c);
-                go(subject, commit, Step.ROLL_SEAL, c);
+                recordWriterTimestamps(stream, commit, duplicate(stream, commit), results, c);
+                advanceTo(subject, commit, Step.ROLL_SEAL, c);
             }
-            case ROLL_SEAL -> go(subject, commit, Step.ROLL_CREATE_NEXT, c);
+            case ROLL_SEAL -> advanceTo(subject, commit, Step.ROLL_CREATE_NEXT, c);
             case ROLL_CREATE_NEXT -> {
                 Epoch first = duplicate(stream, commit);
                 Epoch second = nextActive(stream, commit);
@@ -211,32 +212,32 @@ final class TransactionCommit implements Workflow {
                         stream.name(), new Epoch(first.number(), first.reference(), created, first.segments())));
                 c.put(new EpochRow(
                         stream.name(), new Epoch(second.number(), second.reference(), created + 1, second.segments())));
-                go(subject, commit, Step.ROLL_SEAL_ACTIVE, c);
+                advanceTo(subject, commit, Step.ROLL_SEAL_ACTIVE, c);
             }
-            case ROLL_SEAL_ACTIVE -> go(subject, commit, Step.ROLL_MEASURE, c);
+            case ROLL_SEAL_ACTIVE -> advanceTo(subject, commit, Step.ROLL_MEASURE, c);
             case ROLL_MEASURE -> {
                 StreamName name = stream.name();
                 int first = commit.active() + 1;
                 List<Long> active = ids(stream.graph.epoch(commit.active()));
-                c.put(new SealedSizesRow(name, first, Calls.lengths(name, active, answers)));
-                Scale.forgetCold(stream, active, c);
+                c.put(new SealedSizesRow(name, first, WorkflowCalls.lengths(name, active, results)));
+                ScaleWorkflow.removeColdMarkers(stream, active, c);
                 List<Long> rolled = ids(stream.graph.epoch(first));
-                c.put(new SealedSizesRow(name, first + 1, Calls.lengths(name, rolled, answers)));
+                c.put(new SealedSizesRow(name, first + 1, WorkflowCalls.lengths(name, rolled, results)));
                 c.put(stream.row.withEpoch(first + 1));
                 finish(subject, stream, commit, c);
             }
         }
     }
 
-    private static void go(Subject subject, Commit commit, Step next, Context c) {
+    private static void advanceTo(Subject subject, Commit commit, Step next, StreamsContext c) {
         c.begin(subject, new Commit(next, commit.epoch(), commit.transactions(), commit.active()));
     }
 
-    private void finish(Subject subject, StreamData stream, Commit commit, Context c) {
+    private void finish(Subject subject, StreamData stream, Commit commit, StreamsContext c) {
         for (UUID id : commit.transactions()) {
             TransactionRow row = stream.transactions.get(id);
             if (row != null) {
-                transactions.end(row, true, c);
+                transactions.recordOutcome(row, true, c);
             }
         }
         if (stream.state() == StreamState.COMMITTING_TXN) {
@@ -249,7 +250,8 @@ final class TransactionCommit implements Workflow {
      * Records the writer timestamp of each transaction that has one, using the segment lengths after its merge as the
      * position.
      */
-    private void noteWriters(StreamData stream, Commit commit, Epoch target, Answers answers, Context c) {
+    private void recordWriterTimestamps(
+            StreamData stream, Commit commit, Epoch target, CallResults results, StreamsContext c) {
         for (int i = 0; i < commit.transactions().size(); i++) {
             TransactionRow row = stream.transactions.get(commit.transactions().get(i));
             if (row == null || row.writer().isEmpty() || row.timestamp() == Long.MIN_VALUE) {
@@ -257,14 +259,14 @@ final class TransactionCommit implements Workflow {
             }
             TreeMap<Long, Long> position = new TreeMap<>();
             for (int s = 0; s < target.segments().size(); s++) {
-                if (answers.replies().get(s) instanceof SegmentReply.Merged merged
+                if (results.replies().get(s) instanceof SegmentReply.Merged merged
                         && merged.lengths().size() == commit.transactions().size()
                         && merged.lengths().get(i) >= 0) {
                     position.put(target.segments().get(s).id(), merged.lengths().get(i));
                 }
             }
             if (position.size() == target.segments().size()) {
-                watermarks.note(stream, row.writer(), row.timestamp(), new StreamCut(position), c);
+                watermarks.noteTimestamp(stream, row.writer(), row.timestamp(), new StreamCut(position), c);
             }
         }
     }

@@ -3,7 +3,7 @@ package io.headrace.engine.streams;
 
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
-import io.headrace.engine.streams.Row.Emitted;
+import io.headrace.engine.streams.Row.EmittedWatermark;
 import io.headrace.engine.streams.Row.MarkRow;
 import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.api.StreamName;
@@ -39,7 +39,7 @@ final class WatermarkEmission implements Workflow {
     // Not persisted.
     private final Set<StreamName> running = new HashSet<>();
     /** Watermarks in the first step, which are not yet logged. */
-    private final Map<StreamName, Watermark> decided = new HashMap<>();
+    private final Map<StreamName, Watermark> unlogged = new HashMap<>();
 
     boolean isRunning(StreamName stream) {
         return running.contains(stream);
@@ -50,14 +50,14 @@ final class WatermarkEmission implements Workflow {
     }
 
     /** Starts emitting a watermark. The stream must have no other emission in progress. */
-    void begin(StreamName stream, Watermark watermark, Context c) {
-        decided.put(stream, watermark);
+    void begin(StreamName stream, Watermark watermark, StreamsContext c) {
+        unlogged.put(stream, watermark);
         running.add(stream);
         c.start(new Subject.OfMark(stream));
     }
 
     /** Resumes an emission started by a previous owner. */
-    void recovered(StreamData stream, Context c) {
+    void recovered(StreamData stream, StreamsContext c) {
         if (stream.mark != null && stream.mark.next() != null) {
             running.add(stream.name());
             c.start(new Subject.OfMark(stream.name()));
@@ -65,7 +65,7 @@ final class WatermarkEmission implements Workflow {
     }
 
     @Override
-    public List<Call> calls(Subject subject, Context c) {
+    public List<Call> calls(Subject subject, StreamsContext c) {
         StreamName name = ((Subject.OfMark) subject).stream();
         StreamData stream = c.state().stream(name);
         if (stream == null) {
@@ -73,7 +73,7 @@ final class WatermarkEmission implements Workflow {
         }
         MarkRow row = stream.mark;
         if (row != null && row.next() != null) {
-            return row.written() ? conclude(row) : append(stream, row, row.next());
+            return row.written() ? cleanupCalls(row) : appendCalls(stream, row, row.next());
         }
         Long segmentId = segmentOf(name, c);
         if (segmentId == null) {
@@ -86,25 +86,25 @@ final class WatermarkEmission implements Workflow {
     }
 
     /** Returns the mark stream's current segment, or null if the mark stream is missing or sealed. */
-    private static @Nullable Long segmentOf(StreamName stream, Context c) {
+    private static @Nullable Long segmentOf(StreamName stream, StreamsContext c) {
         StreamData marks = c.state().stream(stream.mark());
         return marks == null || marks.isSealed()
                 ? null
                 : marks.current().segments().get(0).id();
     }
 
-    private static List<Call> append(StreamData stream, MarkRow row, Emitted next) {
+    private static List<Call> appendCalls(StreamData stream, MarkRow row, EmittedWatermark next) {
         return List.of(new Call.ToSegment(new SegmentCommand.AppendAt(
                 segment(row), WRITER, next.offset(), WatermarkEntry.write(next.watermark(), stream.graph))));
     }
 
-    private static List<Call> conclude(MarkRow row) {
+    private static List<Call> cleanupCalls(MarkRow row) {
         List<Call> calls = new ArrayList<>();
         if (row.last() != null && row.last().offset() >= 0) {
             calls.add(new Call.ToSegment(new SegmentCommand.UpdateAttribute(
                     segment(row), REVISION_MARK, row.last().offset(), row.attribute())));
         }
-        long oldest = Milestones.start(row.milestones());
+        long oldest = WatermarkMilestones.startOffset(row.milestones());
         if (oldest > row.startOffset()) {
             calls.add(new Call.ToSegment(new SegmentCommand.Truncate(segment(row), oldest)));
         }
@@ -116,17 +116,17 @@ final class WatermarkEmission implements Workflow {
     }
 
     @Override
-    public void completed(Subject subject, Answers answers, Context c) {
+    public void onStepCompleted(Subject subject, CallResults results, StreamsContext c) {
         StreamName name = ((Subject.OfMark) subject).stream();
-        Watermark wanted = decided.remove(name);
+        Watermark pending = unlogged.remove(name);
         StreamData stream = c.state().stream(name);
         MarkRow next = null;
         if (stream != null && stream.mark != null && stream.mark.next() != null) {
             next = stream.mark.written()
-                    ? concluded(stream.mark)
-                    : appended(stream.mark, stream.mark.next(), answers, c);
-        } else if (stream != null && wanted != null) {
-            next = measured(stream, wanted, answers, c);
+                    ? afterCleanup(stream.mark)
+                    : afterAppend(stream.mark, stream.mark.next(), results, c);
+        } else if (stream != null && pending != null) {
+            next = afterMeasure(stream, pending, results, c);
         }
         if (next != null) {
             c.put(next);
@@ -139,46 +139,47 @@ final class WatermarkEmission implements Workflow {
     }
 
     /** Returns the row for the append step, or null if the mark stream is not writable. */
-    private static @Nullable MarkRow measured(StreamData stream, Watermark watermark, Answers answers, Context c) {
+    private static @Nullable MarkRow afterMeasure(
+            StreamData stream, Watermark watermark, CallResults results, StreamsContext c) {
         Long segmentId = segmentOf(stream.name(), c);
         // The replies may refer to a deleted stream with the same name.
         if (segmentId == null
-                || answers.replies().size() != 2
-                || !(answers.calls().get(0) instanceof Call.ToSegment call)
+                || results.replies().size() != 2
+                || !(results.calls().get(0) instanceof Call.ToSegment call)
                 || !call.command()
                         .segment()
                         .equals(SegmentNames.segment(stream.name().mark(), segmentId))
-                || !(answers.replies().get(0) instanceof SegmentReply.Info info)
-                || !(answers.replies().get(1) instanceof SegmentReply.Attribute attribute)) {
+                || !(results.replies().get(0) instanceof SegmentReply.Info info)
+                || !(results.replies().get(1) instanceof SegmentReply.Attribute attribute)) {
             return null;
         }
-        Emitted last = stream.mark == null ? null : stream.mark.last();
+        EmittedWatermark last = stream.mark == null ? null : stream.mark.last();
         SortedMap<Long, Long> milestones =
                 stream.mark == null ? Collections.emptySortedMap() : stream.mark.milestones();
         if (last != null && stream.mark != null && stream.mark.segmentId() != segmentId) {
-            last = new Emitted(last.watermark(), -1);
+            last = new EmittedWatermark(last.watermark(), -1);
             milestones = Collections.emptySortedMap();
         }
         return new MarkRow(
                 stream.name(),
                 segmentId,
                 last,
-                new Emitted(watermark, info.length()),
+                new EmittedWatermark(watermark, info.length()),
                 false,
                 attribute.value(),
                 info.startOffset(),
                 milestones);
     }
 
-    private static MarkRow appended(MarkRow row, Emitted next, Answers answers, Context c) {
-        if (!(answers.replies().get(0) instanceof SegmentReply.Ok)) {
-            return row.endedWith(row.last());
+    private static MarkRow afterAppend(MarkRow row, EmittedWatermark next, CallResults results, StreamsContext c) {
+        if (!(results.replies().get(0) instanceof SegmentReply.Ok)) {
+            return row.completedWith(row.last());
         }
         long end = next.offset() + WatermarkEntry.length(next.watermark());
-        return row.asWritten(Milestones.after(row.milestones(), c.now(), next.offset(), end));
+        return row.asWritten(WatermarkMilestones.update(row.milestones(), c.now(), next.offset(), end));
     }
 
-    private static MarkRow concluded(MarkRow row) {
-        return row.endedWith(row.next());
+    private static MarkRow afterCleanup(MarkRow row) {
+        return row.completedWith(row.next());
     }
 }

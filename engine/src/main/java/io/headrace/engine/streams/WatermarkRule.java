@@ -40,21 +40,21 @@ final class WatermarkRule {
             Map<String, Long> waiting,
             long timeoutMillis,
             long nowMillis) {
-        List<WriterRow> taking = new ArrayList<>();
+        List<WriterRow> participating = new ArrayList<>();
         List<WriterRow> inactive = new ArrayList<>();
         SortedMap<String, Long> stillWaiting = new TreeMap<>();
         for (WriterRow writer : writers) {
             long since = waiting.getOrDefault(writer.writer(), nowMillis);
             if (last == null || writer.timestamp() > last.lower()) {
-                taking.add(writer);
+                participating.add(writer);
             } else if (writer.alive() && nowMillis - since < timeoutMillis) {
                 stillWaiting.put(writer.writer(), since);
             } else {
                 inactive.add(writer);
             }
         }
-        boolean isTime = !taking.isEmpty() && stillWaiting.isEmpty();
-        return new Outcome(isTime ? watermark(graph, last, taking) : null, inactive, stillWaiting);
+        boolean ready = !participating.isEmpty() && stillWaiting.isEmpty();
+        return new Outcome(ready ? watermark(graph, last, participating) : null, inactive, stillWaiting);
     }
 
     private static Watermark watermark(EpochGraph graph, @Nullable Watermark last, List<WriterRow> writers) {

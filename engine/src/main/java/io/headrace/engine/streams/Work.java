@@ -27,7 +27,8 @@ sealed interface Work {
 
     /** The part of an update that replaces all segments. */
     @TypeId(3)
-    record ResplitStream(Scale.Step step, StreamConfiguration configuration, Transition transition) implements Work {}
+    record ResplitStream(ScaleWorkflow.Step step, StreamConfiguration configuration, Transition transition)
+            implements Work {}
 
     /** Verifies that a cut is within the stream's data. */
     @TypeId(4)
@@ -35,7 +36,7 @@ sealed interface Work {
 
     /** Deletes the data before the new head. */
     @TypeId(5)
-    record TruncateStream(StreamCut former, StreamCut cut) implements Work {}
+    record TruncateStream(StreamCut previousHead, StreamCut cut) implements Work {}
 
     @TypeId(6)
     record SealStream() implements Work {}
@@ -46,7 +47,7 @@ sealed interface Work {
 
     /** Replaces segments. */
     @TypeId(8)
-    record ScaleStream(Scale.Step step, Transition transition) implements Work {}
+    record ScaleStream(ScaleWorkflow.Step step, Transition transition) implements Work {}
 
     /**
      * Makes transactions visible.
@@ -85,7 +86,7 @@ sealed interface Work {
      * @param createdMillis the epoch's creation time at the source
      */
     @TypeId(16)
-    record AdvanceStream(Scale.Step step, Transition transition, long createdMillis) implements Work {}
+    record AdvanceStream(ScaleWorkflow.Step step, Transition transition, long createdMillis) implements Work {}
 
     /** Drops segment data that was truncated at the mirror's source. */
     @TypeId(17)
@@ -112,8 +113,8 @@ sealed interface Work {
         /** A reader group whose subscriptions are being renewed. Not durable. */
         record OfSubscriptions(String scope, String group) implements Subject {}
 
-        /** A time query awaiting segment replies; see {@link TimeQueries}. Not durable. */
-        record OfQuestion(long number) implements Subject {}
+        /** A time query awaiting segment replies; see {@link TimeQueryHandler}. Not durable. */
+        record OfTimeQuery(long number) implements Subject {}
 
         @TypeId(2)
         record OfGroup(String scope, String group) implements Subject {}

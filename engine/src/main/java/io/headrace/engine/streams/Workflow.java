@@ -8,11 +8,11 @@ import java.util.List;
 interface Workflow {
 
     /** Returns the calls of the current step. A step without calls completes immediately. */
-    List<Call> calls(Subject subject, Context context);
+    List<Call> calls(Subject subject, StreamsContext context);
 
     /**
      * Called when all calls of the step have taken effect. Logs the result, then starts the next step or completes the
      * work.
      */
-    void completed(Subject subject, Answers answers, Context context);
+    void onStepCompleted(Subject subject, CallResults results, StreamsContext context);
 }

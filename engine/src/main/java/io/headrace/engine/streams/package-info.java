@@ -6,14 +6,14 @@
  * {@code segments} partitions only through outputs that are held until the log commits. Commands and replies are in
  * {@code api}, the segment history in {@code epochs}.
  *
- * <p>{@code StreamsMachine} executes commands. The durable state is {@code State}, which consists of {@code Row}s
+ * <p>{@code StreamsMachine} executes commands. The durable state is {@code StreamsState}, which consists of {@code Row}s
  * serialized by {@code RowCodec}. The entire state is kept on the heap and written to every snapshot.
  *
  * <p><b>Workflows.</b> A change that involves segments or other partitions is a {@code Work} item, stored as a row
- * until it completes. Its {@code Workflow} ({@code StreamCreation}, {@code Scale}, {@code StreamUpdate},
- * {@code StreamTruncation}, {@code StreamEnd}, {@code TransactionCommit} and others) defines the {@code Call}s of each
- * step and selects the next step. {@code Workflows} sends the calls and retries them until they take effect. Callers
- * wait in {@code Waiters}.
+ * until it completes. Its {@code Workflow} ({@code StreamCreation}, {@code ScaleWorkflow}, {@code StreamUpdate},
+ * {@code StreamTruncation}, {@code StreamTermination}, {@code TransactionCommit} and others) defines the {@code Call}s of each
+ * step and selects the next step. {@code WorkflowRunner} sends the calls and retries them until they take effect. Callers
+ * wait in {@code WaiterRegistry}.
  *
  * <p><b>Auto-scaling.</b> The owner of a segment with a scaling policy measures the write rate and reports it every two
  * minutes. {@code ScaleRule} is a pure function that maps the current segments, policy, cold markers, load and time to
@@ -23,13 +23,13 @@
  * segment, which is reported only once: it is therefore marked durably, and a new segment owner reports it again.
  *
  * <p><b>Periodic tasks.</b> Streams with a retention policy are processed once per period, each at an offset derived
- * from its name ({@code DueStreams}). This spreads thousands of streams over the period and lets a new owner resume
+ * from its name ({@code ScheduleCursor}). This spreads thousands of streams over the period and lets a new owner resume
  * without stored state. Idle streams add no overhead.
  *
  * <ul>
  *   <li><b>Retention</b> fetches the segment lengths of a stream and stores them as a sample. It truncates at an older
  *       sample, or at the lower bound of the subscriber positions. A subscribed reader group retains data from its
- *       start position onwards. {@code RetentionChoice} and {@code LowerBound} are pure functions. Retention also
+ *       start position onwards. {@code RetentionCutSelector} and {@code LowerBound} are pure functions. Retention also
  *       applies to sealed streams.
  *   <li><b>Watermarks</b> are computed from the timestamps that writers report ({@code WatermarkRule} and
  *       {@code UpperBound}, both pure functions). A watermark is logged with the end offset of the mark stream, then
@@ -38,7 +38,7 @@
  *       two days of watermarks, up to 64 MiB.
  * </ul>
  *
- * <p><b>Time queries.</b> {@code TimeQueries} converts a timestamp to a stream cut by looking up the write times in the
+ * <p><b>Time queries.</b> {@code TimeQueryHandler} converts a timestamp to a stream cut by looking up the write times in the
  * segments that were active at that time.
  *
  * <p><b>Transactions.</b> A status request for a committing transaction waits for up to one second. The protocol has no
@@ -46,14 +46,14 @@
  * The reply is sent once the outcome, and not just the merges, is durable: otherwise a new owner could report
  * "committing" after "committed".
  *
- * <p><b>Prepared transactions</b> ({@code PreparedTransactions}) serve jobs that must commit the events written before
+ * <p><b>Prepared transactions</b> ({@code PreparedTransactionManager}) serve jobs that must commit the events written before
  * a checkpoint, even after a long outage. The transaction owner commits them atomically under a commit number, which
  * the stream records. A job that replays a checkpoint therefore commits it only once, even with different transactions.
  *
  * <p><b>Key-value tables.</b> A key-value table consists of a row and a fixed number of table segments. A recreated
  * table gets new segment numbers, so a client that still has the old table open cannot write to the new one.
  *
- * <p><b>Mirrored streams</b> replicate a stream from another store ({@code Mirroring}). A mirror sends the source's
+ * <p><b>Mirrored streams</b> replicate a stream from another store ({@code MirroredStreamHandler}). A mirror sends the source's
  * changes as idempotent steps, one at a time. Epochs and segment IDs match the source, so its stream cuts, positions
  * and event pointers are valid on the target. Until the stream is released, only the mirror may change it, and
  * auto-scaling, retention and watermarks are suspended. The segments are released first; the suspended tasks then
@@ -63,7 +63,7 @@
  * ({@code HeapQuota}). At 80% of that limit, new resources are rejected. At the limit, existing resources cannot grow
  * either: transactions, scaling and larger configurations are rejected. Requests that free memory are always accepted,
  * and work in progress is completed. Usage is updated as rows are added and removed, estimated at eight heap bytes per
- * serialized byte ({@code StateSize}).
+ * serialized byte ({@code StateSizeEstimator}).
  */
 @NullMarked
 package io.headrace.engine.streams;

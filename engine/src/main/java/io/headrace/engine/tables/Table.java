@@ -6,8 +6,8 @@ import io.headrace.engine.partition.LogRecord;
 import io.headrace.engine.state.ByteMap;
 import io.headrace.engine.state.ByteScan;
 import io.headrace.engine.state.KeyedState;
-import io.headrace.engine.state.LongWalk;
 import io.headrace.engine.state.NotInMemory;
+import io.headrace.engine.state.ScanLimitReached;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -62,7 +62,7 @@ public final class Table {
     }
 
     /** Restores a table from a snapshot. Its entries must already be in the keyed state. */
-    public static Table restored(KeyedState state, long id, int keyLength, long length, long count) {
+    public static Table restore(KeyedState state, long id, int keyLength, long length, long count) {
         Table table = new Table(state, id, keyLength);
         table.length = length;
         table.count = count;
@@ -81,31 +81,31 @@ public final class Table {
      * Executes a command. Changes are passed to {@code log}, which also applies them.
      *
      * @throws NotInMemory before any record is logged; re-execute the command once the rows are loaded
-     * @throws LongWalk if a scan reached the tombstone limit without finding an entry; execute the command returned by
-     *     {@link #rest} in another turn
+     * @throws ScanLimitReached if a scan reached the tombstone limit without finding an entry; execute the command returned by
+     *     {@link #continuation} in another turn
      */
     public TableReply execute(TableCommand command, long now, Consumer<LogRecord> log) {
         if (command instanceof TableCommand.Put put) {
-            return new TableUpdates(this, now, log).put(put);
+            return new TableUpdateHandler(this, now, log).put(put);
         } else if (command instanceof TableCommand.Remove remove) {
-            return new TableUpdates(this, now, log).remove(remove);
+            return new TableUpdateHandler(this, now, log).remove(remove);
         } else if (command instanceof TableCommand.Get get) {
-            return TableReads.get(this, get);
+            return TableReadHandler.get(this, get);
         } else if (command instanceof TableCommand.ReadPage read) {
-            return TableReads.page(this, read);
+            return TableReadHandler.readPage(this, read);
         } else if (command instanceof TableCommand.ReadChanges read) {
-            return TableReads.changes(this, read);
+            return TableReadHandler.readChanges(this, read);
         } else {
             return new TableReply.Info(length, count, keyLength);
         }
     }
 
     /**
-     * Returns the continuation of a command that threw {@link LongWalk}. No reply can be sent yet, because clients
+     * Returns the continuation of a command that threw {@link ScanLimitReached}. No reply can be sent yet, because clients
      * treat an empty page as the end of the table.
      */
-    public TableCommand rest(TableCommand command, LongWalk end) {
-        return TableReads.rest(this, command, end.key());
+    public TableCommand continuation(TableCommand command, ScanLimitReached end) {
+        return TableReadHandler.continuation(this, command, end.key());
     }
 
     long id() {
@@ -134,19 +134,19 @@ public final class Table {
     }
 
     /** Extends a cache miss to the versions of all given keys, so that they are loaded together. */
-    NotInMemory missing(Collection<byte[]> keys, NotInMemory one) {
-        return missing(keys, Long.BYTES, one);
+    NotInMemory missing(Collection<byte[]> keys, NotInMemory miss) {
+        return missing(keys, Long.BYTES, miss);
     }
 
     /** Extends a cache miss to the entries of all given keys, so that they are loaded together. */
-    NotInMemory missingEntries(Collection<byte[]> keys, NotInMemory one) {
-        return missing(keys, Integer.MAX_VALUE, one);
+    NotInMemory missingEntries(Collection<byte[]> keys, NotInMemory miss) {
+        return missing(keys, Integer.MAX_VALUE, miss);
     }
 
-    private NotInMemory missing(Collection<byte[]> keys, int length, NotInMemory one) {
+    private NotInMemory missing(Collection<byte[]> keys, int length, NotInMemory miss) {
         try {
-            entries.need(keys, length);
-            return one;
+            entries.requireLoaded(keys, length);
+            return miss;
         } catch (NotInMemory all) {
             return all;
         }
@@ -160,13 +160,13 @@ public final class Table {
 
     /** Scans in ascending key order. Use {@link #entry} to decode the rows. */
     ByteScan scan(byte[] from) {
-        return entries.scan(from, TableReads.MAX_REMOVED);
+        return entries.scan(from, TableReadHandler.MAX_REMOVED);
     }
 
     /** Scans the version-to-key index in ascending order. Returns null if the table has no such index. */
     @Nullable
     ByteScan scanChanges(long from) {
-        return changes == null ? null : changes.scan(number(from), TableReads.MAX_REMOVED);
+        return changes == null ? null : changes.scan(encodeVersion(from), TableReadHandler.MAX_REMOVED);
     }
 
     /** Decodes a stored entry. */
@@ -180,12 +180,12 @@ public final class Table {
         return ByteBuffer.wrap(stored).getLong();
     }
 
-    private static byte[] number(long version) {
+    private static byte[] encodeVersion(long version) {
         return ByteBuffer.allocate(Long.BYTES).putLong(version).array();
     }
 
     /** Returns the number of bytes by which an entry advances the table position. */
-    static int bytes(int key, int value) {
+    static int entryBytes(int key, int value) {
         return ENTRY_OVERHEAD + key + value;
     }
 
@@ -209,11 +209,11 @@ public final class Table {
             byte[] key = new byte[in.readUnsignedShort()];
             int rest = in.readInt();
             in.readBytes(key);
-            byte[] stored = stored(length, rest, in);
+            byte[] stored = encodeValue(length, rest, in);
             entries.put(key, stored);
-            noteChange(previous, key);
+            indexChange(previous, key);
             count += previous == TableKey.ABSENT ? 1 : 0;
-            length += bytes(key.length, stored.length - Long.BYTES);
+            length += entryBytes(key.length, stored.length - Long.BYTES);
         }
     }
 
@@ -221,13 +221,13 @@ public final class Table {
      * Encodes a version and value for storage. The value consists of the parts from earlier records followed by
      * {@code rest} bytes from this record.
      */
-    private byte[] stored(long version, int rest, ByteBuf in) {
+    private byte[] encodeValue(long version, int rest, ByteBuf in) {
         ByteBuf before = part == null ? Unpooled.EMPTY_BUFFER : part;
         part = null;
-        int beginning = before.readableBytes();
-        byte[] stored = Arrays.copyOf(number(version), Long.BYTES + beginning + rest);
-        before.readBytes(stored, Long.BYTES, beginning);
-        in.readBytes(stored, Long.BYTES + beginning, rest);
+        int prefixLength = before.readableBytes();
+        byte[] stored = Arrays.copyOf(encodeVersion(version), Long.BYTES + prefixLength + rest);
+        before.readBytes(stored, Long.BYTES, prefixLength);
+        in.readBytes(stored, Long.BYTES + prefixLength, rest);
         return stored;
     }
 
@@ -239,19 +239,19 @@ public final class Table {
             in.readBytes(key);
             entries.remove(key);
             if (changes != null) {
-                changes.remove(number(previous));
+                changes.remove(encodeVersion(previous));
             }
             count--;
-            length += bytes(key.length, 0);
+            length += entryBytes(key.length, 0);
         }
     }
 
-    private void noteChange(long previous, byte[] key) {
+    private void indexChange(long previous, byte[] key) {
         if (changes != null) {
             if (previous != TableKey.ABSENT) {
-                changes.remove(number(previous));
+                changes.remove(encodeVersion(previous));
             }
-            changes.put(number(length), key);
+            changes.put(encodeVersion(length), key);
         }
     }
 

@@ -32,12 +32,12 @@ public sealed interface TableRecord extends LogRecord {
     long time();
 
     /** Writes the fields that follow the header. */
-    void writeRest(ByteBuf out);
+    void writeFields(ByteBuf out);
 
     @Override
     default void write(ByteBuf out) {
         out.writeByte(VERSION).writeLong(segment()).writeLong(time());
-        writeRest(out);
+        writeFields(out);
     }
 
     private static void writeBytes(ByteBuf bytes, ByteBuf out) {
@@ -70,7 +70,7 @@ public sealed interface TableRecord extends LogRecord {
         }
 
         @Override
-        public void writeRest(ByteBuf out) {
+        public void writeFields(ByteBuf out) {
             out.writeLong(position).writeInt(entries.size());
             for (Stored entry : entries) {
                 out.writeLong(entry.previous);
@@ -95,7 +95,7 @@ public sealed interface TableRecord extends LogRecord {
         }
 
         @Override
-        public void writeRest(ByteBuf out) {
+        public void writeFields(ByteBuf out) {
             writeBytes(bytes, out);
         }
     }
@@ -125,7 +125,7 @@ public sealed interface TableRecord extends LogRecord {
         }
 
         @Override
-        public void writeRest(ByteBuf out) {
+        public void writeFields(ByteBuf out) {
             out.writeLong(position).writeInt(keys.size());
             for (Removed removed : keys) {
                 out.writeLong(removed.previous);

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.tables;
 
+import io.headrace.engine.codec.WireName;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 
@@ -51,31 +52,33 @@ public sealed interface TableReply {
     record Info(long length, long entries, int keyLength) implements TableReply {}
 
     /** The command was rejected and the table is unchanged. */
-    sealed interface Refusal extends TableReply {}
+    sealed interface Rejection extends TableReply {}
 
     /** A conditional delete failed because the table is not empty. */
-    record NotEmpty() implements Refusal {}
+    record NotEmpty() implements Rejection {}
 
     /** A key with an expected version does not exist. */
-    record NoSuchKey() implements Refusal {}
+    record NoSuchKey() implements Rejection {}
 
     /** A key's version does not match the expected version, or the key exists but was expected to be absent. */
-    record OtherVersion() implements Refusal {}
+    @WireName("OtherVersion")
+    record VersionMismatch() implements Rejection {}
 
     /**
      * The table length does not match the expected length.
      *
      * @param length the actual length
      */
-    record OtherLength(long length) implements Refusal {}
+    @WireName("OtherLength")
+    record LengthMismatch(long length) implements Rejection {}
 
     /** This kind of table does not support the command. */
-    record Unsupported() implements Refusal {}
+    record Unsupported() implements Rejection {}
 
     /**
      * The command is invalid.
      *
      * @param message a human-readable description of the problem and its remedy
      */
-    record BadArgument(String message) implements Refusal {}
+    record BadArgument(String message) implements Rejection {}
 }

@@ -21,13 +21,13 @@ class CallOrderTest {
     }
 
     @Test
-    void theFirstCallOfAllIsNew() {
+    void acceptsFirstCall() {
         assertThat(order.isOutdated(1, stamp(0, 1, 1))).isFalse();
         assertThat(order.isAhead(1, stamp(0, 1, 1))).isTrue();
     }
 
     @Test
-    void whatItsCallerIsDoneWithIsOutdated() {
+    void treatsCompletedCallsAsOutdated() {
         order.put(1, 0, 1, progress(6, 3L, 5L));
         assertThat(order.isOutdated(1, stamp(0, 1, 2))).isTrue();
         assertThat(order.isOutdated(1, stamp(0, 1, 3))).isFalse();
@@ -37,7 +37,7 @@ class CallOrderTest {
     }
 
     @Test
-    void marksMoveForwardOnly() {
+    void advancesOnlyOnNewerProgress() {
         order.put(1, 0, 1, progress(6, 3L, 5L));
         assertThat(order.isAhead(1, new CallStamp(0, 1, 5, progress(6, 3L, 5L))))
                 .isFalse();
@@ -48,7 +48,7 @@ class CallOrderTest {
     }
 
     @Test
-    void ofOwnersTheNewestCounts() {
+    void treatsCallsFromPreviousOwnersAsOutdated() {
         order.put(1, 0, 2, progress(6, 5L));
         assertThat(order.isOutdated(1, stamp(0, 1, 100))).isTrue();
         assertThat(order.isOutdated(1, stamp(0, 3, 1))).isFalse();
@@ -58,14 +58,14 @@ class CallOrderTest {
     }
 
     @Test
-    void slotsAndCallersDoNotMix() {
+    void tracksSlotsAndCallersIndependently() {
         order.put(1, 0, 2, progress(6));
         assertThat(order.isOutdated(2, stamp(0, 1, 1))).isFalse();
         assertThat(order.isOutdated(1, stamp(1, 1, 1))).isFalse();
     }
 
     @Test
-    void visitsAllInOneOrder() {
+    void visitsMarksInDeterministicOrder() {
         order.put(7, 2, 1, progress(2));
         order.put(3, 9, 3, progress(4));
         order.put(7, 1, 5, progress(6));

@@ -89,12 +89,12 @@ class RecordCodecTest {
     }
 
     @Test
-    void numbers() {
+    void encodesPrimitives() {
         assertBytes(NUMBERS, 1, "01 01 fffffffe 0102030405060708 3fe0000000000000");
     }
 
     @Test
-    void collections() {
+    void encodesCollections() {
         assertBytes(COLLECTIONS, 2, """
                 01 0000000000000001 0000000000000002
                 00000002 00000000 00000002 c3a9
@@ -103,13 +103,13 @@ class RecordCodecTest {
     }
 
     @Test
-    void permittedTypesAndNull() {
+    void encodesSealedSubtypesAndNull() {
         assertBytes(DRAWING, 3, "01 00000002 01 00000009 01 02 00000001 61 01 01 00000001 00");
         assertBytes(BLANK, 3, "01 00000000 00");
     }
 
     @Test
-    void theLayoutListsAllThatBytesDependOn() {
+    void listsAllReachableTypesInLayout() {
         assertThat(ENTRIES.layout()).isEqualTo("""
                 RecordCodecTest.Colour: [RED, GREEN]
                 RecordCodecTest.Dimension: (int width, int height)
@@ -141,7 +141,7 @@ class RecordCodecTest {
         "3, 01 7fffffff 00, 'invalid count 2147483647, remaining bytes: 1'",
         "3, 01 ffffffff 00, 'invalid count -1, remaining bytes: 1'"
     })
-    void whatIsNotKnownIsRefused(int typeId, String hex, String message) {
+    void rejectsInvalidInput(int typeId, String hex, String message) {
         assertThatThrownBy(() -> ENTRIES.read(typeId, bytes(hex)))
                 .isInstanceOfSatisfying(
                         LogException.class, e -> assertThat(e.kind()).isEqualTo(LogException.Kind.CORRUPT))
@@ -151,18 +151,18 @@ class RecordCodecTest {
     /** Arbitrary input must either decode to a value or be rejected as corrupt. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void damagedBytesDoNoHarm(long seed) {
+    void decodesOrRejectsFuzzedInput(long seed) {
         Random random = new Random(seed);
         for (Entry entry : List.of(NUMBERS, COLLECTIONS, DRAWING)) {
-            ByteBuf whole = Unpooled.buffer();
-            ENTRIES.write(whole, entry);
+            ByteBuf intact = Unpooled.buffer();
+            ENTRIES.write(intact, entry);
             for (int round = 0; round < 5_000; round++) {
-                ByteBuf damaged = whole.copy(0, random.nextInt(whole.readableBytes() + 1));
-                for (int i = random.nextInt(4); i > 0 && damaged.isReadable(); i--) {
-                    damaged.setByte(random.nextInt(damaged.readableBytes()), random.nextInt());
+                ByteBuf corrupt = intact.copy(0, random.nextInt(intact.readableBytes() + 1));
+                for (int i = random.nextInt(4); i > 0 && corrupt.isReadable(); i--) {
+                    corrupt.setByte(random.nextInt(corrupt.readableBytes()), random.nextInt());
                 }
                 try {
-                    assertThat(ENTRIES.read(1 + random.nextInt(4), damaged)).isNotNull();
+                    assertThat(ENTRIES.read(1 + random.nextInt(4), corrupt)).isNotNull();
                 } catch (LogException e) {
                     assertThat(e.kind()).isEqualTo(LogException.Kind.CORRUPT);
                 }
@@ -171,7 +171,7 @@ class RecordCodecTest {
     }
 
     @Test
-    void whatHasNoNumberIsNotWritten() {
+    void rejectsTypeWithoutTypeId() {
         assertThatThrownBy(() -> ENTRIES.write(Unpooled.buffer(), new Entry.Drawing(List.of(), new Shape.Shadow(1))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("cannot serialize RecordCodecTest.Shape without a @TypeId: Shadow[x=1]");
@@ -197,33 +197,33 @@ class RecordCodecTest {
     }
 
     @Test
-    void newComponentsAreEmptyInFormerBytes() {
+    void defaultsNewComponentsWhenReadingOldData() {
         ByteBuf bytes = Unpooled.buffer();
         new RecordCodec<>(Before.class).write(bytes, new Before.Person("a", new Before.OldHome(7)));
         RecordCodec<After> after = new RecordCodec<>(After.class);
         assertThat(after.read(1, bytes)).isEqualTo(new After.Person("a", new After.Home(7, List.of()), 0, null));
-        After present = new After.Person("b", new After.Home(8, List.of("hall")), 40, new UUID(1, 2));
-        after.write(bytes, present);
-        assertThat(after.read(1, bytes)).isEqualTo(present);
+        After current = new After.Person("b", new After.Home(8, List.of("hall")), 40, new UUID(1, 2));
+        after.write(bytes, current);
+        assertThat(after.read(1, bytes)).isEqualTo(current);
         assertThat(bytes.isReadable()).isFalse();
     }
 
-    sealed interface NewInFront {
+    sealed interface PrependedComponent {
         @TypeId(1)
-        record Pair(@Since(2) int first, int second) implements NewInFront {}
+        record Pair(@Since(2) int first, int second) implements PrependedComponent {}
     }
 
-    sealed interface NewWithoutZero {
+    sealed interface MissingDefault {
         @TypeId(1)
-        record Thing(@Since(2) UUID id) implements NewWithoutZero {}
+        record Thing(@Since(2) UUID id) implements MissingDefault {}
     }
 
-    sealed interface SameNumber {
+    sealed interface DuplicateTypeId {
         @TypeId(1)
-        record One() implements SameNumber {}
+        record One() implements DuplicateTypeId {}
 
         @TypeId(1)
-        record Two() implements SameNumber {}
+        record Two() implements DuplicateTypeId {}
     }
 
     sealed interface Unknown {
@@ -232,8 +232,9 @@ class RecordCodecTest {
     }
 
     @Test
-    void typesThatCannotBeReadAgainAreRefused() {
-        for (Class<?> type : List.of(NewInFront.class, NewWithoutZero.class, SameNumber.class, Unknown.class)) {
+    void rejectsInvalidTypeDefinitions() {
+        for (Class<?> type :
+                List.of(PrependedComponent.class, MissingDefault.class, DuplicateTypeId.class, Unknown.class)) {
             assertThatThrownBy(() -> new RecordCodec<>(type).layout())
                     .as(type.getSimpleName())
                     .isInstanceOf(IllegalArgumentException.class);

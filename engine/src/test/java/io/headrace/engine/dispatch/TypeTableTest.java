@@ -16,7 +16,7 @@ class TypeTableTest {
     }
 
     @Test
-    void itIsCompleteWithAllTypesThatArePermittedAnywhere() {
+    void requiresEntriesForIndirectSubtypes() {
         TypeTable<Shape, String> table = new TypeTable<>(Shape.class);
         table.put(Shape.Dot.class, "dot");
         assertThatThrownBy(table::check)
@@ -29,7 +29,7 @@ class TypeTableTest {
     }
 
     @Test
-    void aTypeHasOneEntry() {
+    void rejectsDuplicateEntry() {
         TypeTable<Shape, String> table = new TypeTable<>(Shape.class);
         table.put(Shape.Dot.class, "dot");
         assertThatThrownBy(() -> table.put(Shape.Dot.class, "point")).isInstanceOf(IllegalStateException.class);

@@ -23,9 +23,9 @@ class CheckpointerTest {
     private static final int SNAPSHOT_BYTES = 1 << 20;
 
     private final Storage storage = new Storage();
-    private final List<Throwable> ends = new ArrayList<>();
+    private final List<Throwable> fatalErrors = new ArrayList<>();
     private final List<Boolean> drained = new ArrayList<>();
-    private boolean memoryIsShort;
+    private boolean outOfMemory;
 
     private final Checkpointer checkpointer = new Checkpointer(
             "p0",
@@ -34,7 +34,7 @@ class CheckpointerTest {
             storage,
             () -> 0,
             PartitionOptions.DEFAULT,
-            new Recovery.Recovered(null, 0),
+            new PartitionRecovery.Result(null, 0),
             new Loop() {
                 @Override
                 public void execute(Runnable task) {
@@ -47,24 +47,24 @@ class CheckpointerTest {
                 }
             },
             this::sealOpenFrame,
-            ends::add);
+            fatalErrors::add);
 
     private long sealOpenFrame() {
-        if (memoryIsShort) {
+        if (outOfMemory) {
             throw new OutOfMemoryError("injected failure");
         }
         return storage.nextFrame - 1;
     }
 
     @Test
-    void anErrorBeforeTheSnapshotEndsThePartitionAndNotItsCheckpoints() {
-        memoryIsShort = true;
+    void failsPartitionOnErrorBeforeSnapshot() {
+        outOfMemory = true;
         writeAndPause(150, 200);
-        assertThat(ends).isNotEmpty().hasOnlyElementsOfType(OutOfMemoryError.class);
+        assertThat(fatalErrors).isNotEmpty().hasOnlyElementsOfType(OutOfMemoryError.class);
     }
 
     @Test
-    void aQuietPartitionWritesNoSnapshotThatIsLargerThanTheLogThatItFrees() {
+    void skipsIdleCheckpointWhenSnapshotExceedsFreedSpace() {
         for (int pause = 0; pause < 10; pause++) {
             writeAndPause(150, 200);
         }
@@ -77,12 +77,12 @@ class CheckpointerTest {
     }
 
     @Test
-    void whatComesWhileAHandOverIsPreparedIsStoredBeforeTheEnd() {
-        storage.meanwhile = () -> write(10, 1 << 20);
+    void checkpointsWritesReceivedDuringDrain() {
+        storage.duringSave = () -> write(10, 1 << 20);
         checkpointer.drain(true, drained::add);
         assertThat(drained).containsExactly(true);
         assertThat(storage.saves).isEqualTo(2);
-        checkpointer.last(() -> drained.add(true));
+        checkpointer.prepareClose(() -> drained.add(true));
         assertThat(drained).hasSize(2);
         assertThat(storage.saves)
                 .as("no further checkpoint after serving has stopped")
@@ -90,20 +90,20 @@ class CheckpointerTest {
     }
 
     @Test
-    void aHandOverIsPreparedOnceMoreWhenTheStorageIsBack() {
+    void drainsSuccessfullyAfterStorageRecovers() {
         storage.failure = LogException.Kind.UNAVAILABLE;
         checkpointer.drain(true, drained::add);
         assertThat(drained).containsExactly(false);
         assertThat(storage.saves).isEqualTo(1);
-        assertThat(checkpointer.problem()).isEqualTo("injected failure");
+        assertThat(checkpointer.failureMessage()).isEqualTo("injected failure");
         storage.failure = null;
         checkpointer.drain(true, drained::add);
         assertThat(drained).containsExactly(false, true);
-        assertThat(checkpointer.problem()).isEmpty();
+        assertThat(checkpointer.failureMessage()).isEmpty();
     }
 
     @Test
-    void aHandOverNeedsNoCheckpointIfOnlyTheDiskOfThisMachineFails() {
+    void drainsWithoutCheckpointOnLocalDiskFailure() {
         storage.failure = LogException.Kind.LOCAL;
         checkpointer.drain(true, drained::add);
         assertThat(drained).containsExactly(true);
@@ -113,15 +113,15 @@ class CheckpointerTest {
     }
 
     @Test
-    void norOneIfTheRowsThereTakeNoMoreChanges() {
-        storage.takesNoRows = true;
+    void drainsWithoutCheckpointWhenBaseRejectsWrites() {
+        storage.rejectRowWrites = true;
         checkpointer.drain(true, drained::add);
         assertThat(drained).containsExactly(true);
         assertThat(storage.saves).isZero();
     }
 
     @Test
-    void whoseNodeEndsStoresNothingForNothing() {
+    void skipsShutdownCheckpointWithoutChanges() {
         checkpointer.drain(true, drained::add);
         checkpointer.drain(false, drained::add);
         assertThat(drained).containsExactly(true, false);
@@ -129,7 +129,7 @@ class CheckpointerTest {
     }
 
     @Test
-    void checkpointsEvenOneFrameWhenItsNodeStops() {
+    void checkpointsSingleFrameOnShutdown() {
         write(1, 10);
         checkpointer.drain(false, drained::add);
         assertThat(storage.saves).isEqualTo(1);
@@ -146,8 +146,8 @@ class CheckpointerTest {
     private void write(int frames, int frameBytes) {
         for (int i = 0; i < frames; i++) {
             storage.nextFrame++;
-            checkpointer.logged(frameBytes);
-            checkpointer.committed(storage.nextFrame - 1);
+            checkpointer.onFrameLogged(frameBytes);
+            checkpointer.onCommitted(storage.nextFrame - 1);
         }
     }
 
@@ -198,16 +198,16 @@ class CheckpointerTest {
         /** The failure to inject into saves, or null for none. */
         private LogException.@Nullable Kind failure;
 
-        private boolean takesNoRows;
+        private boolean rejectRowWrites;
 
         /** Runs during each checkpoint save. */
-        private Runnable meanwhile = () -> {};
+        private Runnable duringSave = () -> {};
 
         @Override
         public void save(long frame, ByteBuf snapshot, Callback<Checkpoint> saved) {
             snapshot.release();
             saves++;
-            meanwhile.run();
+            duringSave.run();
             if (failure != null) {
                 saved.failed(new LogException(failure, "injected failure"));
             } else {
@@ -268,7 +268,7 @@ class CheckpointerTest {
 
         @Override
         public void write(Layer layer, Callback<Done> written) {
-            if (takesNoRows) {
+            if (rejectRowWrites) {
                 written.failed(new LogException(LogException.Kind.CORRUPT, "injected failure"));
             } else {
                 written.done(Done.DONE);

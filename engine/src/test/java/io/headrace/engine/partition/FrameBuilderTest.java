@@ -21,12 +21,12 @@ class FrameBuilderTest {
     private final FrameBuilder builder = new FrameBuilder(cache, 1, 100);
 
     @AfterEach
-    void end() {
+    void tearDown() {
         cache.release();
     }
 
     @Test
-    void framesOfAllSlabsAreFoundAndThoseOfGivenUpSlabsAreNot() {
+    void cachesFramesUntilSlabIsEvicted() {
         List<byte[]> frames = new ArrayList<>();
         int count = 5 * FrameCache.SLAB_BYTES / BODY_BYTES;
         for (int i = 0; i < count; i++) {
@@ -51,7 +51,7 @@ class FrameBuilderTest {
     }
 
     @Test
-    void uncommittedSlabsAreKept() {
+    void retainsUncommittedSlabs() {
         for (int i = 0; i < 5 * FrameCache.SLAB_BYTES / BODY_BYTES; i++) {
             builder.append(1, BODY_BYTES, out -> out.writeZero(BODY_BYTES), 99);
             builder.seal();
@@ -61,7 +61,7 @@ class FrameBuilderTest {
     }
 
     @Test
-    void aRecordThatCannotBeWrittenLeavesNoTrace() {
+    void rollsBackPartiallyWrittenRecord() {
         append(1);
         append(2);
         byte[] before = ByteBufUtil.getBytes(builder.view());

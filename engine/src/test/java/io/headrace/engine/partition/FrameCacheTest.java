@@ -20,7 +20,7 @@ class FrameCacheTest {
     }
 
     @Test
-    void usesTheMemoryOfAnOldSlabAgain() {
+    void reusesEvictedSlab() {
         ByteBuf first = fillSlab(1);
         fillSlab(2);
         ByteBuf third = fillSlab(3);
@@ -31,7 +31,7 @@ class FrameCacheTest {
     }
 
     @Test
-    void leavesMemoryAloneThatSomebodyStillReads() {
+    void doesNotReuseReferencedSlab() {
         fillSlab(1);
         ByteBuf reply = frame(1).retainedSlice(0, Long.BYTES);
         fillSlab(2);
@@ -42,7 +42,7 @@ class FrameCacheTest {
     }
 
     @Test
-    void keepsWhatIsNotCommitted() {
+    void retainsUncommittedFrames() {
         fillSlab(1);
         fillSlab(2);
         cache.addSlab(3, 0);
@@ -51,7 +51,7 @@ class FrameCacheTest {
     }
 
     @Test
-    void takesWhatOthersDoNotNeedAndGivesItBack() {
+    void borrowsSharedSlabsAndReturnsThemUnderContention() {
         MemoryBudget budget = new MemoryBudget(0, 4, 2);
         FrameCache busy = new FrameCache(UnpooledByteBufAllocator.DEFAULT, 2L * FrameCache.SLAB_BYTES, budget, 0);
         FrameCache late = new FrameCache(UnpooledByteBufAllocator.DEFAULT, 2L * FrameCache.SLAB_BYTES, budget, 0);
@@ -75,7 +75,7 @@ class FrameCacheTest {
         assertThat(busy.bytes()).as("cache keeps its fair share").isEqualTo(4L * FrameCache.SLAB_BYTES);
         busy.release();
         late.release();
-        assertThat(IntStream.range(0, 5).filter(i -> budget.take(i)).count())
+        assertThat(IntStream.range(0, 5).filter(i -> budget.tryAcquire(i)).count())
                 .as("all slabs are returned to the budget")
                 .isEqualTo(4);
     }

@@ -22,10 +22,10 @@ class FrameLoaderTest {
     private final FrameCache cache =
             new FrameCache(UnpooledByteBufAllocator.DEFAULT, 2L * FrameCache.SLAB_BYTES, MemoryBudget.NONE, 64 * MIB);
     private final Log log = new Log();
-    private final List<Throwable> ends = new ArrayList<>();
-    private final List<String> told = new ArrayList<>();
+    private final List<Throwable> fatalErrors = new ArrayList<>();
+    private final List<String> notifications = new ArrayList<>();
     private long oldestNeeded = 1;
-    private final FrameLoader loader = new FrameLoader("p", log, cache, () -> oldestNeeded, ends::add);
+    private final FrameLoader loader = new FrameLoader("p", log, cache, () -> oldestNeeded, fatalErrors::add);
 
     @AfterEach
     void release() {
@@ -33,97 +33,97 @@ class FrameLoaderTest {
     }
 
     @Test
-    void whoWaitsForWhatIsBeingFetchedSharesTheRead() {
+    void sharesInFlightReadBetweenWaiters() {
         loader.prefetch(5, 4 * MIB);
         loader.load(5, waiter("a"));
         loader.load(5, waiter("b"));
-        assertThat(log.asked()).containsExactly("5+4");
-        log.answer(0, 3);
-        assertThat(told).containsExactly("a", "b");
+        assertThat(log.pendingReads()).containsExactly("5+4");
+        log.completeRead(0, 3);
+        assertThat(notifications).containsExactly("a", "b");
         assertThat(LongStream.range(1, 10).filter(frame -> cache.get(frame) != null))
                 .containsExactly(5L, 6L, 7L);
     }
 
     @Test
-    void whatWasFetchedIsNotReadAgain() {
+    void doesNotRereadCachedFrames() {
         loader.prefetch(5, 4 * MIB);
-        log.answer(0, 2);
+        log.completeRead(0, 2);
         loader.load(6, waiter("a"));
-        assertThat(told).containsExactly("a");
+        assertThat(notifications).containsExactly("a");
         loader.prefetch(5, 4 * MIB);
-        assertThat(log.asked()).isEmpty();
+        assertThat(log.pendingReads()).isEmpty();
     }
 
     @Test
-    void readsSoManyBytesAtATime() {
+    void limitsInFlightBytes() {
         loader.prefetch(10, 4 * MIB);
         loader.prefetch(20, 4 * MIB);
         loader.prefetch(30, 4 * MIB);
         loader.load(40, waiter("a"));
-        assertThat(log.asked()).containsExactly("10+4", "20+4");
-        log.answer(1, 1);
-        assertThat(log.asked()).containsExactly("10+4", "30+4");
-        log.answer(0, 1);
-        log.answer(0, 1);
-        assertThat(log.asked()).containsExactly("40+1");
-        log.answer(0, 1);
-        assertThat(told).containsExactly("a");
+        assertThat(log.pendingReads()).containsExactly("10+4", "20+4");
+        log.completeRead(1, 1);
+        assertThat(log.pendingReads()).containsExactly("10+4", "30+4");
+        log.completeRead(0, 1);
+        log.completeRead(0, 1);
+        assertThat(log.pendingReads()).containsExactly("40+1");
+        log.completeRead(0, 1);
+        assertThat(notifications).containsExactly("a");
     }
 
     @Test
-    void aFrameThatIsTruncatedMeanwhileIsNoFailure() {
+    void toleratesTruncationDuringRead() {
         loader.prefetch(5, MIB);
         loader.load(5, waiter("a"));
         oldestNeeded = 6;
         log.fail(0);
-        assertThat(told).containsExactly("a");
-        assertThat(ends).isEmpty();
+        assertThat(notifications).containsExactly("a");
+        assertThat(fatalErrors).isEmpty();
     }
 
     @Test
-    void aFrameThatCannotBeReadCostsOnlyThoseWhoWaitForIt() {
+    void failsOnlyWaitersOfUnreadableFrame() {
         loader.load(5, waiter("a"));
         loader.load(6, waiter("b"));
         log.fail(0);
         log.fail(0);
-        assertThat(log.asked()).as("single-frame retries").containsExactly("5+0", "6+0");
+        assertThat(log.pendingReads()).as("single-frame retries").containsExactly("5+0", "6+0");
         log.fail(1);
-        assertThat(told).containsExactly("b: cannot read log frame 6");
-        log.answer(0, 1);
-        assertThat(told).endsWith("a");
+        assertThat(notifications).containsExactly("b: cannot read log frame 6");
+        log.completeRead(0, 1);
+        assertThat(notifications).endsWith("a");
         loader.load(6, waiter("c"));
-        log.answer(0, 1);
-        assertThat(told).endsWith("c");
+        log.completeRead(0, 1);
+        assertThat(notifications).endsWith("c");
     }
 
     @Test
-    void anotherOwnerIsTheEnd() {
+    void failsPartitionWhenFenced() {
         loader.load(5, waiter("a"));
         LogException fenced = new LogException(LogException.Kind.FENCED, "fenced by another owner");
         log.fail(0, fenced);
-        assertThat(ends).containsExactly(fenced);
+        assertThat(fatalErrors).containsExactly(fenced);
     }
 
     @Test
-    void whoWaitsIsToldOfTheEnd() {
+    void failsWaitersOnClose() {
         loader.prefetch(5, MIB);
         loader.load(5, waiter("a"));
         loader.close("over");
-        assertThat(told).containsExactly("a: over");
-        log.answer(0, 1);
+        assertThat(notifications).containsExactly("a: over");
+        log.completeRead(0, 1);
         assertThat(cache.get(5)).isNull();
     }
 
     private FrameLoader.Waiter waiter(String name) {
         return new FrameLoader.Waiter() {
             @Override
-            public void loaded() {
-                told.add(name);
+            public void onLoaded() {
+                notifications.add(name);
             }
 
             @Override
-            public void lost(String reason) {
-                told.add(name + ": " + reason);
+            public void onFailure(String reason) {
+                notifications.add(name + ": " + reason);
             }
         };
     }
@@ -135,13 +135,13 @@ class FrameLoaderTest {
         private final List<Read> reads = new ArrayList<>();
 
         /** Returns the first frame and the size in MiB of each pending read. */
-        List<String> asked() {
+        List<String> pendingReads() {
             return reads.stream()
                     .map(read -> read.frame() + "+" + read.bytes() / MIB)
                     .toList();
         }
 
-        void answer(int index, int frames) {
+        void completeRead(int index, int frames) {
             Read read = reads.remove(index);
             List<ByteBuf> found = new ArrayList<>();
             for (int i = 0; i < frames; i++) {

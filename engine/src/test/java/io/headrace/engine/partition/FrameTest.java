@@ -38,9 +38,9 @@ class FrameTest {
     private static final int CRC = 0x95926aeb;
 
     @Test
-    void readsTheBytesOfVersion1() {
+    void readsVersion1Format() {
         RecordingMachine machine = new RecordingMachine();
-        Replay replay = new Replay(machine, 42);
+        FrameReplayer replay = new FrameReplayer(machine, 42);
         replay.begin(version1(CRC));
         replay.proceed();
         replay.finish();
@@ -48,7 +48,7 @@ class FrameTest {
     }
 
     @Test
-    void writesTheBytesOfVersion1() {
+    void writesVersion1Format() {
         FrameCache cache =
                 new FrameCache(UnpooledByteBufAllocator.DEFAULT, 2L * FrameCache.SLAB_BYTES, MemoryBudget.NONE, 0);
         FrameBuilder builder = new FrameBuilder(cache, 7, 42);
@@ -61,23 +61,23 @@ class FrameTest {
     }
 
     @Test
-    void noticesEveryDamagedByteAndEveryMissingOne() {
+    void detectsCorruptionAndTruncationAtEveryByte() {
         int length = version1(CRC).readableBytes();
         for (int i = 0; i < length; i++) {
-            ByteBuf damaged = version1(CRC);
-            damaged.setByte(i, damaged.getByte(i) ^ 0x10);
-            assertCorrupt(damaged);
+            ByteBuf corrupt = version1(CRC);
+            corrupt.setByte(i, corrupt.getByte(i) ^ 0x10);
+            assertCorrupt(corrupt);
             assertCorrupt(version1(CRC).slice(0, i));
         }
     }
 
     @Test
-    void refusesAnotherFramesNumber() {
+    void rejectsWrongFrameNumber() {
         assertThatThrownBy(() -> Frame.verify(version1(CRC), 43)).hasMessageContaining("unexpected frame number 42");
     }
 
     @Test
-    void aBatchWithoutItsEndIsDroppedWhenANewEpochBegins() {
+    void dropsIncompleteBatchOnNewEpoch() {
         FrameCache cache =
                 new FrameCache(UnpooledByteBufAllocator.DEFAULT, 2L * FrameCache.SLAB_BYTES, MemoryBudget.NONE, 0);
         FrameBuilder builder = new FrameBuilder(cache, 1, 1);
@@ -86,14 +86,14 @@ class FrameTest {
         builder.append(new Text(3, "torn"), 0);
         ByteBuf first = builder.seal();
         FrameBuilder nextOwner = new FrameBuilder(cache, 2, 2);
-        nextOwner.append(Replay.EPOCH_START, 0, out -> {}, 0);
+        nextOwner.append(FrameReplayer.EPOCH_START, 0, out -> {}, 0);
         nextOwner.endBatch();
         nextOwner.append(new Text(3, "after"), 0);
         nextOwner.endBatch();
         ByteBuf second = nextOwner.seal();
 
         RecordingMachine machine = new RecordingMachine();
-        Replay replay = new Replay(machine, 1);
+        FrameReplayer replay = new FrameReplayer(machine, 1);
         replay.begin(first);
         replay.proceed();
         replay.begin(second);

@@ -3,9 +3,9 @@ package io.headrace.engine.segments;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.engine.segments.Rig.Answer;
 import io.headrace.engine.segments.SegmentReply.ConditionFailed;
 import io.headrace.engine.segments.SegmentReply.Ok;
+import io.headrace.engine.segments.SegmentsTestRig.ReplyCaptor;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
@@ -15,23 +15,23 @@ import org.junit.jupiter.api.Test;
 /** Tests server-generated appends, which need no connection, specify an offset and are idempotent. */
 class AppendAtTest {
     private static final UUID SERVER = new UUID(5, 5);
-    private final Rig rig = new Rig();
+    private final SegmentsTestRig rig = new SegmentsTestRig();
 
     @AfterEach
-    void end() {
+    void tearDown() {
         rig.close();
     }
 
-    private static SegmentCommand appending(long offset, String text) {
+    private static SegmentCommand appendCommand(long offset, String text) {
         return new SegmentCommand.AppendAt("s", SERVER, offset, Unpooled.copiedBuffer(text, StandardCharsets.US_ASCII));
     }
 
     private SegmentReply append(long offset, String text) {
-        return rig.get(appending(offset, text));
+        return rig.get(appendCommand(offset, text));
     }
 
     @Test
-    void onlyWhereTheSegmentEnds() {
+    void appendsOnlyAtSegmentEnd() {
         assertThat(append(0, "ab")).isEqualTo(new SegmentReply.NoSuchSegment("s"));
         rig.create("s");
         assertThat(append(1, "ab")).isEqualTo(new ConditionFailed(SERVER, 1));
@@ -45,7 +45,7 @@ class AppendAtTest {
     }
 
     @Test
-    void aRepeatIsKnown() {
+    void deduplicatesRetries() {
         rig.create("s");
         assertThat(append(0, "ab")).isEqualTo(Ok.INSTANCE);
         assertThat(append(0, "ab")).isEqualTo(Ok.INSTANCE);
@@ -65,12 +65,12 @@ class AppendAtTest {
     }
 
     @Test
-    void answersWhenItIsDurableAndWakesReaders() {
+    void repliesAndWakesReadersOnceDurable() {
         rig.create("s");
-        Answer read = rig.read("s", 0);
+        ReplyCaptor read = rig.read("s", 0);
         rig.log.paused = true;
-        Answer first = rig.ask(appending(0, "ab"));
-        Answer repeat = rig.ask(appending(0, "ab"));
+        ReplyCaptor first = rig.execute(appendCommand(0, "ab"));
+        ReplyCaptor repeat = rig.execute(appendCommand(0, "ab"));
         assertThat(first.isPending()).isTrue();
         assertThat(repeat.isPending()).isTrue();
         assertThat(read.isPending()).isTrue();
@@ -81,7 +81,7 @@ class AppendAtTest {
     }
 
     @Test
-    void refusesNonsense() {
+    void rejectsInvalidArguments() {
         rig.create("s");
         assertThat(append(0, "")).isInstanceOf(SegmentReply.BadArgument.class);
         assertThat(append(-1, "a")).isInstanceOf(SegmentReply.BadArgument.class);

@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import static io.headrace.engine.segments.Rig.CONNECTION;
-import static io.headrace.engine.segments.Rig.WRITER;
+import static io.headrace.engine.segments.SegmentsTestRig.CONNECTION;
+import static io.headrace.engine.segments.SegmentsTestRig.WRITER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.partition.Frame;
-import io.headrace.engine.segments.Rig.Answer;
+import io.headrace.engine.segments.SegmentsTestRig.ReplyCaptor;
 import io.netty.buffer.Unpooled;
 import java.util.Random;
 import java.util.UUID;
@@ -17,10 +17,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class AppendTest {
     private static final UUID EVENT_COUNT = new UUID(0x8000000000000000L, 1);
-    private final Rig rig = new Rig();
+    private final SegmentsTestRig rig = new SegmentsTestRig();
 
     @AfterEach
-    void end() {
+    void tearDown() {
         rig.close();
     }
 
@@ -30,7 +30,7 @@ class AppendTest {
     }
 
     @Test
-    void answersWithThePreviousNumberAndTheLength() {
+    void repliesWithPreviousEventNumberAndLength() {
         rig.open("s");
         assertThat(rig.append("s", 3, "abc"))
                 .isEqualTo(new SegmentReply.Appended(WRITER, 3, SegmentCommand.NO_VALUE, 3));
@@ -43,15 +43,15 @@ class AppendTest {
 
     /** An acknowledgement implicitly covers all lower event numbers of the same writer. */
     @Test
-    void noAppendPassesOneThatHasFailed() {
+    void doesNotAcknowledgeAppendAfterFailedAppend() {
         rig.open("s");
         rig.append("s", 1, "a");
-        SegmentCommand.Append unreadable = Rig.appending("s", 2, "b");
+        SegmentCommand.Append unreadable = SegmentsTestRig.appendCommand("s", 2, "b");
         unreadable.data().release();
-        Rig.Answer failed = new Rig.Answer();
-        Rig.Answer next = new Rig.Answer();
+        SegmentsTestRig.ReplyCaptor failed = new SegmentsTestRig.ReplyCaptor();
+        SegmentsTestRig.ReplyCaptor next = new SegmentsTestRig.ReplyCaptor();
         rig.partition.submit(unreadable, failed);
-        rig.partition.submit(Rig.appending("s", 3, "c"), next);
+        rig.partition.submit(SegmentsTestRig.appendCommand("s", 3, "c"), next);
         rig.run();
         assertThat(failed.lost).isNotNull();
         assertThat(next.reply).isNull();
@@ -61,7 +61,7 @@ class AppendTest {
     }
 
     @Test
-    void countsWritersApart() {
+    void tracksEventNumbersPerWriter() {
         rig.open("s");
         rig.append("s", 5, "abc");
         UUID other = new UUID(11, 13);
@@ -73,7 +73,7 @@ class AppendTest {
     }
 
     @Test
-    void refusesNumbersThatDoNotGrow() {
+    void rejectsNonIncreasingEventNumbers() {
         rig.open("s");
         rig.append("s", 5, "abc");
         for (long number : new long[] {5, 4, -1, Long.MIN_VALUE}) {
@@ -83,21 +83,21 @@ class AppendTest {
     }
 
     @Test
-    void theLastConnectionToSetUpOwnsTheWriter() {
+    void bindsWriterToLatestConnection() {
         rig.create("s");
         assertThat(rig.append("s", 1, "x")).isEqualTo(new SegmentReply.InvalidEventNumber(WRITER, 1));
         rig.setUp("s");
         rig.append("s", 1, "x");
         rig.get(new SegmentCommand.SetupAppend("s", WRITER, 2));
         assertThat(rig.append("s", 2, "y")).isEqualTo(new SegmentReply.InvalidEventNumber(WRITER, 2));
-        rig.ask(new SegmentCommand.Disconnected(CONNECTION));
+        rig.execute(new SegmentCommand.Disconnected(CONNECTION));
         assertThat(rig.get(append(2, 2, 1, -1, 1))).isEqualTo(new SegmentReply.Appended(WRITER, 2, 1, 2));
         rig.crash();
         assertThat(rig.get(append(2, 3, 1, -1, 1))).isEqualTo(new SegmentReply.InvalidEventNumber(WRITER, 3));
     }
 
     @Test
-    void checksInOrder() {
+    void reportsErrorsInPrecedenceOrder() {
         assertThat(rig.get(append(2, 0, 0, 99, 1))).isEqualTo(new SegmentReply.NoSuchSegment("s"));
         rig.open("s");
         rig.append("s", 1, "x");
@@ -109,7 +109,7 @@ class AppendTest {
     }
 
     @Test
-    void aFailedConditionLeavesTheWriterWhereItWas() {
+    void keepsEventNumberWhenConditionFails() {
         rig.open("s");
         assertThat(rig.get(append(CONNECTION, 4, 1, 0, 7)))
                 .isEqualTo(new SegmentReply.Appended(WRITER, 4, SegmentCommand.NO_VALUE, 7));
@@ -119,7 +119,7 @@ class AppendTest {
     }
 
     @Test
-    void refusesNonsense() {
+    void rejectsInvalidArguments() {
         rig.open("s");
         assertThat(rig.get(append(CONNECTION, 1, 0, -1, 1))).isInstanceOf(SegmentReply.BadArgument.class);
         assertThat(rig.get(new SegmentCommand.SetupAppend("s", new UUID(Long.MIN_VALUE, 1), CONNECTION)))
@@ -141,26 +141,27 @@ class AppendTest {
                 (8 << 20) + 8,
                 (16 << 20) - 100
             })
-    void appendsOfAnySizeAreAtomic(int size) {
+    void appendsAtomicallyRegardlessOfSize(int size) {
         rig.open("s");
         rig.append("s", 1, "before");
         byte[] large = new byte[size];
         new Random(size).nextBytes(large);
-        Answer waiting = rig.read("s", 6);
+        ReplyCaptor waiting = rig.read("s", 6);
         rig.log.paused = true;
-        Answer answer = rig.ask(Rig.appending("s", 2, large));
+        ReplyCaptor result = rig.execute(SegmentsTestRig.appendCommand("s", 2, large));
         int frames = rig.log.unsynced();
         rig.log.sync(frames - 1);
         rig.run();
-        assertThat(answer.isPending()).isTrue();
+        assertThat(result.isPending()).isTrue();
         assertThat(waiting.isPending()).isTrue();
         assertThat(rig.read("s", 0).text()).as("committed data only").isEqualTo("before");
         rig.crash();
         assertThat(rig.info("s").length()).as("partial append is discarded").isEqualTo(6);
         assertThat(rig.setUp("s")).isEqualTo(new SegmentReply.AppendReady(1));
 
-        Answer again = rig.read("s", 6);
-        assertThat(rig.get(Rig.appending("s", 2, large))).isEqualTo(new SegmentReply.Appended(WRITER, 2, 1, 6L + size));
+        ReplyCaptor again = rig.read("s", 6);
+        assertThat(rig.get(SegmentsTestRig.appendCommand("s", 2, large)))
+                .isEqualTo(new SegmentReply.Appended(WRITER, 2, 1, 6L + size));
         assertThat(again.isPending()).isFalse();
         assertThat(rig.readAll("s", 6, 6L + size)).isEqualTo(large);
         assertThat(rig.attribute("s", EVENT_COUNT)).isEqualTo(2);

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a partition whose chunk files are corrupted or deleted and then restored. */
 class ChunkDamageTest {
-    private static final int APPEND = 100_000;
+    private static final int APPEND_BYTES = 100_000;
 
     @TempDir
     Path directory;
@@ -41,10 +41,10 @@ class ChunkDamageTest {
         partition = TieredPartition.inLockstep(storage, TieredPartition.OPTIONS);
         partition.openBoth();
         for (int i = 0; i < 5; i++) {
-            flush(FIRST, APPEND);
+            flush(FIRST, APPEND_BYTES);
         }
         file = files().get(0);
-        flush(SECOND, 5 * APPEND);
+        flush(SECOND, 5 * APPEND_BYTES);
         partition.crash();
         backup = Files.readAllBytes(file);
     }
@@ -58,7 +58,7 @@ class ChunkDamageTest {
     private void flush(String segment, int bytes) {
         partition.append(segment, bytes);
         partition.status = TierStatus.NEW;
-        partition.untilFlushed();
+        partition.awaitFlushed();
     }
 
     private List<Path> files() throws IOException {
@@ -74,7 +74,7 @@ class ChunkDamageTest {
 
     private void flipBitOfSecondFlush() throws IOException {
         byte[] content = backup.clone();
-        content[APPEND + 500] ^= 8;
+        content[APPEND_BYTES + 500] ^= 8;
         replace(content);
     }
 
@@ -82,31 +82,33 @@ class ChunkDamageTest {
     private DamagedRange readUntilDamage() {
         int at = 0;
         while (true) {
-            Rig.Answer answer = partition.ask(new SegmentCommand.Read(FIRST, at, 1 << 20, Rig.CONNECTION));
-            if (answer.reply instanceof SegmentReply.Damaged damaged) {
+            SegmentsTestRig.ReplyCaptor result =
+                    partition.execute(new SegmentCommand.Read(FIRST, at, 1 << 20, SegmentsTestRig.CONNECTION));
+            if (result.reply instanceof SegmentReply.Damaged damaged) {
                 assertThat(damaged.range().from()).isEqualTo(at);
                 return damaged.range();
             }
-            byte[] data = Objects.requireNonNull(answer.data);
+            byte[] data = Objects.requireNonNull(result.data);
             assertThat(Arrays.mismatch(data, Arrays.copyOfRange(partition.expected(FIRST), at, at + data.length)))
                     .isEqualTo(-1);
             at += data.length;
         }
     }
 
-    private List<DamagedRange> listed() {
-        return ((SegmentReply.DamageList) Objects.requireNonNull(partition.ask(new SegmentCommand.ListDamage()).reply))
+    private List<DamagedRange> listDamage() {
+        return ((SegmentReply.DamageList)
+                        Objects.requireNonNull(partition.execute(new SegmentCommand.ListDamage()).reply))
                 .ranges();
     }
 
     /** Verifies the partition and returns the number of intact bytes. */
     private long verify() {
-        partition.untilFlushed();
+        partition.awaitFlushed();
         long intact = 0;
         SegmentReply.Verified step = new SegmentReply.Verified(0, 0, 0, 0, 0);
         do {
             step = (SegmentReply.Verified) Objects.requireNonNull(
-                    partition.ask(new SegmentCommand.Verify(step.segmentId(), step.offset())).reply);
+                    partition.execute(new SegmentCommand.Verify(step.segmentId(), step.offset())).reply);
             intact += step.intactBytes();
         } while (step.segmentId() != 0);
         return intact;
@@ -133,49 +135,50 @@ class ChunkDamageTest {
         assertThat(range.from()).isEqualTo(from);
         assertThat(range.to()).isEqualTo(to);
         assertThat(range.cause()).contains(file.getFileName().toString());
-        partition.check(FIRST, to);
-        partition.check(SECOND, 0);
+        partition.assertContents(FIRST, to);
+        partition.assertContents(SECOND, 0);
         assertThat(readUntilDamage()).isEqualTo(range);
-        assertThat(verify()).isEqualTo(10 * APPEND - (to - from));
-        assertThat(listed()).containsExactly(range);
+        assertThat(verify()).isEqualTo(10 * APPEND_BYTES - (to - from));
+        assertThat(listDamage()).containsExactly(range);
 
         replace(backup);
-        partition.check(FIRST, 0);
-        assertThat(verify()).isEqualTo(10 * APPEND);
-        assertThat(listed()).isEmpty();
+        partition.assertContents(FIRST, 0);
+        assertThat(verify()).isEqualTo(10 * APPEND_BYTES);
+        assertThat(listDamage()).isEmpty();
     }
 
     @Test
     void skipSurvivesCrashAndDoesNotExtendToNewDamage() throws IOException {
         flipBitOfSecondFlush();
         verify();
-        assertThat(partition.ask(new SegmentCommand.SkipDamage(FIRST, 0, APPEND)).reply)
+        assertThat(partition.execute(new SegmentCommand.SkipDamage(FIRST, 0, APPEND_BYTES)).reply)
                 .isInstanceOf(SegmentReply.BadArgument.class);
-        partition.ask(new SegmentCommand.SkipDamage(FIRST, APPEND, 2 * APPEND));
+        partition.execute(new SegmentCommand.SkipDamage(FIRST, APPEND_BYTES, 2 * APPEND_BYTES));
         partition.crash();
         assertThat(readUntilDamage().skipped()).isTrue();
-        assertThat(readUntilDamage().resumeOffset() % APPEND).isZero();
+        assertThat(readUntilDamage().resumeOffset() % APPEND_BYTES).isZero();
 
         Files.delete(file);
         verify();
-        assertThat(listed()).extracting(DamagedRange::skipped).containsExactly(false, true, false);
+        assertThat(listDamage()).extracting(DamagedRange::skipped).containsExactly(false, true, false);
 
-        partition.ask(new SegmentCommand.Truncate(FIRST, 3 * APPEND));
-        assertThat(listed()).extracting(DamagedRange::from).containsExactly(3L * APPEND);
-        partition.ask(new SegmentCommand.Delete(FIRST));
-        assertThat(listed()).isEmpty();
+        partition.execute(new SegmentCommand.Truncate(FIRST, 3 * APPEND_BYTES));
+        assertThat(listDamage()).extracting(DamagedRange::from).containsExactly(3L * APPEND_BYTES);
+        partition.execute(new SegmentCommand.Delete(FIRST));
+        assertThat(listDamage()).isEmpty();
     }
 
     @Test
     void retriesWhileStorageIsUnmounted(@TempDir Path elsewhere) throws IOException {
-        partition.untilFlushed();
-        Path away = Files.move(directory, elsewhere.resolve("away"));
-        Rig.Answer read = partition.begin(new SegmentCommand.Read(FIRST, 0, 10, Rig.CONNECTION));
-        partition.until("the storage fails", () -> partition.status.state() == TierStatus.State.FAILING);
-        Files.move(away, directory);
-        partition.until("the read completes", () -> !read.isPending());
+        partition.awaitFlushed();
+        Path moved = Files.move(directory, elsewhere.resolve("away"));
+        SegmentsTestRig.ReplyCaptor read =
+                partition.submit(new SegmentCommand.Read(FIRST, 0, 10, SegmentsTestRig.CONNECTION));
+        partition.runUntil("the storage fails", () -> partition.status.state() == TierStatus.State.FAILING);
+        Files.move(moved, directory);
+        partition.runUntil("the read completes", () -> !read.isPending());
         assertThat(read.data).hasSize(10);
-        assertThat(listed()).isEmpty();
+        assertThat(listDamage()).isEmpty();
     }
 
     @Test
@@ -187,10 +190,10 @@ class ChunkDamageTest {
             flush(FIRST, 260_000);
             partition.crash();
         }
-        partition.untilFlushed();
-        partition.until("the last three chunks are joined", () -> partition.status.chunks() == 5);
+        partition.awaitFlushed();
+        partition.runUntil("the last three chunks are joined", () -> partition.status.chunks() == 5);
 
         assertThat(readUntilDamage().cause()).contains(file.getFileName().toString());
-        partition.check(FIRST, 2 * APPEND);
+        partition.assertContents(FIRST, 2 * APPEND_BYTES);
     }
 }

@@ -16,11 +16,11 @@ import org.junit.jupiter.api.Test;
 class ColdSegmentsTest {
     private static final int SEGMENTS = 300;
 
-    private final Rig rig = new Rig();
+    private final SegmentsTestRig rig = new SegmentsTestRig();
 
     @BeforeEach
-    void forget() {
-        rig.log.forgets = true;
+    void disableRowCache() {
+        rig.log.rowCacheDisabled = true;
         rig.crash();
     }
 
@@ -34,12 +34,12 @@ class ColdSegmentsTest {
     }
 
     @Test
-    void oneThatNobodyUsesIsARow() {
+    void evictsIdleSegments() {
         for (int i = 0; i < SEGMENTS; i++) {
             assertThat(rig.create(name(i))).isEqualTo(SegmentReply.Ok.INSTANCE);
         }
         rig.tick();
-        assertThat(rig.machine.hotSegments()).isLessThan(5);
+        assertThat(rig.machine.cachedSegmentCount()).isLessThan(5);
         assertThat(rig.machine.segmentCount()).isEqualTo(SEGMENTS);
         for (int i = 0; i < SEGMENTS; i++) {
             assertThat(rig.create(name(i))).isEqualTo(new SegmentReply.AlreadyExists());
@@ -50,40 +50,42 @@ class ColdSegmentsTest {
     }
 
     @Test
-    void allOfItComesBack() {
+    void restoresSegmentsFromRows() {
         for (int i = 0; i < SEGMENTS; i++) {
             rig.open(name(i));
             rig.append(name(i), i, "data of " + i);
         }
-        rig.ask(new SegmentCommand.Disconnected(Rig.CONNECTION));
+        rig.execute(new SegmentCommand.Disconnected(SegmentsTestRig.CONNECTION));
         rig.handOver();
-        assertThat(rig.machine.hotSegments()).isZero();
+        assertThat(rig.machine.cachedSegmentCount()).isZero();
         for (int i = 0; i < SEGMENTS; i++) {
             assertThat(rig.read(name(i), 0).text()).isEqualTo("data of " + i);
             assertThat(rig.setUp(name(i))).isEqualTo(new SegmentReply.AppendReady(i));
             rig.append(name(i), SEGMENTS + i, "!");
         }
-        assertThat(rig.machine.hotSegments())
+        assertThat(rig.machine.cachedSegmentCount())
                 .as("each segment is pinned by its writer")
                 .isEqualTo(SEGMENTS);
         // Crash without a checkpoint, so that replay has to load the segment rows in batches.
         int loads = rig.log.loads;
         rig.crash();
         assertThat(rig.log.loads - loads).isLessThan(10);
-        assertThat(rig.machine.hotSegments()).isLessThan(5);
+        assertThat(rig.machine.cachedSegmentCount()).isLessThan(5);
         for (int i = 0; i < SEGMENTS; i++) {
             assertThat(rig.read(name(i), 8).text()).endsWith("!");
         }
     }
 
     @Test
-    void aConnectionThatEndedBeforeItsCommandWasExecutedLeavesNothing() {
+    void cleansUpDeferredCommandsOfClosedConnection() {
         rig.create("s/t/0");
         rig.handOver();
-        Rig.Answer read = new Rig.Answer();
-        rig.partition.submit(new SegmentCommand.Read("s/t/0", 0, 10, Rig.CONNECTION), read);
-        rig.partition.submit(new SegmentCommand.CreateTransient("mine", Rig.CONNECTION), new Rig.Answer());
-        rig.partition.submit(new SegmentCommand.Disconnected(Rig.CONNECTION), ReplyTo.none());
+        SegmentsTestRig.ReplyCaptor read = new SegmentsTestRig.ReplyCaptor();
+        rig.partition.submit(new SegmentCommand.Read("s/t/0", 0, 10, SegmentsTestRig.CONNECTION), read);
+        rig.partition.submit(
+                new SegmentCommand.CreateTransient("mine", SegmentsTestRig.CONNECTION),
+                new SegmentsTestRig.ReplyCaptor());
+        rig.partition.submit(new SegmentCommand.Disconnected(SegmentsTestRig.CONNECTION), ReplyTo.none());
         rig.run();
         assertThat(read.lost).isNotNull();
         assertThat(rig.machine.waitingReads()).isZero();
@@ -91,18 +93,18 @@ class ColdSegmentsTest {
     }
 
     @Test
-    void transientSegmentsOfFormerOwnersGo() {
+    void deletesTransientSegmentsAfterHandover() {
         rig.create("s/t/0");
         for (int i = 0; i < 10; i++) {
-            rig.get(new SegmentCommand.CreateTransient("mine-" + i, Rig.CONNECTION));
+            rig.get(new SegmentCommand.CreateTransient("mine-" + i, SegmentsTestRig.CONNECTION));
         }
         rig.handOver();
         assertThat(rig.machine.segmentCount()).isEqualTo(1);
     }
 
     @Test
-    void manyWritersAreNotAllInMemory() {
-        int writers = 3 * Attributes.MAX_KEPT;
+    void supportsMoreWritersThanAttributeCacheHolds() {
+        int writers = 3 * SegmentAttributes.MAX_CACHED;
         rig.create("s/t/0");
         for (int i = 0; i < writers; i++) {
             UUID writer = new UUID(1, i);
@@ -154,7 +156,7 @@ class ColdSegmentsTest {
     }
 
     @Test
-    void aWorkflowsCommandIsDeferredAsAWhole() {
+    void defersWorkflowCommandAtomically() {
         rig.open("s/t/0");
         List<String> sources = List.of("s/t/1", "s/t/2", "s/t/3", "s/t/4", "s/t/5", "none");
         for (String source : sources.subList(0, 5)) {
@@ -163,7 +165,7 @@ class ColdSegmentsTest {
         }
         rig.handOver();
         var stamp = new CallStamp(1, 1, 5, new CallStamp.Progress(5, List.of()));
-        assertThat(rig.get(new SegmentCommand.Called(stamp, new SegmentCommand.MergeBatch("s/t/0", sources))))
+        assertThat(rig.get(new SegmentCommand.WorkflowCall(stamp, new SegmentCommand.MergeBatch("s/t/0", sources))))
                 .isEqualTo(new SegmentReply.Merged(List.of(3L, 6L, 9L, 12L, 15L, 15L)));
         rig.handOver();
         assertThat(rig.read("s/t/0", 0).text()).isEqualTo("abcabcabcabcabc");
@@ -171,7 +173,7 @@ class ColdSegmentsTest {
 
     /** The source was never written to a row, so no row records its removal. */
     @Test
-    void aSegmentThatIsNamedTwiceIsMergedOnce() {
+    void mergesDuplicateSourceOnce() {
         rig.open("s/t/0");
         rig.open("s/t/1");
         rig.append("s/t/1", 1, "abc");
@@ -181,11 +183,11 @@ class ColdSegmentsTest {
     }
 
     @Test
-    void aSegmentOfVeryManyPiecesIsReadAPartAtATime() {
+    void loadsLargePieceListIncrementally() {
         int pieces = 10_000;
         rig.open("s/t/0");
-        appendEach("s/t/0", pieces);
-        rig.ask(new SegmentCommand.Disconnected(Rig.CONNECTION));
+        appendDigits("s/t/0", pieces);
+        rig.execute(new SegmentCommand.Disconnected(SegmentsTestRig.CONNECTION));
         rig.handOver();
         int loads = rig.log.loads;
         assertThat(rig.read("s/t/0", 2_345, 1).text()).isEqualTo("5");
@@ -205,14 +207,14 @@ class ColdSegmentsTest {
     }
 
     @Test
-    void piecesOfManySegmentsAreFetchedTogether() {
+    void batchesPageLoadsAcrossSegments() {
         int segments = 50;
-        int pieces = PieceRows.MAX_INLINE + Extents.PAGE;
+        int pieces = PieceRows.MAX_INLINE + ExtentList.PIECES_PER_PAGE;
         for (int i = 0; i < segments; i++) {
             rig.open(name(i));
-            appendEach(name(i), pieces);
+            appendDigits(name(i), pieces);
         }
-        rig.ask(new SegmentCommand.Disconnected(Rig.CONNECTION));
+        rig.execute(new SegmentCommand.Disconnected(SegmentsTestRig.CONNECTION));
         rig.handOver();
         for (int i = 0; i < segments; i++) {
             rig.setUp(name(i));
@@ -227,13 +229,13 @@ class ColdSegmentsTest {
     }
 
     @Test
-    void aMergeOfVeryManyPieces() {
+    void mergesSegmentsWithManyPieces() {
         int pieces = 2_000;
         for (String name : List.of("s/t/0", "s/t/1")) {
             rig.open(name);
-            appendEach(name, pieces);
+            appendDigits(name, pieces);
         }
-        rig.ask(new SegmentCommand.Disconnected(Rig.CONNECTION));
+        rig.execute(new SegmentCommand.Disconnected(SegmentsTestRig.CONNECTION));
         rig.handOver();
         assertThat(rig.get(new SegmentCommand.Merge("s/t/1", "s/t/0", List.of())))
                 .isEqualTo(new SegmentReply.Merged(List.of(2L * pieces)));
@@ -245,9 +247,9 @@ class ColdSegmentsTest {
     }
 
     /** Appends digits, one per append. */
-    private void appendEach(String segment, int count) {
+    private void appendDigits(String segment, int count) {
         for (int i = 0; i < count; i++) {
-            rig.partition.submit(Rig.appending(segment, i, Integer.toString(i % 10)), ReplyTo.none());
+            rig.partition.submit(SegmentsTestRig.appendCommand(segment, i, Integer.toString(i % 10)), ReplyTo.none());
             if (i % 500 == 0) {
                 rig.run();
             }

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FootprintTest {
     @ParameterizedTest
     @ValueSource(ints = {10_000, 100_000})
-    void manySegments(int count) {
+    void measuresSegmentFootprint(int count) {
         long before = usedHeap();
         SegmentsState state = new SegmentsState(1L << 40);
         ByteBuf data = Unpooled.wrappedBuffer(new byte[100]);
@@ -35,13 +35,13 @@ class FootprintTest {
         }
         long heap = usedHeap() - before;
         ByteBuf snapshot = Unpooled.buffer();
-        Snapshot.write(state, snapshot);
+        SegmentsSnapshotFormat.write(state, snapshot);
         System.out.printf(
                 "FOOTPRINT %d segments with one writer and four extents: %d heap bytes and %d snapshot"
                         + " bytes each%n",
                 count, heap / count, snapshot.readableBytes() / count);
         SegmentsState restored = new SegmentsState(1L << 40);
-        Snapshot.read(snapshot, restored);
+        SegmentsSnapshotFormat.read(snapshot, restored);
         assertThat(restored.count()).isEqualTo(count);
         assertThat(restored.bytes()).isEqualTo(state.bytes()).isEqualTo(400L * count);
         assertThat(restored.oldestFrame()).isEqualTo(state.oldestFrame());
@@ -49,7 +49,7 @@ class FootprintTest {
 
     @ParameterizedTest
     @CsvSource({"100000, 16", "100000, 0"})
-    void manyEntries(int count, int keyLength) {
+    void measuresTableEntryFootprint(int count, int keyLength) {
         long before = usedHeap();
         SegmentsState state = new SegmentsState(1L << 40);
         ByteBuf body = Unpooled.buffer();
@@ -67,13 +67,13 @@ class FootprintTest {
         }
         long heap = usedHeap() - before;
         ByteBuf snapshot = Unpooled.buffer();
-        Snapshot.write(state, snapshot);
+        SegmentsSnapshotFormat.write(state, snapshot);
         System.out.printf(
                 "FOOTPRINT %d entries with 16-byte keys (%s length) and 100-byte values: %d heap bytes"
                         + " and %d snapshot bytes each%n",
                 count, keyLength == 0 ? "any" : "fixed", heap / count, snapshot.readableBytes() / count);
         SegmentsState restored = new SegmentsState(1L << 40);
-        Snapshot.read(snapshot, restored);
+        SegmentsSnapshotFormat.read(snapshot, restored);
         assertThat(restored.count()).isOne();
     }
 

@@ -25,25 +25,25 @@ class FullDiskTest {
     private static final PartitionOptions OPTIONS = new PartitionOptions(
             4, 8 << 20, MemoryBudget.NONE, 2 << 20, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, 1_000_000, false);
 
-    private static Rig.Answer put(Rig rig, int number) {
-        Rig.Answer answer = new Rig.Answer();
+    private static SegmentsTestRig.ReplyCaptor put(SegmentsTestRig rig, int number) {
+        SegmentsTestRig.ReplyCaptor result = new SegmentsTestRig.ReplyCaptor();
         rig.partition.submit(
-                new SegmentCommand.OnTable(
+                new SegmentCommand.TableOperation(
                         "s/t",
                         new TableCommand.Put(
                                 List.of(new TableEntry(
                                         Unpooled.buffer(4).writeInt(number), TableKey.ANY_VERSION, VALUE)),
                                 TableCommand.ANY_LENGTH)),
-                answer);
+                result);
         rig.run();
-        return answer;
+        return result;
     }
 
     /** Submits more updates than the partition may buffer while the disk is stalled. */
-    private static List<Rig.Answer> overload(Rig rig, Queue<Runnable> disk) {
+    private static List<SegmentsTestRig.ReplyCaptor> overload(SegmentsTestRig rig, Queue<Runnable> disk) {
         rig.get(new SegmentCommand.CreateTable("s/t", 4, 0));
         rig.log.slowDisk = disk;
-        List<Rig.Answer> puts = new ArrayList<>();
+        List<SegmentsTestRig.ReplyCaptor> puts = new ArrayList<>();
         for (int i = 0; i < 80; i++) {
             puts.add(put(rig, i));
             rig.tick();
@@ -54,43 +54,44 @@ class FullDiskTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void slowWritersOfTablesDownWhileAppendsGoOn(boolean keysAreReadFromDisk) {
-        try (Rig rig = new Rig(OPTIONS)) {
-            rig.log.forgets = keysAreReadFromDisk;
+    void throttlesTableWritesButNotAppends(boolean keysAreReadFromDisk) {
+        try (SegmentsTestRig rig = new SegmentsTestRig(OPTIONS)) {
+            rig.log.rowCacheDisabled = keysAreReadFromDisk;
             rig.handOver();
             Queue<Runnable> disk = new ArrayDeque<>();
-            List<Rig.Answer> puts = overload(rig, disk);
+            List<SegmentsTestRig.ReplyCaptor> puts = overload(rig, disk);
             rig.open("s/bytes");
             assertThat(rig.append("s/bytes", 1, "x")).isInstanceOf(SegmentReply.Appended.class);
-            while (puts.stream().anyMatch(Rig.Answer::isPending)) {
+            while (puts.stream().anyMatch(SegmentsTestRig.ReplyCaptor::isPending)) {
                 assertThat(rig.machine.rows().changedBytes()).isLessThan(4 << 20);
-                assertThat(puts.stream().map(Rig.Answer::isPending)).isSorted();
+                assertThat(puts.stream().map(SegmentsTestRig.ReplyCaptor::isPending))
+                        .isSorted();
                 disk.remove().run();
                 rig.run();
                 rig.tick();
             }
             assertThat(puts).allSatisfy(put -> assertThat(put.lost).isNull());
-            SegmentReply info = rig.get(new SegmentCommand.OnTable("s/t", new TableCommand.GetInfo()));
+            SegmentReply info = rig.get(new SegmentCommand.TableOperation("s/t", new TableCommand.GetInfo()));
             assertThat(info.toString()).contains("entries=" + puts.size());
         }
     }
 
     @Test
-    void doNotWaitForEver() {
-        try (Rig rig = new Rig(OPTIONS)) {
-            List<Rig.Answer> puts = overload(rig, new ArrayDeque<>());
+    void failsPartitionWhenDiskStalls() {
+        try (SegmentsTestRig rig = new SegmentsTestRig(OPTIONS)) {
+            List<SegmentsTestRig.ReplyCaptor> puts = overload(rig, new ArrayDeque<>());
             rig.now += 60_000;
             rig.tick();
             assertThat(rig.lost).hasMessageContaining("local disk, which is too slow");
-            assertThat(puts).noneMatch(Rig.Answer::isPending);
+            assertThat(puts).noneMatch(SegmentsTestRig.ReplyCaptor::isPending);
         }
     }
 
     @Test
-    void doNotFillTheHeap() {
-        try (Rig rig = new Rig(OPTIONS)) {
+    void failsPartitionBeforeDirtyRowsExhaustHeap() {
+        try (SegmentsTestRig rig = new SegmentsTestRig(OPTIONS)) {
             rig.get(new SegmentCommand.CreateTable("s/t", 4, 0));
-            rig.log.diskIsFull = true;
+            rig.log.diskFull = true;
             int puts = 0;
             while (rig.lost == null && puts < 200) {
                 put(rig, puts++);
@@ -99,10 +100,10 @@ class FullDiskTest {
             }
             assertThat(puts).isBetween(64, 72);
             assertThat(rig.lost).hasMessageContaining("local disk, which fails").hasMessageContaining("no space");
-            rig.log.diskIsFull = false;
+            rig.log.diskFull = false;
             rig.lost = null;
             rig.crash();
-            SegmentReply info = rig.get(new SegmentCommand.OnTable("s/t", new TableCommand.GetInfo()));
+            SegmentReply info = rig.get(new SegmentCommand.TableOperation("s/t", new TableCommand.GetInfo()));
             assertThat(info.toString()).contains("entries=" + puts);
         }
     }

@@ -16,7 +16,7 @@ class LoadMeterTest {
     private static final int EVENTS = 2;
     private static final long TICK = LoadOptions.DEFAULT.tickMillis();
     private static final long START = 1_000_000;
-    private static final Offset<Double> EXACTLY = within(1e-9);
+    private static final Offset<Double> TOLERANCE = within(1e-9);
 
     private static LoadMeter meter(int scaleType) {
         return meter(scaleType, START, START);
@@ -29,7 +29,7 @@ class LoadMeterTest {
     }
 
     private static List<Double> rates(LoadMeter meter, long now) {
-        Load load = meter.load(now, false);
+        SegmentLoad load = meter.load(now, false);
         return List.of(load.shortRate(), load.mediumRate(), load.longRate(), load.longestRate());
     }
 
@@ -50,37 +50,37 @@ class LoadMeterTest {
         return sum / weights;
     }
 
-    private static void assertRates(LoadMeter meter, long now, double... ratesOfTicks) {
+    private static void assertRates(LoadMeter meter, long now, double... tickRates) {
         List<Double> rates = rates(meter, now);
         for (int i = 0; i < rates.size(); i++) {
             assertThat(rates.get(i))
                     .as("window of %d ms", windows().get(i))
-                    .isCloseTo(mean(windows().get(i), ratesOfTicks), EXACTLY);
+                    .isCloseTo(mean(windows().get(i), tickRates), TOLERANCE);
         }
     }
 
     @Test
-    void aConstantRateIsItsOwnMeanFromTheFirstTickOn() {
+    void reportsConstantRateFromFirstTick() {
         LoadMeter meter = meter(EVENTS);
         for (int second = 0; second < 3_600; second++) {
             meter.add(1_000, 7, START + second * 1_000L);
             if (second % 5 == 4) {
                 assertThat(rates(meter, START + (second + 1) * 1_000L))
-                        .allSatisfy(rate -> assertThat(rate).isCloseTo(7, EXACTLY));
+                        .allSatisfy(rate -> assertThat(rate).isCloseTo(7, TOLERANCE));
             }
         }
         assertThat(meter.load(START + 3_600_000, false).ageMillis()).isEqualTo(3_600_000);
     }
 
     @Test
-    void kilobytesHave1024Bytes() {
+    void uses1024BytesPerKilobyte() {
         LoadMeter meter = meter(KBYTES);
         meter.add(10 * 1024, 1, START);
         assertRates(meter, START + TICK, 2);
     }
 
     @Test
-    void whatIsPastCountsLess() {
+    void decaysOlderWrites() {
         LoadMeter meter = meter(EVENTS);
         meter.add(0, 50, START + 1);
         meter.add(0, 100, START + TICK + 1);
@@ -93,7 +93,7 @@ class LoadMeterTest {
     }
 
     @Test
-    void theTickThatRunsDoesNotCountYet() {
+    void excludesCurrentTick() {
         LoadMeter meter = meter(EVENTS);
         assertThat(rates(meter, START)).containsOnly(0.0);
         meter.add(0, 5, START);
@@ -104,7 +104,7 @@ class LoadMeterTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 999, 5_000, 77_777})
-    void itDoesNotMatterHowOftenItIsAsked(long step) {
+    void reportsSameRatesRegardlessOfSamplingInterval(long step) {
         LoadMeter often = meter(EVENTS);
         LoadMeter once = meter(EVENTS);
         for (long at = 0; at < 400_000; at += step) {
@@ -115,13 +115,13 @@ class LoadMeterTest {
         List<Double> expected = rates(once, START + 500_000);
         List<Double> rates = rates(often, START + 500_000);
         for (int i = 0; i < rates.size(); i++) {
-            assertThat(rates.get(i)).isCloseTo(expected.get(i), EXACTLY);
+            assertThat(rates.get(i)).isCloseTo(expected.get(i), TOLERANCE);
         }
     }
 
     /** A one-minute transaction is counted as if its events had arrived at a constant rate. */
     @Test
-    void whatWasWrittenElsewhereIsSpread() {
+    void spreadsMergedDataOverTime() {
         LoadMeter even = meter(EVENTS);
         LoadMeter merged = meter(EVENTS);
         for (int tick = 0; tick < 12; tick++) {
@@ -133,19 +133,19 @@ class LoadMeterTest {
         List<Double> rates = rates(merged, START + 20 * TICK);
         assertThat(expected.get(0)).isGreaterThan(5);
         for (int i = 0; i < rates.size(); i++) {
-            assertThat(rates.get(i)).isCloseTo(expected.get(i), EXACTLY);
+            assertThat(rates.get(i)).isCloseTo(expected.get(i), TOLERANCE);
         }
     }
 
     @Test
-    void whatWasWrittenBeforeTheMeasuringBeganIsNotCounted() {
+    void ignoresWritesBeforeMeasurementStart() {
         LoadMeter meter = meter(EVENTS);
         meter.addSpread(0, 1_000, START - 90_000, START + 10_000);
         assertRates(meter, START + 10_000, 10, 10);
     }
 
     @Test
-    void anInstantIsNotSpread() {
+    void countsShortSpansInCurrentTick() {
         LoadMeter meter = meter(EVENTS);
         meter.addSpread(0, 10, START + 100, START + 100);
         meter.addSpread(0, 10, START + 300, START + 200);
@@ -154,7 +154,7 @@ class LoadMeterTest {
     }
 
     @Test
-    void aClockThatGoesBackDoesNoHarm() {
+    void toleratesClockMovingBackwards() {
         LoadMeter meter = meter(EVENTS);
         meter.add(0, 5, START + 2 * TICK);
         meter.add(0, 5, START);
@@ -163,18 +163,18 @@ class LoadMeterTest {
     }
 
     @Test
-    void reportsAreRare() {
+    void enforcesReportInterval() {
         LoadMeter meter = meter(EVENTS);
-        assertThat(meter.takeReport(START + 119_999)).isFalse();
-        assertThat(meter.takeReport(START + 120_000)).isTrue();
-        assertThat(meter.takeReport(START + 120_000)).isFalse();
-        assertThat(meter.takeReport(START + 239_999)).isFalse();
-        assertThat(meter.takeReport(START + 900_000)).isTrue();
-        assertThat(meter.takeReport(START + 960_000)).isFalse();
+        assertThat(meter.pollReportDue(START + 119_999)).isFalse();
+        assertThat(meter.pollReportDue(START + 120_000)).isTrue();
+        assertThat(meter.pollReportDue(START + 120_000)).isFalse();
+        assertThat(meter.pollReportDue(START + 239_999)).isFalse();
+        assertThat(meter.pollReportDue(START + 900_000)).isTrue();
+        assertThat(meter.pollReportDue(START + 960_000)).isFalse();
     }
 
     @Test
-    void idleIsWhatIsNotUsed() {
+    void becomesIdleAfterTimeout() {
         LoadMeter meter = meter(EVENTS, START, START + 1_000);
         assertThat(meter.isIdle(START + 1_200_999)).isFalse();
         assertThat(meter.isIdle(START + 1_201_000)).isTrue();
@@ -183,7 +183,7 @@ class LoadMeterTest {
     }
 
     @Test
-    void thePaceDividesAllTimes() {
+    void dividesAllIntervalsByPace() {
         assertThat(LoadOptions.atPace(60)).isEqualTo(new LoadOptions(83, 2_000, 5_000, 10_000, 20_000, 2_000, 20_000));
         assertThat(LoadOptions.atPace(LoadOptions.MAX_PACE).tickMillis()).isEqualTo(8);
         assertThatThrownBy(() -> LoadOptions.atPace(0)).hasMessageContaining("between 1 and 600");

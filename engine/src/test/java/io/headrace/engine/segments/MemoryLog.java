@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
 
 /** An in-memory log and checkpoint store for one partition. The test controls when appended frames become durable. */
 final class MemoryLog implements LogStore, CheckpointStore {
-    private static final class Unsynced {
+    private static final class PendingFrame {
         final byte[] bytes;
         final Callback<Done> appended;
 
-        Unsynced(byte[] bytes, Callback<Done> appended) {
+        PendingFrame(byte[] bytes, Callback<Done> appended) {
             this.bytes = bytes;
             this.appended = appended;
         }
@@ -40,7 +40,7 @@ final class MemoryLog implements LogStore, CheckpointStore {
 
     private final Queue<Runnable> loop;
     private final List<byte @Nullable []> frames = new ArrayList<>();
-    private final Deque<Unsynced> unsynced = new ArrayDeque<>();
+    private final Deque<PendingFrame> unsynced = new ArrayDeque<>();
 
     /** The snapshot and rows of each checkpoint. */
     private final Map<Checkpoint, byte[][]> checkpoints = new HashMap<>();
@@ -56,10 +56,10 @@ final class MemoryLog implements LogStore, CheckpointStore {
     long reclaimBelow;
 
     /** Whether checkpointed rows must be loaded on every access. */
-    boolean forgets;
+    boolean rowCacheDisabled;
 
     /** While set, row writes fail. */
-    boolean diskIsFull;
+    boolean diskFull;
 
     /** If non-null, row write completions are queued here for the test to run. */
     @Nullable
@@ -90,7 +90,7 @@ final class MemoryLog implements LogStore, CheckpointStore {
     /** Makes up to {@code count} pending frames durable. */
     void sync(int count) {
         for (int i = 0; i < count && !unsynced.isEmpty(); i++) {
-            Unsynced next = unsynced.removeFirst();
+            PendingFrame next = unsynced.removeFirst();
             frames.add(next.bytes);
             loop.add(() -> next.appended.done(Done.DONE));
         }
@@ -128,12 +128,12 @@ final class MemoryLog implements LogStore, CheckpointStore {
 
         @Override
         public StateBase base() {
-            return forgets ? new AbsentBase(base, loop, () -> loads++) : base;
+            return rowCacheDisabled ? new UncachedStateBase(base, loop, () -> loads++) : base;
         }
 
         @Override
         public void write(Layer layer, Callback<Done> written) {
-            if (diskIsFull) {
+            if (diskFull) {
                 loop.add(() -> written.failed(new LogException(LogException.Kind.UNAVAILABLE, "no space")));
                 return;
             }
@@ -145,7 +145,7 @@ final class MemoryLog implements LogStore, CheckpointStore {
         public void save(long frame, ByteBuf snapshot, Callback<Checkpoint> saved) {
             Checkpoint checkpoint = new Checkpoint("checkpoint-" + frame + "-" + checkpoints.size(), frame);
             ByteBuf image = Unpooled.buffer();
-            base.image(image);
+            base.serialize(image);
             checkpoints.put(checkpoint, new byte[][] {ByteBufUtil.getBytes(snapshot), ByteBufUtil.getBytes(image)});
             snapshot.release();
             loop.add(() -> saved.done(checkpoint));
@@ -153,7 +153,7 @@ final class MemoryLog implements LogStore, CheckpointStore {
 
         @Override
         public void published(List<Checkpoint> kept, List<Checkpoint> dropped) {
-            dropped.forEach(former -> checkpoints.put(former, new byte[][] {{}, {}}));
+            dropped.forEach(checkpoint -> checkpoints.put(checkpoint, new byte[][] {{}, {}}));
         }
 
         @Override
@@ -199,7 +199,7 @@ final class MemoryLog implements LogStore, CheckpointStore {
                 throw new AssertionError("unexpected frame " + frame + " in epoch " + ownEpoch);
             }
             next++;
-            unsynced.addLast(new Unsynced(ByteBufUtil.getBytes(bytes), appended));
+            unsynced.addLast(new PendingFrame(ByteBufUtil.getBytes(bytes), appended));
             bytes.release();
             if (!paused) {
                 sync(unsynced.size());

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import static io.headrace.engine.segments.Rig.CONNECTION;
-import static io.headrace.engine.segments.Rig.WRITER;
+import static io.headrace.engine.segments.SegmentsTestRig.CONNECTION;
+import static io.headrace.engine.segments.SegmentsTestRig.WRITER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.name.SegmentName;
-import io.headrace.engine.segments.Rig.Answer;
 import io.headrace.engine.segments.SegmentCommand.AttributeCondition;
+import io.headrace.engine.segments.SegmentsTestRig.ReplyCaptor;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -18,10 +18,10 @@ class MergeTest {
     private static final UUID A = new UUID(1, 1);
     private static final UUID B = new UUID(1, 2);
     private static final long NONE = SegmentCommand.NO_VALUE;
-    private final Rig rig = new Rig();
+    private final SegmentsTestRig rig = new SegmentsTestRig();
 
     @BeforeEach
-    void begin() {
+    void setUp() {
         rig.open("target");
         rig.append("target", 1, "abc");
         rig.open("source");
@@ -30,7 +30,7 @@ class MergeTest {
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         rig.close();
     }
 
@@ -43,7 +43,7 @@ class MergeTest {
     }
 
     @Test
-    void movesTheDataAndEndsTheSource() {
+    void movesDataAndDeletesSource() {
         assertThat(merge("target", "source")).isEqualTo(merged(7L));
         assertThat(rig.read("target", 0).text()).isEqualTo("abcdefg");
         assertThat(rig.get(new SegmentCommand.GetInfo("source"))).isEqualTo(new SegmentReply.NoSuchSegment("source"));
@@ -61,7 +61,7 @@ class MergeTest {
     }
 
     @Test
-    void refusesWhatCannotBeMerged() {
+    void rejectsInvalidMerges() {
         assertThat(merge("none", "source")).isEqualTo(new SegmentReply.NoSuchSegment("none"));
         assertThat(merge("target", "none")).isEqualTo(new SegmentReply.NoSuchSegment("none"));
         assertThat(merge("target", "target")).isInstanceOf(SegmentReply.BadArgument.class);
@@ -78,7 +78,7 @@ class MergeTest {
 
     /** If a client could truncate a transaction segment, the commit would never complete. */
     @Test
-    void whatATransactionHasIsNotTruncated() {
+    void rejectsTruncatingTransactionSegment() {
         String transaction = SegmentName.transactionSegment("target", A);
         rig.open(transaction);
         rig.append(transaction, 1, "de");
@@ -88,7 +88,7 @@ class MergeTest {
     }
 
     @Test
-    void anEmptySourceLeavesTheTargetAsItWas() {
+    void leavesTargetUnchangedForEmptySource() {
         rig.create("empty");
         rig.get(new SegmentCommand.Seal("empty"));
         SegmentReply.Info before = rig.info("target");
@@ -103,7 +103,7 @@ class MergeTest {
     }
 
     @Test
-    void mergesBatchesInOrderAndSkipsWhatIsGone() {
+    void mergesBatchInOrderAndSkipsMissingSources() {
         rig.open("second");
         rig.append("second", 1, "hi");
         rig.create("empty");
@@ -116,36 +116,36 @@ class MergeTest {
     }
 
     @Test
-    void wakesReadersOfBoth() {
-        Answer atTail = rig.read("target", 3);
-        Answer beyond = rig.read("target", 5, 1);
-        Answer ofSource = rig.read("source", 4);
+    void wakesSourceAndTargetReaders() {
+        ReplyCaptor atTail = rig.read("target", 3);
+        ReplyCaptor beyond = rig.read("target", 5, 1);
+        ReplyCaptor sourceRead = rig.read("source", 4);
         rig.log.paused = true;
-        Answer merge = rig.ask(new SegmentCommand.Merge("target", "source", List.of()));
-        Answer later = rig.read("target", 4);
-        Answer before = rig.read("target", 0);
+        ReplyCaptor merge = rig.execute(new SegmentCommand.Merge("target", "source", List.of()));
+        ReplyCaptor later = rig.read("target", 4);
+        ReplyCaptor before = rig.read("target", 0);
         assertThat(before.text()).as("data committed before the merge").isEqualTo("abc");
-        assertThat(List.of(atTail, beyond, ofSource, merge, later)).allMatch(Answer::isPending);
+        assertThat(List.of(atTail, beyond, sourceRead, merge, later)).allMatch(ReplyCaptor::isPending);
         rig.resume();
         assertThat(atTail.text()).isEqualTo("defg");
         assertThat(beyond.text()).isEqualTo("f");
         assertThat(later.text()).isEqualTo("efg");
-        assertThat(ofSource.reply).isEqualTo(new SegmentReply.NoSuchSegment("source"));
+        assertThat(sourceRead.reply).isEqualTo(new SegmentReply.NoSuchSegment("source"));
         assertThat(merge.reply).isEqualTo(merged(7L));
         assertThat(rig.read("target", 0).text()).isEqualTo("abcdefg");
     }
 
     @Test
-    void anUndurableMergeIsNotSeenAndMayBeLost() {
+    void hidesUncommittedMergeAndDiscardsItOnCrash() {
         rig.log.paused = true;
-        rig.ask(new SegmentCommand.Merge("target", "source", List.of()));
-        Answer data = rig.read("target", 3);
-        rig.ask(new SegmentCommand.Create("second", 0, 0, 0));
-        rig.ask(new SegmentCommand.SetupAppend("second", WRITER, CONNECTION));
-        rig.ask(Rig.appending("second", 1, "hi"));
-        Answer second = rig.ask(new SegmentCommand.Merge("target", "second", List.of()));
-        Answer read = rig.read("target", 5);
-        assertThat(List.of(data, second, read)).allMatch(Answer::isPending);
+        rig.execute(new SegmentCommand.Merge("target", "source", List.of()));
+        ReplyCaptor data = rig.read("target", 3);
+        rig.execute(new SegmentCommand.Create("second", 0, 0, 0));
+        rig.execute(new SegmentCommand.SetupAppend("second", WRITER, CONNECTION));
+        rig.execute(SegmentsTestRig.appendCommand("second", 1, "hi"));
+        ReplyCaptor second = rig.execute(new SegmentCommand.Merge("target", "second", List.of()));
+        ReplyCaptor read = rig.read("target", 5);
+        assertThat(List.of(data, second, read)).allMatch(ReplyCaptor::isPending);
         rig.crash();
         assertThat(data.lost).isNotNull();
         assertThat(rig.info("target").length()).isEqualTo(3);
@@ -153,56 +153,56 @@ class MergeTest {
     }
 
     @Test
-    void aWaitingReadIsAnsweredFromTheLogIfTheSourceIsOld() {
+    void servesWaitingReadFromLogWhenSourceIsEvicted() {
         rig.crash();
-        Answer waiting = rig.read("target", 3);
+        ReplyCaptor waiting = rig.read("target", 3);
         assertThat(waiting.isPending()).isTrue();
         assertThat(merge("target", "source")).isEqualTo(merged(7L));
         assertThat(waiting.text()).isEqualTo("defg");
     }
 
     @Test
-    void aTransientSourceIsForgottenByItsConnection() {
+    void unbindsMergedTransientSegment() {
         rig.get(new SegmentCommand.CreateTransient("large", 7));
         rig.get(new SegmentCommand.SetupAppend("large", WRITER, CONNECTION));
         rig.append("large", 0, "xyz");
         assertThat(merge("target", "large")).isEqualTo(merged(6L));
         rig.create("large");
-        rig.ask(new SegmentCommand.Disconnected(7));
+        rig.execute(new SegmentCommand.Disconnected(7));
         assertThat(rig.info("large").length()).isZero();
         assertThat(rig.read("target", 0).text()).isEqualTo("abcxyz");
     }
 
-    private static AttributeCondition when(UUID id, int type, long value, long expected) {
+    private static AttributeCondition condition(UUID id, int type, long value, long expected) {
         return new AttributeCondition(id, type, value, expected);
     }
 
     @Test
-    void conditionsHoldTogetherOrNotAtAll() {
+    void appliesConditionsAtomically() {
         rig.get(new SegmentCommand.UpdateAttribute("target", A, 5, NONE));
-        SegmentReply no = new SegmentReply.AttributeUpdated(false);
-        Answer waiting = rig.read("source", 4);
-        assertThat(merge("target", "source", when(B, 1, 9, 0), when(A, 0, 6, 0)))
-                .isEqualTo(no);
+        SegmentReply conditionFailed = new SegmentReply.AttributeUpdated(false);
+        ReplyCaptor waiting = rig.read("source", 4);
+        assertThat(merge("target", "source", condition(B, 1, 9, 0), condition(A, 0, 6, 0)))
+                .isEqualTo(conditionFailed);
         assertThat(rig.info("source").sealed()).isTrue();
         assertThat(waiting.endOfSegment()).isTrue();
-        assertThat(merge("target", "source", when(A, 2, 5, 0))).isEqualTo(no);
-        assertThat(merge("target", "source", when(A, 4, 6, 4))).isEqualTo(no);
-        assertThat(merge("target", "source", when(B, 4, 6, 4))).isEqualTo(no);
-        assertThat(merge("target", "source", when(B, 0, 6, 0), when(B, 0, 7, 0)))
-                .isEqualTo(no);
-        assertThat(merge("target", "source", when(A, 9, 6, 4))).isInstanceOf(SegmentReply.BadArgument.class);
-        assertThat(merge("target", "source", when(new UUID(Long.MIN_VALUE, 1), 1, 6, 4)))
+        assertThat(merge("target", "source", condition(A, 2, 5, 0))).isEqualTo(conditionFailed);
+        assertThat(merge("target", "source", condition(A, 4, 6, 4))).isEqualTo(conditionFailed);
+        assertThat(merge("target", "source", condition(B, 4, 6, 4))).isEqualTo(conditionFailed);
+        assertThat(merge("target", "source", condition(B, 0, 6, 0), condition(B, 0, 7, 0)))
+                .isEqualTo(conditionFailed);
+        assertThat(merge("target", "source", condition(A, 9, 6, 4))).isInstanceOf(SegmentReply.BadArgument.class);
+        assertThat(merge("target", "source", condition(new UUID(Long.MIN_VALUE, 1), 1, 6, 4)))
                 .isInstanceOf(SegmentReply.BadArgument.class);
         assertThat(rig.attribute("target", A)).isEqualTo(5);
         assertThat(rig.attribute("target", B)).isEqualTo(NONE);
         assertThat(merge(
                         "target",
                         "source",
-                        when(B, 4, 6, NONE),
-                        when(A, 3, 10, 0),
-                        when(B, 2, 7, 0),
-                        when(A, 4, 1, 15)))
+                        condition(B, 4, 6, NONE),
+                        condition(A, 3, 10, 0),
+                        condition(B, 2, 7, 0),
+                        condition(A, 4, 1, 15)))
                 .isEqualTo(merged(7L));
         assertThat(rig.attribute("target", A)).isEqualTo(1);
         assertThat(rig.attribute("target", B)).isEqualTo(7);

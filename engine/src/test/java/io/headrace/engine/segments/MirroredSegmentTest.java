@@ -19,9 +19,9 @@ class MirroredSegmentTest {
     private static final UUID OTHER = new UUID(9, 9);
     private static final String SEGMENT = "s/t/0.#epoch.0";
     private static final String SOURCE = "s/t/0.#epoch.0#transient.1";
-    private static final SegmentReply REFUSED = new SegmentReply.Mirrored(SEGMENT);
+    private static final SegmentReply REJECTED = new SegmentReply.Mirrored(SEGMENT);
 
-    private final Rig rig = new Rig();
+    private final SegmentsTestRig rig = new SegmentsTestRig();
 
     @BeforeEach
     void create() {
@@ -55,18 +55,18 @@ class MirroredSegmentTest {
     }
 
     @Test
-    void otherWritersAreRefusedUntilTheRelease() {
-        assertThat(setUp(OTHER)).isEqualTo(REFUSED);
+    void rejectsOtherWritersUntilReleased() {
+        assertThat(setUp(OTHER)).isEqualTo(REJECTED);
         assertThat(setUp(MIRROR)).isInstanceOf(SegmentReply.AppendReady.class);
         assertThat(append(0, "abc")).isInstanceOf(SegmentReply.Appended.class);
         assertThat(rig.get(new SegmentCommand.AppendAt(SEGMENT, OTHER, 3, Unpooled.copiedBuffer(new byte[1]))))
-                .isEqualTo(REFUSED);
+                .isEqualTo(REJECTED);
         rig.crash();
-        assertThat(setUp(OTHER)).isEqualTo(REFUSED);
+        assertThat(setUp(OTHER)).isEqualTo(REJECTED);
         rig.handOver();
-        assertThat(setUp(OTHER)).isEqualTo(REFUSED);
+        assertThat(setUp(OTHER)).isEqualTo(REJECTED);
         rig.get(new SegmentCommand.Release(SEGMENT, OTHER));
-        assertThat(setUp(OTHER)).as("released by another mirror").isEqualTo(REFUSED);
+        assertThat(setUp(OTHER)).as("released by another mirror").isEqualTo(REJECTED);
         rig.get(new SegmentCommand.Release(SEGMENT, MIRROR));
         assertThat(setUp(OTHER)).isEqualTo(new SegmentReply.AppendReady(SegmentCommand.NO_VALUE));
         rig.handOver();
@@ -76,45 +76,45 @@ class MirroredSegmentTest {
 
     /** This lets writers discover the seal, move to the successor segments and wait there. */
     @Test
-    void aSealedSegmentTellsAllWritersSo() {
-        assertThat(byWorkflow(new SegmentCommand.Seal(SEGMENT))).isEqualTo(SegmentReply.Ok.INSTANCE);
+    void acceptsAnyWriterSetupWhenSealed() {
+        assertThat(executeAsWorkflow(new SegmentCommand.Seal(SEGMENT))).isEqualTo(SegmentReply.Ok.INSTANCE);
         assertThat(setUp(OTHER)).isInstanceOf(SegmentReply.AppendReady.class);
     }
 
-    private SegmentReply byWorkflow(SegmentCommand command) {
-        return rig.get(
-                new SegmentCommand.Called(new CallStamp(0, 1, 1, new CallStamp.Progress(2, List.of(1L))), command));
+    private SegmentReply executeAsWorkflow(SegmentCommand command) {
+        return rig.get(new SegmentCommand.WorkflowCall(
+                new CallStamp(0, 1, 1, new CallStamp.Progress(2, List.of(1L))), command));
     }
 
     /** Byte stream clients can send these commands directly. */
     @Test
-    void nobodyElseSealsOrTruncatesIt() {
-        assertThat(rig.get(new SegmentCommand.Seal(SEGMENT))).isEqualTo(REFUSED);
-        assertThat(rig.get(new SegmentCommand.Truncate(SEGMENT, 0))).isEqualTo(REFUSED);
+    void rejectsClientSealAndTruncateUntilReleased() {
+        assertThat(rig.get(new SegmentCommand.Seal(SEGMENT))).isEqualTo(REJECTED);
+        assertThat(rig.get(new SegmentCommand.Truncate(SEGMENT, 0))).isEqualTo(REJECTED);
         rig.get(new SegmentCommand.Release(SEGMENT, MIRROR));
         assertThat(rig.get(new SegmentCommand.Truncate(SEGMENT, 0))).isEqualTo(SegmentReply.Ok.INSTANCE);
         assertThat(rig.get(new SegmentCommand.Seal(SEGMENT))).isEqualTo(SegmentReply.Ok.INSTANCE);
     }
 
     @Test
-    void onlyWhatTheMirrorHasNumberedIsMerged() {
+    void mergesOnlyWithMirrorAttributeCondition() {
         rig.create(SOURCE);
         rig.get(new SegmentCommand.SetupAppend(SOURCE, OTHER, 1));
         rig.get(new SegmentCommand.Append(
                 SOURCE, OTHER, 1, 1, 1, SegmentCommand.UNCONDITIONAL, Unpooled.copiedBuffer(new byte[5])));
-        assertThat(merge(OTHER, SegmentCommand.NO_VALUE, 5)).isEqualTo(REFUSED);
+        assertThat(merge(OTHER, SegmentCommand.NO_VALUE, 5)).isEqualTo(REJECTED);
         assertThat(rig.get(new SegmentCommand.Merge(SEGMENT, SOURCE, List.of())))
-                .isEqualTo(REFUSED);
+                .isEqualTo(REJECTED);
         assertThat(merge(MIRROR, SegmentCommand.NO_VALUE, 5)).isEqualTo(new SegmentReply.Merged(List.of(5L)));
         assertThat(setUp(MIRROR)).isEqualTo(new SegmentReply.AppendReady(5));
         assertThat(append(5, "x")).isInstanceOf(SegmentReply.Appended.class);
     }
 
     @Test
-    void whatTheSourceHasDroppedIsSkipped() {
+    void skipsDataTruncatedAtSource() {
         setUp(MIRROR);
         append(0, "abc");
-        Rig.Answer waiting = rig.read(SEGMENT, 3);
+        SegmentsTestRig.ReplyCaptor waiting = rig.read(SEGMENT, 3);
         assertThat(waiting.isPending()).isTrue();
         skip(2);
         assertThat(rig.info(SEGMENT).startOffset()).isEqualTo(2);

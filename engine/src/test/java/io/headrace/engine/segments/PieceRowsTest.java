@@ -30,15 +30,15 @@ class PieceRowsTest {
     /** Adds one-byte pieces, each in a separate frame. */
     private void append(int count) {
         for (int i = 0; i < count; i++) {
-            segment.extentsToAdd().add(segment.length, 10 + segment.length, 7);
+            segment.getOrCreateExtents().add(segment.length, 10 + segment.length, 7);
             segment.length++;
             segment.logBytes++;
         }
     }
 
-    private static List<String> pieces(Segment of) {
+    private static List<String> pieces(Segment source) {
         List<String> found = new ArrayList<>();
-        Extents extents = of.extents;
+        ExtentList extents = source.extents;
         for (int i = 0; extents != null && i < extents.count(); i++) {
             found.add(extents.offset(i)
                     + (extents.isInChunk(i)
@@ -51,12 +51,12 @@ class PieceRowsTest {
     private int turns;
 
     /** Reloads the segment from its rows, as a new owner would. */
-    private Segment readAgain() {
-        SegmentRows others = new SegmentRows(state);
+    private Segment reload() {
+        SegmentRows freshRows = new SegmentRows(state);
         turns = 1;
         while (true) {
             try {
-                Segment found = others.read(segment.id);
+                Segment found = freshRows.read(segment.id);
                 if (found == null) {
                     throw new AssertionError("segment rows not found");
                 }
@@ -69,7 +69,7 @@ class PieceRowsTest {
 
     private List<Long> pageRows() {
         List<Long> pages = new ArrayList<>();
-        try (ByteScan scan = state.map(PieceRows.mapOf(segment.id)).scan(new byte[0])) {
+        try (ByteScan scan = state.map(PieceRows.mapId(segment.id)).scan(new byte[0])) {
             while (scan.next()) {
                 pages.add(ByteBuffer.wrap(scan.key()).getLong());
             }
@@ -78,22 +78,22 @@ class PieceRowsTest {
     }
 
     private void checkRows() {
-        Segment found = readAgain();
+        Segment found = reload();
         assertThat(pieces(found)).isEqualTo(pieces(segment));
         assertThat(found.logBytes).isEqualTo(segment.logBytes);
         assertThat(pageRows()).hasSize(PieceRows.pages(segment));
         assertThat(found.pagesTo - found.pagesFrom).isEqualTo(PieceRows.pages(segment));
-        assertThat(PieceRows.areWritten(found)).isTrue();
+        assertThat(PieceRows.allPagesWritten(found)).isTrue();
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4})
-    void rowsHaveWhatTheListHas(int seed) {
+    void roundTripsRandomChanges(int seed) {
         Random random = new Random(seed);
-        Random moments = new Random(-seed);
+        Random writeRandom = new Random(-seed);
         for (int step = 0; step < 1_500; step++) {
             change(random, step);
-            disturb(moments);
+            maybeWriteAndReload(writeRandom);
         }
         rows.write(segment);
         checkRows();
@@ -104,19 +104,19 @@ class PieceRowsTest {
     /** Intermediate writes and reloads must not affect the final rows. */
     @ParameterizedTest
     @ValueSource(ints = {10, 50, 200, 400, 700, 1_000, 1_500})
-    void rowsFollowFromWhatHasHappened(int steps) {
-        PieceRowsTest undisturbed = new PieceRowsTest();
+    void writesDeterministicRows(int steps) {
+        PieceRowsTest reference = new PieceRowsTest();
         Random random = new Random(steps);
         Random same = new Random(steps);
-        Random moments = new Random(-steps);
+        Random writeRandom = new Random(-steps);
         for (int step = 0; step < steps; step++) {
             change(random, step);
-            disturb(moments);
-            undisturbed.change(same, step);
+            maybeWriteAndReload(writeRandom);
+            reference.change(same, step);
         }
         rows.write(segment);
-        undisturbed.rows.write(undisturbed.segment);
-        assertThat(allRows()).isEqualTo(undisturbed.allRows());
+        reference.rows.write(reference.segment);
+        assertThat(allRows()).isEqualTo(reference.allRows());
     }
 
     private List<String> allRows() {
@@ -132,12 +132,12 @@ class PieceRowsTest {
 
     /** Applies a random change to the segment. */
     private void change(Random random, int step) {
-        Extents extents = segment.extentsToAdd();
+        ExtentList extents = segment.getOrCreateExtents();
         int count = extents.count();
         switch (random.nextInt(count > 1_500 ? 8 : 5)) {
             case 0, 1, 2 -> append(random.nextInt(200));
             case 3 -> {
-                Extents merged = new Extents();
+                ExtentList merged = new ExtentList();
                 merged.addInChunk(0, 10L * step, 0);
                 merged.add(5, 10 + segment.length, 3);
                 extents.addAll(merged, segment.length);
@@ -155,7 +155,7 @@ class PieceRowsTest {
     }
 
     /** Randomly writes some or all of the segment's rows and reloads it. */
-    private void disturb(Random random) {
+    private void maybeWriteAndReload(Random random) {
         if (random.nextInt(4) == 0) {
             rows.writePieces(segment, random.nextInt(5_000));
         }
@@ -163,15 +163,15 @@ class PieceRowsTest {
             rows.write(segment);
             if (random.nextInt(5) == 0) {
                 checkRows();
-                segment = readAgain();
+                segment = reload();
             }
         }
     }
 
-    private void replace(Extents extents, Random random, int chunk, int most) {
+    private void replace(ExtentList extents, Random random, int chunk, int maxPieces) {
         if (extents.count() > 0) {
             int from = random.nextBoolean() ? random.nextInt(extents.count()) : Math.min(3, extents.count() - 1);
-            int to = Math.min(extents.count(), from + 1 + random.nextInt(most));
+            int to = Math.min(extents.count(), from + 1 + random.nextInt(maxPieces));
             long end = extents.end(to - 1, segment.length);
             // Sometimes continue the previous piece's chunk, so that the two pieces coalesce.
             boolean joins = from > 0 && extents.isInChunk(from - 1) && random.nextBoolean();
@@ -187,29 +187,29 @@ class PieceRowsTest {
         }
     }
 
-    private void drop(Extents extents, long below) {
-        extents.dropBelow(below, segment.length, new Extents.Dropped() {
+    private void drop(ExtentList extents, long below) {
+        extents.dropBelow(below, segment.length, new ExtentList.DropListener() {
             @Override
-            public void inLog(long frame, long bytes) {
+            public void onLogExtent(long frame, long bytes) {
                 segment.logBytes -= bytes;
             }
 
             @Override
-            public void inChunk(long chunk) {}
+            public void onChunkPiece(long chunk) {}
         });
         segment.startOffset = below;
     }
 
     @Test
-    void aTurnDoesAPart() {
+    void boundsWorkPerTurn() {
         append(100_000);
-        ChangedSegments changed = new ChangedSegments(rows, 10);
+        DirtySegmentTracker changed = new DirtySegmentTracker(rows, 10);
         changed.add(segment);
         int written = 0;
         long before = 0;
-        boolean ended = false;
-        while (!ended) {
-            ended = changed.writeMost();
+        boolean done = false;
+        while (!done) {
+            done = changed.prepareCheckpoint();
             assertThat(state.changedBytes() - before)
                     .as("bytes written per turn")
                     .isLessThan(200_000);
@@ -234,14 +234,14 @@ class PieceRowsTest {
     }
 
     @Test
-    void pagesThatAreLongGoneAreNotRemovedAgain() {
+    void doesNotRemoveObsoletePagesTwice() {
         append(1_000);
         for (int i = 0; i < 500; i++) {
             append(1_000);
-            drop(segment.extentsToAdd(), segment.length - 1_000);
+            drop(segment.getOrCreateExtents(), segment.length - 1_000);
         }
         rows.write(segment);
-        drop(segment.extentsToAdd(), segment.length - 1);
+        drop(segment.getOrCreateExtents(), segment.length - 1);
         append(PieceRows.MAX_INLINE + 1);
         long before = state.changedBytes();
         rows.write(segment);
@@ -251,15 +251,15 @@ class PieceRowsTest {
 
     /** Changing these bytes requires a new format version. */
     @Test
-    void bytesOfPagesAndOfTheRow() {
+    void encodesPagesAndSegmentRow() {
         append(PieceRows.MAX_INLINE + 13);
-        drop(segment.extentsToAdd(), 3);
-        segment.extentsToAdd().replace(0, 10, 5, 1000);
+        drop(segment.getOrCreateExtents(), 3);
+        segment.getOrCreateExtents().replace(0, 10, 5, 1000);
         segment.logBytes -= 10;
         rows.write(segment);
         assertThat(pageRows()).containsExactly(0L, 1L);
-        ByteMap pages = state.map(PieceRows.mapOf(7));
-        assertThat(PieceRows.mapOf(7)).isEqualTo(0x4000000000000007L);
+        ByteMap pages = state.map(PieceRows.mapId(7));
+        assertThat(PieceRows.mapId(7)).isEqualTo(0x4000000000000007L);
         String next = "01000207";
         assertThat(hex(pages, 0)).isEqualTo("010c03" + "0a010ae807" + "01002e07" + next.repeat(114));
         assertThat(hex(pages, 1)).isEqualTo("01008001" + "0100940207" + next.repeat(127));
@@ -275,35 +275,35 @@ class PieceRowsTest {
     }
 
     @Test
-    void aPageThatIsMissingOrDamagedIsFound() {
+    void detectsMissingOrCorruptPage() {
         append(1_000);
         rows.write(segment);
-        ByteMap pages = state.map(PieceRows.mapOf(segment.id));
+        ByteMap pages = state.map(PieceRows.mapId(segment.id));
         byte[] third = ByteBuffer.allocate(8).putLong(3).array();
         byte[] row = pages.get(third);
         if (row == null) {
             throw new AssertionError("page 3 not found");
         }
         pages.remove(third);
-        assertThatThrownBy(this::readAgain).isInstanceOf(LogException.class).hasMessageContaining("page 3");
+        assertThatThrownBy(this::reload).isInstanceOf(LogException.class).hasMessageContaining("page 3");
         byte[] later = row.clone();
         later[0] = 9;
         pages.put(third, later);
-        assertThatThrownBy(this::readAgain).isInstanceOf(LogException.class).hasMessageContaining("version 9");
+        assertThatThrownBy(this::reload).isInstanceOf(LogException.class).hasMessageContaining("version 9");
         byte[] longer = Arrays.copyOf(row, row.length + 1);
         pages.put(third, longer);
-        assertThatThrownBy(this::readAgain).isInstanceOf(LogException.class);
+        assertThatThrownBy(this::reload).isInstanceOf(LogException.class);
         byte[] shorter = Arrays.copyOf(row, row.length - 1);
         pages.put(third, shorter);
-        assertThatThrownBy(this::readAgain).isInstanceOf(LogException.class);
+        assertThatThrownBy(this::reload).isInstanceOf(LogException.class);
     }
 
     @Test
-    void oneThatWasReadWithoutPagesGetsThemAll() {
+    void writesAllPagesWhenInlineLimitIsExceeded() {
         append(PieceRows.MAX_INLINE);
         rows.write(segment);
         assertThat(pageRows()).isEmpty();
-        segment = readAgain();
+        segment = reload();
         append(1);
         rows.write(segment);
         assertThat(pageRows()).containsExactly(0L, 1L);

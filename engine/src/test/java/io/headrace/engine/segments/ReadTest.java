@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import static io.headrace.engine.segments.Rig.CONNECTION;
+import static io.headrace.engine.segments.SegmentsTestRig.CONNECTION;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.engine.segments.Rig.Answer;
+import io.headrace.engine.segments.SegmentsTestRig.ReplyCaptor;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -15,10 +15,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ReadTest {
-    private final Rig rig = new Rig();
+    private final SegmentsTestRig rig = new SegmentsTestRig();
 
     @AfterEach
-    void end() {
+    void tearDown() {
         rig.close();
     }
 
@@ -33,11 +33,11 @@ class ReadTest {
         }
         for (int offset = 0; offset < all.length(); offset++) {
             for (int length : new int[] {1, 7, 50, 1000}) {
-                Answer answer = rig.read("s", offset, length);
+                ReplyCaptor result = rig.read("s", offset, length);
                 int end = Math.min(all.length(), offset + length);
-                assertThat(answer.text()).isEqualTo(all.substring(offset, end));
-                assertThat(answer.atTail()).isEqualTo(offset + length > all.length());
-                assertThat(answer.endOfSegment()).isFalse();
+                assertThat(result.text()).isEqualTo(all.substring(offset, end));
+                assertThat(result.atTail()).isEqualTo(offset + length > all.length());
+                assertThat(result.endOfSegment()).isFalse();
             }
         }
     }
@@ -47,51 +47,51 @@ class ReadTest {
         rig.open("s");
         byte[] large = new byte[5 << 20];
         new Random(3).nextBytes(large);
-        rig.get(Rig.appending("s", 1, large));
+        rig.get(SegmentsTestRig.appendCommand("s", 1, large));
         byte[] data = rig.read("s", 17, Integer.MAX_VALUE).data;
         assertThat(data).hasSize(2 << 20);
         assertThat(rig.readAll("s", 17, large.length)).endsWith(large[large.length - 1]);
     }
 
     /** A receiver whose capacity is shared by several reads. */
-    private static final class Receiver extends Answer implements ReplyRoom {
-        private final AtomicInteger room;
+    private static final class Receiver extends ReplyCaptor implements ReplyCapacity {
+        private final AtomicInteger capacity;
 
-        Receiver(AtomicInteger room) {
-            this.room = room;
+        Receiver(AtomicInteger capacity) {
+            this.capacity = capacity;
         }
 
         @Override
-        public int bytes() {
-            return Math.max(1, room.get());
+        public int availableBytes() {
+            return Math.max(1, capacity.get());
         }
 
         @Override
-        public void taken(int bytes) {
-            room.addAndGet(-bytes);
+        public void reserve(int bytes) {
+            capacity.addAndGet(-bytes);
         }
     }
 
     @Test
-    void returnsWhatThereIsRoomForWhenThereIsData() {
+    void limitsReplyToCapacityAtDeliveryTime() {
         rig.open("s");
-        AtomicInteger room = new AtomicInteger(100);
-        Answer waiting = rig.ask(new SegmentCommand.Read("s", 0, 50, CONNECTION), new Receiver(room));
-        room.set(4);
+        AtomicInteger capacity = new AtomicInteger(100);
+        ReplyCaptor waiting = rig.execute(new SegmentCommand.Read("s", 0, 50, CONNECTION), new Receiver(capacity));
+        capacity.set(4);
         rig.append("s", 1, "abcdef");
         assertThat(waiting.text()).isEqualTo("abcd");
         assertThat(waiting.atTail()).isFalse();
-        assertThat(rig.ask(new SegmentCommand.Read("s", 4, 50, CONNECTION), new Receiver(room))
+        assertThat(rig.execute(new SegmentCommand.Read("s", 4, 50, CONNECTION), new Receiver(capacity))
                         .text())
                 .isEqualTo("e");
     }
 
     @Test
-    void waitsAtTheTailForData() {
+    void waitsForDataAtTail() {
         rig.open("s");
-        Answer first = rig.read("s", 0);
-        Answer second = rig.read("s", 0, 2);
-        Answer beyond = rig.read("s", 4);
+        ReplyCaptor first = rig.read("s", 0);
+        ReplyCaptor second = rig.read("s", 0, 2);
+        ReplyCaptor beyond = rig.read("s", 4);
         assertThat(first.isPending() && second.isPending() && beyond.isPending())
                 .isTrue();
         rig.append("s", 1, "");
@@ -110,63 +110,63 @@ class ReadTest {
     }
 
     /** A receiver that throws {@link OutOfMemoryError} when the reply is assembled. */
-    private static final class FullReceiver extends Answer implements ReplyRoom {
+    private static final class OutOfMemoryReceiver extends ReplyCaptor implements ReplyCapacity {
         @Override
-        public int bytes() {
+        public int availableBytes() {
             throw new OutOfMemoryError("injected failure");
         }
 
         @Override
-        public void taken(int bytes) {}
+        public void reserve(int bytes) {}
     }
 
     @Test
-    void anErrorWhileReadsAreWokenIsToldToAllOnce() {
+    void failsEachRequestOnceWhenWakingReadsThrows() {
         rig.open("s");
-        Answer woken = rig.read("s", 0);
-        Answer failing = rig.ask(new SegmentCommand.Read("s", 0, 50, CONNECTION), new FullReceiver());
-        Answer waiting = rig.read("s", 0);
-        Answer writer = new Answer();
-        rig.partition.submit(Rig.appending("s", 1, "abc"), writer);
+        ReplyCaptor woken = rig.read("s", 0);
+        ReplyCaptor failing = rig.execute(new SegmentCommand.Read("s", 0, 50, CONNECTION), new OutOfMemoryReceiver());
+        ReplyCaptor waiting = rig.read("s", 0);
+        ReplyCaptor writer = new ReplyCaptor();
+        rig.partition.submit(SegmentsTestRig.appendCommand("s", 1, "abc"), writer);
         rig.run();
         assertThat(rig.lost).isInstanceOf(OutOfMemoryError.class);
         assertThat(List.of(woken, failing, waiting, writer))
-                .allSatisfy(answer -> assertThat(answer.lost).isNotNull());
+                .allSatisfy(result -> assertThat(result.lost).isNotNull());
     }
 
     @Test
-    void aSealEndsWaitingReads() {
+    void completesWaitingReadsOnSeal() {
         rig.open("s");
         rig.append("s", 1, "abc");
-        Answer atEnd = rig.read("s", 3);
-        Answer beyond = rig.read("s", 10);
+        ReplyCaptor atEnd = rig.read("s", 3);
+        ReplyCaptor beyond = rig.read("s", 10);
         rig.get(new SegmentCommand.Seal("s"));
-        for (Answer answer : List.of(atEnd, beyond, rig.read("s", 3), rig.read("s", 99))) {
-            assertThat(answer.text()).isEmpty();
-            assertThat(answer.endOfSegment()).isTrue();
-            assertThat(answer.atTail()).isTrue();
+        for (ReplyCaptor result : List.of(atEnd, beyond, rig.read("s", 3), rig.read("s", 99))) {
+            assertThat(result.text()).isEmpty();
+            assertThat(result.endOfSegment()).isTrue();
+            assertThat(result.atTail()).isTrue();
         }
-        Answer last = rig.read("s", 1);
+        ReplyCaptor last = rig.read("s", 1);
         assertThat(last.text()).isEqualTo("bc");
         assertThat(last.endOfSegment()).isTrue();
-        Answer exact = rig.read("s", 1, 2);
+        ReplyCaptor exact = rig.read("s", 1, 2);
         assertThat(exact.text()).isEqualTo("bc");
         assertThat(exact.endOfSegment()).isFalse();
     }
 
     @Test
-    void aDeletionEndsWaitingReads() {
+    void rejectsWaitingReadsOnDelete() {
         rig.open("s");
-        Answer waiting = rig.read("s", 0);
+        ReplyCaptor waiting = rig.read("s", 0);
         rig.get(new SegmentCommand.Delete("s"));
         assertThat(waiting.reply).isEqualTo(new SegmentReply.NoSuchSegment("s"));
     }
 
     @Test
-    void truncationToTheEndLetsReadsWaitOn() {
+    void keepsReadsWaitingAfterFullTruncation() {
         rig.open("s");
         rig.append("s", 1, "abc");
-        Answer waiting = rig.read("s", 3);
+        ReplyCaptor waiting = rig.read("s", 3);
         rig.get(new SegmentCommand.Truncate("s", 3));
         assertThat(waiting.isPending()).isTrue();
         rig.append("s", 2, "d");
@@ -174,37 +174,38 @@ class ReadTest {
     }
 
     @Test
-    void refusesNonsense() {
+    void rejectsInvalidArguments() {
         rig.open("s");
         assertThat(rig.read("s", -1).reply).isInstanceOf(SegmentReply.BadArgument.class);
         assertThat(rig.read("s", 0, 0).reply).isInstanceOf(SegmentReply.BadArgument.class);
     }
 
     @Test
-    void ofTooManyReadsOfAConnectionTheOldestEndsWithoutData() {
+    void evictsOldestWaitingReadAtConnectionLimit() {
         rig.open("s");
         rig.open("t");
-        List<Answer> waiting = new ArrayList<>();
-        for (int i = 0; i < Connections.MAX_WAITING_READS; i++) {
+        List<ReplyCaptor> waiting = new ArrayList<>();
+        for (int i = 0; i < BindingRegistry.MAX_WAITING_READS; i++) {
             waiting.add(rig.read(i % 2 == 0 ? "s" : "t", i));
         }
-        assertThat(rig.ask(new SegmentCommand.Read("s", 0, 1, 2)).isPending()).isTrue();
-        Answer oldest = waiting.get(0);
+        assertThat(rig.execute(new SegmentCommand.Read("s", 0, 1, 2)).isPending())
+                .isTrue();
+        ReplyCaptor oldest = waiting.get(0);
         assertThat(oldest.isPending()).as("the limit applies per connection").isTrue();
-        Answer newest = rig.read("s", 0);
+        ReplyCaptor newest = rig.read("s", 0);
         assertThat(newest.isPending()).isTrue();
         assertThat(oldest.text()).isEmpty();
         assertThat(oldest.endOfSegment()).isFalse();
         rig.append("s", 1, "a");
         assertThat(newest.text()).isEqualTo("a");
-        assertThat(waiting.stream().filter(Answer::isPending)).hasSize(Connections.MAX_WAITING_READS - 1);
+        assertThat(waiting.stream().filter(ReplyCaptor::isPending)).hasSize(BindingRegistry.MAX_WAITING_READS - 1);
         assertThat(rig.read("s", 1).isPending()).isTrue();
         rig.partition.abort("gone");
         assertThat(waiting.get(1).lost).isEqualTo("gone");
     }
 
     @Test
-    void readsOldDataBackFromTheLog() {
+    void reloadsEvictedDataFromLog() {
         rig.open("s");
         rig.open("t");
         StringBuilder all = new StringBuilder();
@@ -224,15 +225,15 @@ class ReadTest {
     }
 
     @Test
-    void aReadThatWaitsForTheLogIsAnsweredAnewWhenItsSegmentHasChanged() {
+    void reevaluatesDeferredReadAfterSegmentChange() {
         rig.open("s");
         rig.append("s", 1, "abc");
         rig.append("s", 2, "def");
         rig.crash();
-        Answer read = new Answer();
+        ReplyCaptor read = new ReplyCaptor();
         rig.partition.submit(new SegmentCommand.Read("s", 0, 10, CONNECTION), read);
-        rig.partition.submit(new SegmentCommand.Truncate("s", 4), new Answer());
-        Answer second = new Answer();
+        rig.partition.submit(new SegmentCommand.Truncate("s", 4), new ReplyCaptor());
+        ReplyCaptor second = new ReplyCaptor();
         rig.partition.submit(new SegmentCommand.Read("s", 4, 10, CONNECTION), second);
         rig.run();
         assertThat(read.reply).isEqualTo(new SegmentReply.Truncated(4));
@@ -240,18 +241,18 @@ class ReadTest {
     }
 
     @Test
-    void committedDataIsReadAtOnceAndTheRestWhenItIsDurable() {
+    void servesCommittedDataAndHoldsUncommittedData() {
         rig.open("s");
         rig.append("s", 1, "abc");
         rig.log.paused = true;
-        Answer append = rig.ask(Rig.appending("s", 2, "def"));
-        rig.ask(Rig.appending("s", 3, "ghi"));
+        ReplyCaptor append = rig.execute(SegmentsTestRig.appendCommand("s", 2, "def"));
+        rig.execute(SegmentsTestRig.appendCommand("s", 3, "ghi"));
         assertThat(append.isPending()).isTrue();
         assertThat(rig.read("s", 1).text()).isEqualTo("bc");
-        Answer rest = rig.read("s", 3);
-        Answer part = rig.read("s", 3, 3);
-        Answer tail = rig.read("s", 9);
-        rig.ask(Rig.appending("s", 4, "jkl"));
+        ReplyCaptor rest = rig.read("s", 3);
+        ReplyCaptor part = rig.read("s", 3, 3);
+        ReplyCaptor tail = rig.read("s", 9);
+        rig.execute(SegmentsTestRig.appendCommand("s", 4, "jkl"));
         assertThat(rest.isPending()).isTrue();
         rig.log.sync(1);
         rig.run();
@@ -268,40 +269,40 @@ class ReadTest {
     }
 
     @Test
-    void anEndOfSegmentIsToldWhenTheSealIsDurable() {
+    void reportsEndOfSegmentOnceSealIsDurable() {
         rig.open("s");
         rig.append("s", 1, "abc");
-        Answer waiting = rig.read("s", 3);
+        ReplyCaptor waiting = rig.read("s", 3);
         rig.log.paused = true;
-        Answer seal = rig.ask(new SegmentCommand.Seal("s"));
-        Answer last = rig.read("s", 0);
-        Answer part = rig.read("s", 0, 3);
-        Answer refused = rig.ask(new SegmentCommand.Seal("s"));
+        ReplyCaptor seal = rig.execute(new SegmentCommand.Seal("s"));
+        ReplyCaptor last = rig.read("s", 0);
+        ReplyCaptor part = rig.read("s", 0, 3);
+        ReplyCaptor rejected = rig.execute(new SegmentCommand.Seal("s"));
         assertThat(part.text()).isEqualTo("abc");
-        assertThat(waiting.isPending() && last.isPending() && seal.isPending() && refused.isPending())
+        assertThat(waiting.isPending() && last.isPending() && seal.isPending() && rejected.isPending())
                 .isTrue();
         rig.resume();
         assertThat(waiting.endOfSegment()).isTrue();
         assertThat(last.text()).isEqualTo("abc");
         assertThat(last.endOfSegment()).isTrue();
-        assertThat(refused.reply).isEqualTo(new SegmentReply.Sealed("s"));
+        assertThat(rejected.reply).isEqualTo(new SegmentReply.Sealed("s"));
     }
 
     @Test
-    void answersAboutOneSegmentDoNotWaitForOthers() {
+    void repliesWithoutWaitingForOtherSegments() {
         rig.open("s");
         rig.open("t");
         rig.append("s", 1, "abc");
         rig.log.paused = true;
-        rig.ask(Rig.appending("t", 1, "x"));
+        rig.execute(SegmentsTestRig.appendCommand("t", 1, "x"));
         assertThat(rig.info("s").length()).isEqualTo(3);
         assertThat(rig.setUp("s")).isEqualTo(new SegmentReply.AppendReady(1));
-        assertThat(rig.ask(new SegmentCommand.GetInfo("t")).isPending()).isTrue();
-        assertThat(rig.ask(new SegmentCommand.GetInfo("u")).isPending()).isTrue();
+        assertThat(rig.execute(new SegmentCommand.GetInfo("t")).isPending()).isTrue();
+        assertThat(rig.execute(new SegmentCommand.GetInfo("u")).isPending()).isTrue();
     }
 
     @Test
-    void joinsManySmallAndFewLargePieces() {
+    void readsAcrossSmallAndLargePieces() {
         rig.open("s");
         Random random = new Random(5);
         byte[] all = new byte[3 << 20];
@@ -309,7 +310,9 @@ class ReadTest {
         int at = 0;
         for (int number = 1; at < all.length; number++) {
             int length = Math.min(all.length - at, number < 9000 ? random.nextInt(64) : 300_000);
-            rig.partition.submit(Rig.appending("s", number, Arrays.copyOfRange(all, at, at + length)), new Answer());
+            rig.partition.submit(
+                    SegmentsTestRig.appendCommand("s", number, Arrays.copyOfRange(all, at, at + length)),
+                    new ReplyCaptor());
             at += length;
         }
         rig.run();

@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import static io.headrace.engine.segments.RecordedState.checkCalls;
-import static io.headrace.engine.segments.RecordedState.checkChunks;
-import static io.headrace.engine.segments.RecordedState.checkSegments;
-import static io.headrace.engine.segments.RecordedState.checkWithTables;
-import static io.headrace.engine.segments.RecordedState.replayed;
-import static io.headrace.engine.segments.RecordedState.text;
+import static io.headrace.engine.segments.SegmentStateAssertions.checkCalls;
+import static io.headrace.engine.segments.SegmentStateAssertions.checkChunks;
+import static io.headrace.engine.segments.SegmentStateAssertions.checkSegments;
+import static io.headrace.engine.segments.SegmentStateAssertions.checkWithTables;
+import static io.headrace.engine.segments.SegmentStateAssertions.replay;
+import static io.headrace.engine.segments.SegmentStateAssertions.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -117,12 +117,12 @@ class RecordFormatTest {
             SegmentRecord.CODEC.record(new TierRecord.Flushed(1, 3, 5, 9, 2, 100)),
             SegmentRecord.CODEC.record(new TierRecord.Flushed(1, 5, 8, 9, 2, 102)),
             SegmentRecord.CODEC.record(new TierRecord.ChunkSealed(9)),
-            SegmentRecord.CODEC.record(new TierRecord.ChunkGivenUp(10, 2)),
-            SegmentRecord.CODEC.record(new TierRecord.JoinBegun(1, 11, 3, List.of(new Source(9, 105)))),
+            SegmentRecord.CODEC.record(new TierRecord.ChunkAbandoned(10, 2)),
+            SegmentRecord.CODEC.record(new TierRecord.JoinStarted(1, 11, 3, List.of(new Source(9, 105)))),
             SegmentRecord.CODEC.record(new TierRecord.JoinEnded(11, true)),
-            SegmentRecord.CODEC.record(new TierRecord.ChunkGivenUp(12, 3)),
+            SegmentRecord.CODEC.record(new TierRecord.ChunkAbandoned(12, 3)),
             SegmentRecord.CODEC.record(new TierRecord.ChunkDeleted(10)),
-            SegmentRecord.CODEC.record(new TierRecord.JoinBegun(1, 13, 3, List.of(new Source(11, 105)))));
+            SegmentRecord.CODEC.record(new TierRecord.JoinStarted(1, 13, 3, List.of(new Source(11, 105)))));
 
     static final String TIER_RECORD_BYTES = """
             30 0100000000000012340000000569642dc3a9
@@ -157,55 +157,55 @@ class RecordFormatTest {
     }
 
     @Test
-    void recordsAreWrittenAsEver() {
+    void encodesSegmentRecords() {
         assertThat(RECORDS.stream().map(RecordFormatTest::hex).toList())
                 .isEqualTo(RECORD_BYTES.lines().toList());
     }
 
     @Test
-    void recordsAreReadAsEver() {
-        checkSegments(replayed(RECORD_BYTES));
+    void decodesSegmentRecords() {
+        checkSegments(replay(RECORD_BYTES));
     }
 
     @Test
-    void recordsOfTablesAreWrittenAsEver() {
+    void encodesTableRecords() {
         assertThat(TABLE_RECORDS.stream().map(RecordFormatTest::hex).toList())
                 .isEqualTo(TABLE_RECORD_BYTES.lines().toList());
     }
 
     @Test
-    void recordsOfTablesAreReadAsEver() {
-        checkWithTables(replayed(RECORD_BYTES, TABLE_RECORD_BYTES));
+    void decodesTableRecords() {
+        checkWithTables(replay(RECORD_BYTES, TABLE_RECORD_BYTES));
     }
 
     @Test
-    void recordsOfCallsAreWrittenAsEver() {
+    void encodesCallRecords() {
         assertThat(CALL_RECORDS.stream().map(RecordFormatTest::hex).toList())
                 .isEqualTo(CALL_RECORD_BYTES.lines().toList());
     }
 
     @Test
-    void recordsOfCallsAreReadAsEver() {
-        checkCalls(replayed(RECORD_BYTES, CALL_RECORD_BYTES));
+    void decodesCallRecords() {
+        checkCalls(replay(RECORD_BYTES, CALL_RECORD_BYTES));
     }
 
     @Test
-    void recordsOfMirrorsAreWrittenAsEver() {
+    void encodesMirrorRecords() {
         assertThat(MIRROR_RECORDS.stream().map(RecordFormatTest::hex).toList())
                 .isEqualTo(MIRROR_RECORD_BYTES.lines().toList());
     }
 
     @Test
-    void recordsOfMirrorsAreReadAsEver() {
-        SegmentsState state = replayed(RECORD_BYTES, MIRROR_RECORD_BYTES);
+    void decodesMirrorRecords() {
+        SegmentsState state = replay(RECORD_BYTES, MIRROR_RECORD_BYTES);
         Segment skipped = state.find("t");
         assertThat(skipped != null && new UUID(5, 6).equals(skipped.mirror)).isTrue();
         assertThat(skipped == null ? 0 : skipped.length).isEqualTo(300);
-        checkSegments(replayed(RECORD_BYTES, MIRROR_RECORD_BYTES.lines().skip(2).collect(Collectors.joining())));
+        checkSegments(replay(RECORD_BYTES, MIRROR_RECORD_BYTES.lines().skip(2).collect(Collectors.joining())));
     }
 
     @Test
-    void recordsOfChunksAreWrittenAsEver() {
+    void encodesChunkRecords() {
         assertThat(TIER_RECORDS.stream().map(RecordFormatTest::hex).toList())
                 .isEqualTo(TIER_RECORD_BYTES.lines().toList());
     }
@@ -223,8 +223,8 @@ class RecordFormatTest {
     }
 
     @Test
-    void recordsOfChunksAreReadAsEver() {
-        checkChunks(replayed(RECORD_BYTES, TABLE_RECORD_BYTES, CALL_RECORD_BYTES, TIER_RECORD_BYTES));
+    void decodesChunkRecords() {
+        checkChunks(replay(RECORD_BYTES, TABLE_RECORD_BYTES, CALL_RECORD_BYTES, TIER_RECORD_BYTES));
     }
 
     @ParameterizedTest
@@ -235,7 +235,7 @@ class RecordFormatTest {
         "4, 0100000000000000090000000000000001, ID 9",
         "21, 0100000000000000090000000000000001, ID 9"
     })
-    void recordsThatCannotBeAppliedAreRefused(int type, String body, String message) {
+    void rejectsInvalidRecords(int type, String body, String message) {
         ByteBuf bytes = Unpooled.wrappedBuffer(ByteBufUtil.decodeHexDump(body));
         assertThatThrownBy(() -> new SegmentsState(1).apply(type, bytes, 1, 0))
                 .isInstanceOf(LogException.class)

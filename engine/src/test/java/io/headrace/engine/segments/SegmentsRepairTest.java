@@ -28,7 +28,7 @@ final class SegmentsRepairTest {
     }
 
     @Test
-    void keepsOffsetsOfLossLargerThanAChunk() {
+    void preservesOffsetsWhenLossExceedsChunkSize() {
         long length = 5L << 30;
         Segment segment = reconcile(NAME, Sealing.SEALED, 100, length, false);
         assertThat(segment.length).isEqualTo(length);
@@ -40,7 +40,7 @@ final class SegmentsRepairTest {
     }
 
     @Test
-    void reopensSegmentOnlyIfItsStreamWentBackInTime() {
+    void reopensSegmentOnlyIfStreamWasRolledBack() {
         reconcile(NAME, Sealing.SEALED, 0, 0, false);
         assertThat(reconcile(NAME, Sealing.OPEN, 0, 0, false).sealed).isTrue();
         assertThat(reconcile(NAME, Sealing.OPEN, 0, 0, true).sealed).isFalse();
@@ -55,23 +55,23 @@ final class SegmentsRepairTest {
     }
 
     @Test
-    void freesNameOfOrphanAndKeepsItsSlot() {
+    void renamesOrphanWithinSameSlot() {
         Segment orphan = reconcile(NAME, Sealing.OPEN, 0, 50, false);
-        repair.setAsideIf(orphan.id, name -> true);
+        repair.renameIfOrphaned(orphan.id, name -> true);
         assertThat(Slots.of(orphan.name)).isEqualTo(Slots.of(NAME));
         assertThat(reconcile(NAME, Sealing.OPEN, 0, 0, false).length).isZero();
         assertThat(machine.dataBytes()).isEqualTo(50);
     }
 
     @Test
-    void truncatesWatermarksThatHaveAGap() {
+    void truncatesMarkSegmentWithGap() {
         assertThat(reconcile("s/_MARKa/0.#epoch.0", Sealing.OPEN, 0, 50, false).startOffset)
                 .isEqualTo(50);
         assertThat(machine.state().damage().all()).isEmpty();
     }
 
     @Test
-    void knowsATimeForLostBytesOfAnEmptySegment() {
+    void assignsTimestampToLostBytesOfEmptySegment() {
         Segment segment = reconcile(NAME, Sealing.SEALED, 0, 15, false);
         assertThat(segment.times.millisOf(0)).isEqualTo(segment.lastModifiedMillis);
     }

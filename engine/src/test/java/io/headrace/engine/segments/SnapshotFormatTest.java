@@ -5,10 +5,10 @@ import static io.headrace.engine.segments.RecordFormatTest.CALL_RECORD_BYTES;
 import static io.headrace.engine.segments.RecordFormatTest.RECORD_BYTES;
 import static io.headrace.engine.segments.RecordFormatTest.TABLE_RECORD_BYTES;
 import static io.headrace.engine.segments.RecordFormatTest.TIER_RECORD_BYTES;
-import static io.headrace.engine.segments.RecordedState.checkCalls;
-import static io.headrace.engine.segments.RecordedState.checkChunks;
-import static io.headrace.engine.segments.RecordedState.replayed;
-import static io.headrace.engine.segments.RecordedState.shown;
+import static io.headrace.engine.segments.SegmentStateAssertions.checkCalls;
+import static io.headrace.engine.segments.SegmentStateAssertions.checkChunks;
+import static io.headrace.engine.segments.SegmentStateAssertions.describe;
+import static io.headrace.engine.segments.SegmentStateAssertions.replay;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -69,11 +69,11 @@ class SnapshotFormatTest {
     }
 
     @Test
-    void aSnapshotIsWrittenAsEver() {
-        SegmentsState state = replayed(RECORD_BYTES, TABLE_RECORD_BYTES, CALL_RECORD_BYTES, TIER_RECORD_BYTES);
-        state.changed().writeAll();
+    void encodesSnapshotAndRows() {
+        SegmentsState state = replay(RECORD_BYTES, TABLE_RECORD_BYTES, CALL_RECORD_BYTES, TIER_RECORD_BYTES);
+        state.dirtySegments().writeAll();
         ByteBuf out = Unpooled.buffer();
-        Snapshot.write(state, out);
+        SegmentsSnapshotFormat.write(state, out);
         assertThat(ByteBufUtil.hexDump(out)).isEqualTo(SNAPSHOT_BYTES.replaceAll("\\s", ""));
         assertThat(rows(state))
                 .containsExactlyElementsOf(
@@ -83,7 +83,7 @@ class SnapshotFormatTest {
     /** Returns the map, key and value of all rows except table entries. */
     private static List<String> rows(SegmentsState state) {
         List<String> rows = new ArrayList<>();
-        state.keyed()
+        state.rowStore()
                 .layers()
                 .forEach(layer -> layer.forEach((map, key, value) -> {
                     if ((map < 2 || map >= ChunkRows.COMPLETE) && value != null) {
@@ -95,7 +95,7 @@ class SnapshotFormatTest {
     }
 
     @Test
-    void aSnapshotAndRowsAreReadAsEver() {
+    void decodesVersion1SnapshotAndRows() {
         SegmentsState state = new SegmentsState(1);
         HeapBase base = new HeapBase();
         for (String row : (NAME_ROWS + ROWS + CHUNK_ROWS).lines().toList()) {
@@ -105,21 +105,22 @@ class SnapshotFormatTest {
                     ByteBufUtil.decodeHexDump(parts[1]),
                     ByteBufUtil.decodeHexDump(parts[2]));
         }
-        state.keyed().attach(base);
-        Snapshot.read(bytes(VERSION_1_BYTES), state);
+        state.rowStore().attach(base);
+        SegmentsSnapshotFormat.read(bytes(VERSION_1_BYTES), state);
         assertThat(state.chunks().hasChecksums(11)).isFalse();
         checkChunks(state);
         checkCalls(state);
         assertThat(state.count()).isEqualTo(4);
         assertThat(state.nextId()).isEqualTo(7);
         assertThat(state.bytes()).isEqualTo(4);
-        assertThat(state.rows().nextMarked(1, SegmentRows.TRANSIENT)).isEqualTo(new SegmentRows.Marked(4, 5));
+        assertThat(state.rows().nextMarked(1, SegmentRows.TRANSIENT)).isEqualTo(new SegmentRows.ScanResult(4, 5));
     }
 
     @Test
-    void framesInUseAreReadAsEver() {
+    void decodesFrameUsage() {
         SegmentsState state = new SegmentsState(1);
-        Snapshot.read(bytes("01 03 00 0000000000000000 01 00 00 00 01 b008 b008 02 0a 02 ff01 01 00"), state);
+        SegmentsSnapshotFormat.read(
+                bytes("01 03 00 0000000000000000 01 00 00 00 01 b008 b008 02 0a 02 ff01 01 00"), state);
         assertThat(state.logBytes()).isEqualTo(0x430);
         List<String> frames = new ArrayList<>();
         state.frames().forEach((frame, extents) -> frames.add(frame + " " + extents));
@@ -128,17 +129,17 @@ class SnapshotFormatTest {
     }
 
     @Test
-    void manyAttributesAreRowsOfTheirOwn() {
-        SegmentsState state = replayed(RECORD_BYTES);
+    void storesAttributesInRowsAboveInlineLimit() {
+        SegmentsState state = replay(RECORD_BYTES);
         Segment segment = state.find("s/t/0");
         if (segment == null) {
             throw new AssertionError("segment not found");
         }
-        for (int i = 0; i < Attributes.MAX_INLINE; i++) {
-            segment.attributes.put(6, i, i, state.keyed());
+        for (int i = 0; i < SegmentAttributes.MAX_INLINE; i++) {
+            segment.attributes.put(6, i, i, state.rowStore());
         }
-        state.changed().add(segment);
-        state.changed().writeAll();
+        state.dirtySegments().add(segment);
+        state.dirtySegments().writeAll();
         assertThat(rows(state))
                 .contains(
                         "8000000000000001 00000000000000050000000000000006 fffffffffffffffd",
@@ -147,51 +148,54 @@ class SnapshotFormatTest {
     }
 
     @Test
-    void chunksThatMayGrowAreInTheSnapshot() {
+    void includesGrowingChunks() {
         SegmentsState state =
-                replayed(RECORD_BYTES, TIER_RECORD_BYTES.lines().limit(3).collect(joining("\n")));
-        assertThat(state.chunks().growing().stream().map(RecordedState::shown)).containsExactly("9 of 2: 105 bytes");
+                replay(RECORD_BYTES, TIER_RECORD_BYTES.lines().limit(3).collect(joining("\n")));
+        assertThat(state.chunks().growing().stream().map(SegmentStateAssertions::describe))
+                .containsExactly("9 of 2: 105 bytes");
         ByteBuf out = Unpooled.buffer();
-        state.changed().writeAll();
-        Snapshot.write(state, out);
+        state.dirtySegments().writeAll();
+        SegmentsSnapshotFormat.write(state, out);
         SegmentsState restored = new SegmentsState(1);
-        Snapshot.read(out, restored);
+        SegmentsSnapshotFormat.read(out, restored);
         Chunk chunk = restored.chunks().growing(9);
-        assertThat(shown(chunk)).isEqualTo("9 of 2: 105 bytes");
+        assertThat(describe(chunk)).isEqualTo("9 of 2: 105 bytes");
         assertThat(chunk == null ? 0 : chunk.segment).isEqualTo(1);
         assertThat(restored.chunks().count()).isEqualTo(1);
-        state.chunks().unused(new TreeSet<>(List.of(9L)), 7);
+        state.chunks().markUnused(new TreeSet<>(List.of(9L)), 7);
         assertThat(state.chunks().growing()).isEmpty();
         assertThat(state.chunks().rows().isUnused(9)).isTrue();
-        assertThat(state.chunks().unusedIn()).isEqualTo(7);
+        assertThat(state.chunks().lastUnusedFrame()).isEqualTo(7);
     }
 
     @Test
-    void anEmptyStateHasASnapshot() {
+    void roundTripsEmptyState() {
         ByteBuf out = Unpooled.buffer();
-        Snapshot.write(new SegmentsState(1), out);
+        SegmentsSnapshotFormat.write(new SegmentsState(1), out);
         SegmentsState state = new SegmentsState(1);
-        Snapshot.read(out, state);
+        SegmentsSnapshotFormat.read(out, state);
         assertThat(state.count()).isZero();
         assertThat(state.nextId()).isEqualTo(1);
         assertThat(state.oldestFrame()).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
-    void noCutSnapshotIsTakenForAWholeOne() {
+    void rejectsTruncatedSnapshotAndTrailingBytes() {
         ByteBuf whole = bytes(SNAPSHOT_BYTES);
         for (int length = 0; length < whole.readableBytes(); length++) {
-            ByteBuf cut = whole.slice(0, length);
-            assertThatThrownBy(() -> Snapshot.read(cut, new SegmentsState(1))).isInstanceOf(RuntimeException.class);
+            ByteBuf truncated = whole.slice(0, length);
+            assertThatThrownBy(() -> SegmentsSnapshotFormat.read(truncated, new SegmentsState(1)))
+                    .isInstanceOf(RuntimeException.class);
         }
         ByteBuf longer = Unpooled.wrappedBuffer(whole, Unpooled.wrappedBuffer(new byte[1]));
-        assertThatThrownBy(() -> Snapshot.read(longer, new SegmentsState(1))).isInstanceOf(LogException.class);
+        assertThatThrownBy(() -> SegmentsSnapshotFormat.read(longer, new SegmentsState(1)))
+                .isInstanceOf(LogException.class);
     }
 
     @Test
-    void aSnapshotOfAnUnknownVersionIsRefused() {
+    void rejectsUnknownVersion() {
         ByteBuf unknown = bytes(SNAPSHOT_BYTES).setByte(0, 3);
-        assertThatThrownBy(() -> Snapshot.read(unknown, new SegmentsState(1)))
+        assertThatThrownBy(() -> SegmentsSnapshotFormat.read(unknown, new SegmentsState(1)))
                 .isInstanceOf(LogException.class)
                 .hasMessageContaining("unsupported version 3, expected 1 to 2");
     }
@@ -200,12 +204,12 @@ class SnapshotFormatTest {
     void storesChecksumStartAndDamagedRanges() {
         String vector = "02 01 00 0000000000000000 01 00 00 00 00 00 00 00 00 09 01 03 0173 0a 14 1e 01 0178";
         SegmentsState state = new SegmentsState(1);
-        Snapshot.read(bytes(vector), state);
+        SegmentsSnapshotFormat.read(bytes(vector), state);
         assertThat(state.chunks().hasChecksums(8)).isFalse();
         assertThat(state.chunks().hasChecksums(9)).isTrue();
         assertThat(state.damage().all()).containsExactly(new DamagedRange(3, "s", 10, 20, 30, true, "x"));
         ByteBuf out = Unpooled.buffer();
-        Snapshot.write(state, out);
+        SegmentsSnapshotFormat.write(state, out);
         assertThat(out).isEqualTo(bytes(vector));
     }
 }

@@ -18,20 +18,20 @@ import org.jspecify.annotations.Nullable;
 final class TableModel {
     private static final int OVERHEAD = 17;
 
-    static final class Plain {
+    static final class ModelTable {
         final long serial;
         final int keyLength;
         final TreeMap<ByteBuf, TableEntry> entries = new TreeMap<>();
         boolean sealed;
         long length;
 
-        Plain(long serial, int keyLength) {
+        ModelTable(long serial, int keyLength) {
             this.serial = serial;
             this.keyLength = keyLength;
         }
 
-        Plain copy() {
-            Plain copy = new Plain(serial, keyLength);
+        ModelTable copy() {
+            ModelTable copy = new ModelTable(serial, keyLength);
             copy.entries.putAll(entries);
             copy.sealed = sealed;
             copy.length = length;
@@ -39,116 +39,116 @@ final class TableModel {
         }
     }
 
-    final Map<String, Plain> tables = new TreeMap<>();
+    final Map<String, ModelTable> tables = new TreeMap<>();
     private long nextSerial;
 
     TableModel copy() {
         TableModel copy = new TableModel();
         copy.nextSerial = nextSerial;
-        tables.forEach((name, plain) -> copy.tables.put(name, plain.copy()));
+        tables.forEach((name, table) -> copy.tables.put(name, table.copy()));
         return copy;
     }
 
     /** Executes a command and returns the expected reply. Page replies omit the continuation token. */
     SegmentReply execute(SegmentCommand command) {
         String name = command.segment();
-        Plain plain = tables.get(name);
+        ModelTable table = tables.get(name);
         if (command instanceof SegmentCommand.CreateTable create) {
-            if (plain != null) {
+            if (table != null) {
                 return new SegmentReply.AlreadyExists();
             }
-            tables.put(name, new Plain(nextSerial++, create.keyLength()));
+            tables.put(name, new ModelTable(nextSerial++, create.keyLength()));
             return SegmentReply.Ok.INSTANCE;
-        } else if (plain == null) {
+        } else if (table == null) {
             return new SegmentReply.NoSuchSegment(name);
         } else if (command instanceof SegmentCommand.DeleteTable delete) {
-            if (delete.mustBeEmpty() && plain.keyLength > 0) {
-                return new SegmentReply.OfTable(new TableReply.Unsupported());
-            } else if (delete.mustBeEmpty() && !plain.entries.isEmpty()) {
-                return new SegmentReply.OfTable(new TableReply.NotEmpty());
+            if (delete.mustBeEmpty() && table.keyLength > 0) {
+                return new SegmentReply.TableResult(new TableReply.Unsupported());
+            } else if (delete.mustBeEmpty() && !table.entries.isEmpty()) {
+                return new SegmentReply.TableResult(new TableReply.NotEmpty());
             }
             tables.remove(name);
             return SegmentReply.Ok.INSTANCE;
         } else if (command instanceof SegmentCommand.Seal) {
-            boolean before = plain.sealed;
-            plain.sealed = true;
+            boolean before = table.sealed;
+            table.sealed = true;
             return before ? new SegmentReply.Sealed(name) : SegmentReply.Ok.INSTANCE;
         }
-        TableCommand onTable = ((SegmentCommand.OnTable) command).command();
-        if (plain.sealed && onTable instanceof TableCommand.Change) {
+        TableCommand tableCommand = ((SegmentCommand.TableOperation) command).command();
+        if (table.sealed && tableCommand instanceof TableCommand.Change) {
             return new SegmentReply.Sealed(name);
         }
-        return new SegmentReply.OfTable(execute(plain, onTable));
+        return new SegmentReply.TableResult(execute(table, tableCommand));
     }
 
-    private static TableReply execute(Plain plain, TableCommand command) {
+    private static TableReply execute(ModelTable table, TableCommand command) {
         if (command instanceof TableCommand.Put put) {
-            return put(plain, put);
+            return put(table, put);
         } else if (command instanceof TableCommand.Remove remove) {
-            return remove(plain, remove);
+            return remove(table, remove);
         } else if (command instanceof TableCommand.Get get) {
             List<TableEntry> found = new ArrayList<>();
             for (ByteBuf key : get.keys()) {
-                TableEntry entry = plain.entries.get(key);
+                TableEntry entry = table.entries.get(key);
                 found.add(entry == null ? new TableEntry(key, TableKey.ABSENT, Unpooled.EMPTY_BUFFER) : entry);
             }
             return new TableReply.Entries(found);
         } else if (command instanceof TableCommand.ReadPage read) {
-            return page(plain, read);
+            return page(table, read);
         } else if (command instanceof TableCommand.ReadChanges read) {
-            return changes(plain, read);
+            return changes(table, read);
         }
-        return new TableReply.Info(plain.length, plain.entries.size(), plain.keyLength);
+        return new TableReply.Info(table.length, table.entries.size(), table.keyLength);
     }
 
-    private static TableReply put(Plain plain, TableCommand.Put put) {
-        if (put.expectedLength() != -1 && put.expectedLength() != plain.length) {
-            return new TableReply.OtherLength(plain.length);
+    private static TableReply put(ModelTable table, TableCommand.Put put) {
+        if (put.expectedLength() != -1 && put.expectedLength() != table.length) {
+            return new TableReply.LengthMismatch(table.length);
         }
         for (TableEntry entry : put.entries()) {
-            TableReply refusal = refusal(plain, entry.key(), entry.version());
-            if (refusal != null) {
-                return refusal;
+            TableReply rejection = checkVersion(table, entry.key(), entry.version());
+            if (rejection != null) {
+                return rejection;
             }
         }
         List<Long> versions = new ArrayList<>();
         for (TableEntry entry : put.entries()) {
-            versions.add(plain.length);
-            plain.entries.put(entry.key(), new TableEntry(entry.key(), plain.length, entry.value()));
-            plain.length +=
+            versions.add(table.length);
+            table.entries.put(entry.key(), new TableEntry(entry.key(), table.length, entry.value()));
+            table.length +=
                     OVERHEAD + entry.key().readableBytes() + entry.value().readableBytes();
         }
         return new TableReply.Stored(versions);
     }
 
-    private static TableReply remove(Plain plain, TableCommand.Remove remove) {
-        if (remove.expectedLength() != -1 && remove.expectedLength() != plain.length) {
-            return new TableReply.OtherLength(plain.length);
+    private static TableReply remove(ModelTable table, TableCommand.Remove remove) {
+        if (remove.expectedLength() != -1 && remove.expectedLength() != table.length) {
+            return new TableReply.LengthMismatch(table.length);
         }
         for (TableKey key : remove.keys()) {
-            TableReply refusal = refusal(plain, key.key(), key.version());
-            if (refusal != null) {
-                return refusal;
+            TableReply rejection = checkVersion(table, key.key(), key.version());
+            if (rejection != null) {
+                return rejection;
             }
         }
         for (TableKey key : remove.keys()) {
-            if (plain.entries.remove(key.key()) != null) {
-                plain.length += OVERHEAD + key.key().readableBytes();
+            if (table.entries.remove(key.key()) != null) {
+                table.length += OVERHEAD + key.key().readableBytes();
             }
         }
         return new TableReply.Removed();
     }
 
-    private static @Nullable TableReply refusal(Plain plain, ByteBuf key, long version) {
-        TableEntry present = plain.entries.get(key);
-        if (version == TableKey.ANY_VERSION || version == (present == null ? TableKey.ABSENT : present.version())) {
+    private static @Nullable TableReply checkVersion(ModelTable table, ByteBuf key, long version) {
+        TableEntry current = table.entries.get(key);
+        if (version == TableKey.ANY_VERSION || version == (current == null ? TableKey.ABSENT : current.version())) {
             return null;
         }
-        return present == null ? new TableReply.NoSuchKey() : new TableReply.OtherVersion();
+        return current == null ? new TableReply.NoSuchKey() : new TableReply.VersionMismatch();
     }
 
-    private static TableReply page(Plain plain, TableCommand.ReadPage read) {
-        NavigableMap<ByteBuf, TableEntry> rest = plain.entries;
+    private static TableReply page(ModelTable table, TableCommand.ReadPage read) {
+        NavigableMap<ByteBuf, TableEntry> rest = table.entries;
         if (read.token().isReadable()) {
             ByteBuf last = read.token().slice(9, read.token().readableBytes() - 9);
             rest = rest.tailMap(last, false);
@@ -167,12 +167,12 @@ final class TableModel {
         return new TableReply.Page(page, Unpooled.EMPTY_BUFFER);
     }
 
-    private static TableReply changes(Plain plain, TableCommand.ReadChanges read) {
-        if (plain.keyLength > 0) {
+    private static TableReply changes(ModelTable table, TableCommand.ReadChanges read) {
+        if (table.keyLength > 0) {
             return new TableReply.Unsupported();
         }
         TreeMap<Long, TableEntry> byVersion = new TreeMap<>();
-        plain.entries.values().forEach(entry -> byVersion.put(entry.version(), entry));
+        table.entries.values().forEach(entry -> byVersion.put(entry.version(), entry));
         List<TableEntry> found = new ArrayList<>();
         long bytes = 0;
         long next = read.from();
@@ -191,6 +191,6 @@ final class TableModel {
         if (full) {
             return new TableReply.Changes(found, false, next);
         }
-        return new TableReply.Changes(found, true, found.isEmpty() ? 0 : plain.length);
+        return new TableReply.Changes(found, true, found.isEmpty() ? 0 : table.length);
     }
 }

@@ -4,8 +4,8 @@ package io.headrace.engine.segments;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.partition.PartitionOptions;
-import io.headrace.engine.segments.Rig.Answer;
-import io.headrace.engine.segments.TableModel.Plain;
+import io.headrace.engine.segments.SegmentsTestRig.ReplyCaptor;
+import io.headrace.engine.segments.TableModel.ModelTable;
 import io.headrace.engine.tables.TableCommand;
 import io.headrace.engine.tables.TableEntry;
 import io.headrace.engine.tables.TableKey;
@@ -33,27 +33,27 @@ class TableModelTest {
     private static final String[] NAMES = {"s/fixed_kvtable/0", "s/fixed_kvtable/1", "_system/_tables/a", "b"};
 
     /** An in-flight command with the model's reply and state at execution time. */
-    private record Asked(
+    private record PendingCommand(
             SegmentCommand command,
-            Answer answer,
+            ReplyCaptor result,
             SegmentReply expected,
-            @Nullable Plain plain,
+            @Nullable ModelTable table,
             long length) {}
 
     private final TreeMap<Long, TableModel> history = new TreeMap<>();
-    private final List<Asked> open = new ArrayList<>();
+    private final List<PendingCommand> inFlight = new ArrayList<>();
     private final Map<String, ByteBuf> tokens = new HashMap<>();
     private TableModel model = new TableModel();
     private Random random = new Random(0);
-    private Rig rig = new Rig();
+    private SegmentsTestRig rig = new SegmentsTestRig();
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4})
-    void doesWhatTheModelDoes(int seed) {
+    void matchesReferenceModel(int seed) {
         random = new Random(seed);
         rig.close();
-        rig = new Rig(new PartitionOptions(1024, 8 << 20, 2 << 20, 300_000, 200));
-        remember();
+        rig = new SegmentsTestRig(new PartitionOptions(1024, 8 << 20, 2 << 20, 300_000, 200));
+        recordState();
         for (int step = 0; step < STEPS; step++) {
             try {
                 step();
@@ -61,28 +61,28 @@ class TableModelTest {
                 throw new AssertionError("seed " + seed + ", step " + step, e);
             }
         }
-        checkEverything();
+        checkFullState();
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         rig.close();
     }
 
     private void step() {
         int kind = random.nextInt(1000);
         if (kind < 5) {
-            checkOpen();
+            checkInFlight();
             TableModel survivor = durable();
             rig.crash();
             restart(survivor);
         } else if (kind < 8) {
             rig.resume();
-            checkOpen();
+            checkInFlight();
             rig.handOver();
             restart(model);
         } else if (kind < 12) {
-            checkEverything();
+            checkFullState();
         } else if (kind < 60) {
             rig.partition.tick();
             rig.run();
@@ -100,23 +100,23 @@ class TableModelTest {
             rig.run();
         }
         assertThat(rig.lost).isNull();
-        remember();
-        checkOpen();
+        recordState();
+        checkInFlight();
     }
 
     private void submit(SegmentCommand command) {
-        Answer answer = new Answer();
+        ReplyCaptor result = new ReplyCaptor();
         SegmentReply expected = model.execute(command);
-        Plain plain = model.tables.get(command.segment());
-        open.add(new Asked(command, answer, expected, plain, plain == null ? 0 : plain.length));
-        rig.partition.submit(command, answer);
+        ModelTable table = model.tables.get(command.segment());
+        inFlight.add(new PendingCommand(command, result, expected, table, table == null ? 0 : table.length));
+        rig.partition.submit(command, result);
     }
 
     private SegmentCommand randomCommand() {
         String name = NAMES[random.nextInt(NAMES.length)];
         boolean fixed = name.contains("kvtable");
-        Plain plain = model.tables.get(name);
-        int kind = random.nextInt(plain == null ? 300 : 1000);
+        ModelTable table = model.tables.get(name);
+        int kind = random.nextInt(table == null ? 300 : 1000);
         if (kind < 30) {
             return new SegmentCommand.CreateTable(name, fixed ? 2 : 0, 0);
         } else if (kind < 34) {
@@ -128,42 +128,42 @@ class TableModelTest {
             List<TableEntry> entries = new ArrayList<>();
             for (int i = 0; i < count; i++) {
                 ByteBuf key = key(fixed);
-                entries.add(new TableEntry(key, condition(plain, key), value()));
+                entries.add(new TableEntry(key, condition(table, key), value()));
             }
-            return on(name, new TableCommand.Put(entries, expectedLength(plain)));
+            return tableOperation(name, new TableCommand.Put(entries, expectedLength(table)));
         } else if (kind < 600) {
             List<TableKey> keys = new ArrayList<>();
             for (int count = random.nextInt(5); count > 0; count--) {
                 ByteBuf key = key(fixed);
-                keys.add(new TableKey(key, condition(plain, key)));
+                keys.add(new TableKey(key, condition(table, key)));
             }
-            return on(name, new TableCommand.Remove(keys, expectedLength(plain)));
+            return tableOperation(name, new TableCommand.Remove(keys, expectedLength(table)));
         } else if (kind < 750) {
             List<ByteBuf> keys = new ArrayList<>();
             for (int count = random.nextInt(9); count > 0; count--) {
                 keys.add(key(fixed));
             }
-            return on(name, new TableCommand.Get(keys));
+            return tableOperation(name, new TableCommand.Get(keys));
         } else if (kind < 900) {
             boolean withValues = random.nextBoolean();
             int limit = random.nextInt(20);
             ByteBuf none = Unpooled.EMPTY_BUFFER;
             if (!fixed) {
                 ByteBuf token = random.nextInt(4) == 0 ? none : tokens.getOrDefault(name, none);
-                return on(name, new TableCommand.ReadPage(withValues, token, none, none, limit));
+                return tableOperation(name, new TableCommand.ReadPage(withValues, token, none, none, limit));
             }
             ByteBuf from = random.nextInt(4) == 0 ? none : key(true);
             ByteBuf to = random.nextInt(4) == 0 ? none : key(true);
-            return on(name, new TableCommand.ReadPage(withValues, none, from, to, limit));
+            return tableOperation(name, new TableCommand.ReadPage(withValues, none, from, to, limit));
         } else if (kind < 960) {
-            long from = plain == null || plain.length == 0 ? 0 : random.nextLong(plain.length + 1);
-            return on(name, new TableCommand.ReadChanges(from, 1 + random.nextInt(20)));
+            long from = table == null || table.length == 0 ? 0 : random.nextLong(table.length + 1);
+            return tableOperation(name, new TableCommand.ReadChanges(from, 1 + random.nextInt(20)));
         }
-        return on(name, new TableCommand.GetInfo());
+        return tableOperation(name, new TableCommand.GetInfo());
     }
 
-    private static SegmentCommand on(String name, TableCommand command) {
-        return new SegmentCommand.OnTable(name, command);
+    private static SegmentCommand tableOperation(String name, TableCommand command) {
+        return new SegmentCommand.TableOperation(name, command);
     }
 
     private ByteBuf key(boolean fixed) {
@@ -182,26 +182,26 @@ class TableModelTest {
         return Unpooled.wrappedBuffer(value);
     }
 
-    private long condition(@Nullable Plain plain, ByteBuf key) {
-        TableEntry present = plain == null ? null : plain.entries.get(key);
+    private long condition(@Nullable ModelTable table, ByteBuf key) {
+        TableEntry current = table == null ? null : table.entries.get(key);
         return switch (random.nextInt(12)) {
             case 0 -> random.nextInt(100);
             case 1 -> TableKey.ABSENT;
-            case 2, 3, 4, 5 -> present == null ? TableKey.ABSENT : present.version();
+            case 2, 3, 4, 5 -> current == null ? TableKey.ABSENT : current.version();
             default -> TableKey.ANY_VERSION;
         };
     }
 
-    private long expectedLength(@Nullable Plain plain) {
+    private long expectedLength(@Nullable ModelTable table) {
         int kind = random.nextInt(20);
-        if (plain == null || kind > 2) {
+        if (table == null || kind > 2) {
             return TableCommand.ANY_LENGTH;
         }
-        return kind == 0 ? plain.length + 1 : plain.length;
+        return kind == 0 ? table.length + 1 : table.length;
     }
 
     /** Records the state expected after a crash if all frames appended so far are durable. */
-    private void remember() {
+    private void recordState() {
         Long oldest = history.floorKey(rig.log.lastDurable());
         if (oldest != null) {
             history.headMap(oldest).clear();
@@ -214,79 +214,79 @@ class TableModelTest {
     }
 
     private void restart(TableModel survivor) {
-        for (Asked asked : open) {
-            assertThat(asked.answer.lost).as("%s", asked.command).isNotNull();
+        for (PendingCommand pending : inFlight) {
+            assertThat(pending.result.lost).as("%s", pending.command).isNotNull();
         }
-        open.clear();
+        inFlight.clear();
         model = survivor.copy();
         history.clear();
-        remember();
-        checkEverything();
+        recordState();
+        checkFullState();
     }
 
-    private void checkOpen() {
-        Iterator<Asked> all = open.iterator();
-        while (all.hasNext()) {
-            Asked asked = all.next();
-            SegmentReply reply = asked.answer.reply;
+    private void checkInFlight() {
+        Iterator<PendingCommand> iterator = inFlight.iterator();
+        while (iterator.hasNext()) {
+            PendingCommand pending = iterator.next();
+            SegmentReply reply = pending.result.reply;
             if (reply != null) {
-                all.remove();
-                checkReply(asked, reply);
+                iterator.remove();
+                checkReply(pending, reply);
             } else {
-                assertThat(asked.answer.lost).as("%s", asked.command).isNull();
+                assertThat(pending.result.lost).as("%s", pending.command).isNull();
                 assertThat(rig.log.unsynced())
-                        .as("missing reply to %s", asked.command)
+                        .as("missing reply to %s", pending.command)
                         .isPositive();
             }
         }
     }
 
-    private void checkReply(Asked asked, SegmentReply reply) {
-        SegmentReply plainReply = reply;
-        if (reply instanceof SegmentReply.OfTable of && of.reply() instanceof TableReply.Page page) {
-            tokens.put(asked.command.segment(), page.token());
-            plainReply = new SegmentReply.OfTable(new TableReply.Page(page.entries(), Unpooled.EMPTY_BUFFER));
+    private void checkReply(PendingCommand pending, SegmentReply reply) {
+        SegmentReply normalizedReply = reply;
+        if (reply instanceof SegmentReply.TableResult of && of.reply() instanceof TableReply.Page page) {
+            tokens.put(pending.command.segment(), page.token());
+            normalizedReply = new SegmentReply.TableResult(new TableReply.Page(page.entries(), Unpooled.EMPTY_BUFFER));
         }
-        boolean otherTable = asked.command instanceof SegmentCommand.OnTable on
+        boolean otherTable = pending.command instanceof SegmentCommand.TableOperation on
                 && on.command() instanceof TableCommand.ReadPage read
                 && read.token().isReadable()
-                && isRefused(reply);
+                && isRejected(reply);
         if (!otherTable) {
-            assertThat(plainReply.equals(asked.expected))
-                    .as("%s returned %s, expected %s", asked.command, reply, asked.expected)
+            assertThat(normalizedReply.equals(pending.expected))
+                    .as("%s returned %s, expected %s", pending.command, reply, pending.expected)
                     .isTrue();
         }
-        Plain plain = asked.plain;
-        if (plain != null && rig.log.unsynced() > 0 && !isRefused(reply)) {
-            Plain durable = durable().tables.get(asked.command.segment());
-            assertThat(durable == null || durable.serial != plain.serial || durable.length >= asked.length)
-                    .as("reply sent before commit: %s", asked.command)
+        ModelTable table = pending.table;
+        if (table != null && rig.log.unsynced() > 0 && !isRejected(reply)) {
+            ModelTable durable = durable().tables.get(pending.command.segment());
+            assertThat(durable == null || durable.serial != table.serial || durable.length >= pending.length)
+                    .as("reply sent before commit: %s", pending.command)
                     .isTrue();
         }
     }
 
     /** Tokens of deleted tables are rejected, which the model does not simulate. */
-    private static boolean isRefused(SegmentReply reply) {
-        return reply instanceof SegmentReply.OfTable of && of.reply() instanceof TableReply.BadArgument;
+    private static boolean isRejected(SegmentReply reply) {
+        return reply instanceof SegmentReply.TableResult of && of.reply() instanceof TableReply.BadArgument;
     }
 
     /** Compares all entries. */
-    private void checkEverything() {
+    private void checkFullState() {
         rig.resume();
-        remember();
-        checkOpen();
+        recordState();
+        checkInFlight();
         for (String name : NAMES) {
             for (int round = 0; round < 2; round++) {
-                submit(on(name, new TableCommand.GetInfo()));
-                submit(on(
+                submit(tableOperation(name, new TableCommand.GetInfo()));
+                submit(tableOperation(
                         name,
                         new TableCommand.ReadPage(
                                 true, Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER, 1000)));
             }
         }
         rig.run();
-        checkOpen();
-        assertThat(open).isEmpty();
+        checkInFlight();
+        assertThat(inFlight).isEmpty();
         assertThat(rig.machine.segmentCount()).isEqualTo(model.tables.size());
         assertThat(rig.machine.oldestFrame()).isEqualTo(Long.MAX_VALUE);
     }

@@ -20,7 +20,7 @@ class TierOutageTest {
     Path directory;
 
     @Test
-    void aDiskIsFullForAWhile() throws Exception {
+    void recoversFromTemporarilyFullDisk() throws Exception {
         Path disk = Files.createDirectory(directory.resolve("disk"));
         assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=16m", "tmpfs", disk.toString()), "mounting requires root");
         try {
@@ -29,19 +29,19 @@ class TierOutageTest {
                     TieredPartition partition = new TieredPartition(storage)) {
                 partition.openBoth();
                 partition.appendToBoth(40);
-                partition.until(
+                partition.runUntil(
                         "the full disk is reported",
                         () -> partition.status.problem().contains("no room left"));
                 assertThat(partition.status.state()).isEqualTo(TierStatus.State.FAILING);
-                partition.check(TieredPartition.FIRST, 0);
+                partition.assertContents(TieredPartition.FIRST, 0);
                 partition.crash();
                 partition.openBoth();
                 partition.appendToBoth(1);
-                partition.until(
+                partition.runUntil(
                         "the next owner reports the full disk",
                         () -> partition.status.problem().contains("no room left"));
                 Files.delete(other);
-                partition.checkBoth();
+                partition.assertBothFlushed();
             }
         } finally {
             assertThat(run("umount", disk.toString())).isTrue();

@@ -8,7 +8,7 @@ import io.headrace.engine.partition.MemoryBudget;
 import io.headrace.engine.partition.Partition;
 import io.headrace.engine.partition.PartitionListener;
 import io.headrace.engine.partition.PartitionOptions;
-import io.headrace.engine.segments.tier.Tier;
+import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
 import io.headrace.engine.segments.tier.TierOptions;
 import io.headrace.engine.segments.tier.TierStatus;
@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
 final class TieredPartition implements AutoCloseable {
     static final String FIRST = "a/b/0";
     static final String SECOND = "a/b/1";
-    private static final long LIMIT_SECONDS = 120;
+    private static final long TIMEOUT_SECONDS = 120;
     private static final long TICK_MILLIS = 10;
-    static final long BLOCKS_BYTES = 4 << 20;
+    static final long BLOCK_CACHE_BYTES = 4 << 20;
     static final TierOptions OPTIONS =
             new TierOptions(64 << 10, 20, 1 << 20, new TierLimits(256 << 10, 512 << 10, 1 << 20, 4, 2, 200, 3));
 
@@ -46,7 +46,7 @@ final class TieredPartition implements AutoCloseable {
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
 
     /** Whether the next direct buffer allocation fails. */
-    boolean refusesMemory;
+    boolean failNextAllocation;
 
     /** Whether the partition was lost because of a failed allocation. */
     boolean isLost;
@@ -71,7 +71,7 @@ final class TieredPartition implements AutoCloseable {
     private boolean serving;
 
     TieredPartition(@Nullable ChunkStorage storage) {
-        this(storage, OPTIONS, Tier.blocks(BLOCKS_BYTES, 1));
+        this(storage, OPTIONS, TierContext.blocks(BLOCK_CACHE_BYTES, 1));
     }
 
     TieredPartition(@Nullable ChunkStorage storage, TierOptions options, MemoryBudget blocks) {
@@ -80,7 +80,7 @@ final class TieredPartition implements AutoCloseable {
 
     /** Creates a partition whose task order is independent of storage and test speed, for tests that assert counts. */
     static TieredPartition inLockstep(@Nullable ChunkStorage storage, TierOptions options) {
-        return new TieredPartition(storage, options, Tier.blocks(BLOCKS_BYTES, 1), true);
+        return new TieredPartition(storage, options, TierContext.blocks(BLOCK_CACHE_BYTES, 1), true);
     }
 
     private TieredPartition(
@@ -120,36 +120,36 @@ final class TieredPartition implements AutoCloseable {
                 isLost = true;
             }
         };
-        Rig.Answer nobody = new Rig.Answer();
+        SegmentsTestRig.ReplyCaptor ignored = new SegmentsTestRig.ReplyCaptor();
         SegmentsMachine machine = new SegmentsMachine(
-                refusingAllocator(),
+                failingAllocator(),
                 LoadOptions.DEFAULT,
-                LoadReports.NONE,
-                new Tier(
+                SegmentLoadListener.NONE,
+                new TierContext(
                         "segments-0",
-                        inLockstep && storage != null ? Lockstep.of(storage, tasks::add) : storage,
+                        inLockstep && storage != null ? LockstepStorage.of(storage, tasks::add) : storage,
                         tasks::add,
-                        command -> tasks.add(() -> partition.submit(command, nobody)),
+                        command -> tasks.add(() -> partition.submit(command, ignored)),
                         options,
                         blocks,
                         now -> status = now),
-                SegmentMemory.ofIdle(idleSegments));
+                SegmentMemoryLimits.ofIdle(idleSegments));
         PartitionOptions bounds = new PartitionOptions(4, 8 << 20, 2 << 20, 1 << 20, 1000);
         Partition<SegmentCommand, SegmentReply> fresh =
                 new Partition<>("segments-0", machine, log, log, loop, this::now, new Random(1), bounds, listener);
         partition = fresh;
         fresh.start();
-        until("the partition is serving", () -> serving);
+        runUntil("the partition is serving", () -> serving);
         return fresh;
     }
 
-    private ByteBufAllocator refusingAllocator() {
+    private ByteBufAllocator failingAllocator() {
         return (ByteBufAllocator) Proxy.newProxyInstance(
                 ByteBufAllocator.class.getClassLoader(),
                 new Class<?>[] {ByteBufAllocator.class},
                 (self, method, arguments) -> {
-                    if (refusesMemory && method.getName().equals("directBuffer")) {
-                        refusesMemory = false;
+                    if (failNextAllocation && method.getName().equals("directBuffer")) {
+                        failNextAllocation = false;
                         throw new OutOfMemoryError("injected failure");
                     }
                     return method.invoke(allocator, arguments);
@@ -161,12 +161,12 @@ final class TieredPartition implements AutoCloseable {
     }
 
     /** Runs the event loop until the condition is true. */
-    void until(String what, BooleanSupplier condition) {
-        long deadline = now() + TimeUnit.SECONDS.toMillis(LIMIT_SECONDS);
+    void runUntil(String description, BooleanSupplier condition) {
+        long deadline = now() + TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS);
         long nextTick = now();
         while (!condition.getAsBoolean()) {
             if (now() > deadline) {
-                throw new AssertionError("timed out waiting until " + what + "; " + status);
+                throw new AssertionError("timed out waiting until " + description + "; " + status);
             }
             if (now() >= nextTick && serving) {
                 partition.tick();
@@ -198,26 +198,26 @@ final class TieredPartition implements AutoCloseable {
     }
 
     /** Crashes the current owner and starts a new one with the given storage, which may be null. */
-    void crashInto(@Nullable ChunkStorage next) {
+    void restartWith(@Nullable ChunkStorage next) {
         storage = next;
         crash();
     }
 
     /** Submits a command without waiting for the reply. */
-    Rig.Answer begin(SegmentCommand command) {
-        return begin(command, new Rig.Answer());
+    SegmentsTestRig.ReplyCaptor submit(SegmentCommand command) {
+        return submit(command, new SegmentsTestRig.ReplyCaptor());
     }
 
-    Rig.Answer begin(SegmentCommand command, Rig.Answer answer) {
-        partition.submit(command, answer);
-        return answer;
+    SegmentsTestRig.ReplyCaptor submit(SegmentCommand command, SegmentsTestRig.ReplyCaptor result) {
+        partition.submit(command, result);
+        return result;
     }
 
-    Rig.Answer ask(SegmentCommand command) {
-        Rig.Answer answer = begin(command);
-        until(command + " completes", () -> !answer.isPending());
-        assertThat(answer.lost).isNull();
-        return answer;
+    SegmentsTestRig.ReplyCaptor execute(SegmentCommand command) {
+        SegmentsTestRig.ReplyCaptor result = submit(command);
+        runUntil(command + " completes", () -> !result.isPending());
+        assertThat(result.lost).isNull();
+        return result;
     }
 
     private ByteArrayOutputStream content(String segment) {
@@ -230,16 +230,16 @@ final class TieredPartition implements AutoCloseable {
 
     void open(String segment, long rolloverBytes) {
         if (!contents.containsKey(segment)) {
-            ask(new SegmentCommand.Create(segment, 0, 0, rolloverBytes));
+            execute(new SegmentCommand.Create(segment, 0, 0, rolloverBytes));
             contents.put(segment, new ByteArrayOutputStream());
         }
-        ask(new SegmentCommand.SetupAppend(segment, Rig.WRITER, Rig.CONNECTION));
+        execute(new SegmentCommand.SetupAppend(segment, SegmentsTestRig.WRITER, SegmentsTestRig.CONNECTION));
     }
 
     /** Creates a mirrored segment whose mirror is the default test writer. */
     void openMirrored(String segment) {
         SegmentCommand.Create create = new SegmentCommand.Create(segment, 0, 0, 0);
-        ask(new SegmentCommand.CreateMirrored(create, Rig.WRITER));
+        execute(new SegmentCommand.CreateMirrored(create, SegmentsTestRig.WRITER));
         contents.put(segment, new ByteArrayOutputStream());
         open(segment);
     }
@@ -248,7 +248,7 @@ final class TieredPartition implements AutoCloseable {
     int skip(String segment, int bytes) {
         content(segment).writeBytes(new byte[bytes]);
         int offset = length(segment);
-        assertThat(ask(new SegmentCommand.Skip(segment, Rig.WRITER, offset)).reply)
+        assertThat(execute(new SegmentCommand.Skip(segment, SegmentsTestRig.WRITER, offset)).reply)
                 .isEqualTo(SegmentReply.Ok.INSTANCE);
         return offset;
     }
@@ -257,33 +257,35 @@ final class TieredPartition implements AutoCloseable {
         byte[] data = new byte[bytes];
         random.nextBytes(data);
         long number = numbers.merge(segment, 1L, Long::sum);
-        assertThat(ask(Rig.appending(segment, number, data)).reply).isInstanceOf(SegmentReply.Appended.class);
+        assertThat(execute(SegmentsTestRig.appendCommand(segment, number, data)).reply)
+                .isInstanceOf(SegmentReply.Appended.class);
         content(segment).writeBytes(data);
     }
 
     void merge(String target, String source) {
-        assertThat(ask(new SegmentCommand.MergeBatch(target, List.of(source))).reply)
+        assertThat(execute(new SegmentCommand.MergeBatch(target, List.of(source))).reply)
                 .isInstanceOf(SegmentReply.Merged.class);
         content(target).writeBytes(content(source).toByteArray());
         contents.remove(source);
     }
 
     /** Asserts that all acknowledged data from the given offset can be read back. */
-    void check(String segment, int from) {
+    void assertContents(String segment, int from) {
         byte[] expected = expected(segment);
-        int at = from;
-        while (at < expected.length) {
-            Rig.Answer answer = ask(new SegmentCommand.Read(segment, at, 1 << 20, Rig.CONNECTION));
-            byte[] data = answer.data;
+        int offset = from;
+        while (offset < expected.length) {
+            SegmentsTestRig.ReplyCaptor result =
+                    execute(new SegmentCommand.Read(segment, offset, 1 << 20, SegmentsTestRig.CONNECTION));
+            byte[] data = result.data;
             if (data == null) {
-                throw new AssertionError("expected data at offset " + at + ", got " + answer.reply);
+                throw new AssertionError("expected data at offset " + offset + ", got " + result.reply);
             }
             for (int i = 0; i < data.length; i++) {
-                if (data[i] != expected[at + i]) {
-                    throw new AssertionError("data mismatch at offset " + (at + i) + " of " + segment);
+                if (data[i] != expected[offset + i]) {
+                    throw new AssertionError("data mismatch at offset " + (offset + i) + " of " + segment);
                 }
             }
-            at += data.length;
+            offset += data.length;
         }
     }
 
@@ -301,8 +303,8 @@ final class TieredPartition implements AutoCloseable {
         return content(segment).size();
     }
 
-    void untilFlushed() {
-        until(
+    void awaitFlushed() {
+        runUntil(
                 "all data is flushed",
                 () -> status.state() == TierStatus.State.RUNNING && status.logBytes() == 0 && status.chunks() > 0);
     }
@@ -323,7 +325,7 @@ final class TieredPartition implements AutoCloseable {
     }
 
     /** Returns the number of frames retained in the log. */
-    long framesKept() {
+    long retainedFrames() {
         return log.lastDurable() - log.firstFrame() + 1;
     }
 
@@ -346,17 +348,17 @@ final class TieredPartition implements AutoCloseable {
     }
 
     /** Waits for a full flush, then verifies both segments before and after a crash. */
-    void checkBoth() {
-        untilFlushed();
-        check(FIRST, 0);
-        check(SECOND, 0);
+    void assertBothFlushed() {
+        awaitFlushed();
+        assertContents(FIRST, 0);
+        assertContents(SECOND, 0);
         crash();
-        check(FIRST, 0);
-        check(SECOND, 0);
+        assertContents(FIRST, 0);
+        assertContents(SECOND, 0);
     }
 
     /** Runs appends, merges, truncations, deletions and crashes, verifying the data across both tiers. */
-    static void live(ChunkStorage storage) {
+    static void runLifecycle(ChunkStorage storage) {
         try (TieredPartition partition = new TieredPartition(storage)) {
             partition.open("a/b/0");
             partition.open("a/b/1");
@@ -370,10 +372,10 @@ final class TieredPartition implements AutoCloseable {
             String transaction = "a/b/0#transaction.00000000000000000000000000000001";
             partition.open(transaction);
             partition.append(transaction, 100_000);
-            partition.untilFlushed();
+            partition.awaitFlushed();
             partition.append(transaction, 50_000);
             partition.merge("a/b/0", transaction);
-            partition.check("a/b/0", 0);
+            partition.assertContents("a/b/0", 0);
             partition.crash();
             partition.open("a/b/0");
             partition.open("a/b/2");
@@ -381,21 +383,21 @@ final class TieredPartition implements AutoCloseable {
                 partition.append("a/b/0", 20_000);
                 partition.append("a/b/2", 20_000);
             }
-            partition.check("a/b/0", 0);
-            partition.check("a/b/1", 0);
-            partition.check("a/b/2", 0);
-            partition.untilFlushed();
+            partition.assertContents("a/b/0", 0);
+            partition.assertContents("a/b/1", 0);
+            partition.assertContents("a/b/2", 0);
+            partition.awaitFlushed();
             int cut = partition.length("a/b/0") - 30_001;
-            assertThat(partition.ask(new SegmentCommand.Truncate("a/b/0", cut)).reply)
+            assertThat(partition.execute(new SegmentCommand.Truncate("a/b/0", cut)).reply)
                     .isEqualTo(SegmentReply.Ok.INSTANCE);
-            partition.ask(new SegmentCommand.Delete("a/b/1"));
+            partition.execute(new SegmentCommand.Delete("a/b/1"));
             partition.crash();
-            partition.check("a/b/0", cut);
-            partition.check("a/b/2", 0);
-            partition.until("the log is truncated", () -> partition.firstFrame() > 1);
-            partition.ask(new SegmentCommand.Delete("a/b/0"));
-            partition.ask(new SegmentCommand.Delete("a/b/2"));
-            partition.until("all chunks are deleted", () -> partition.status.chunks() == 0);
+            partition.assertContents("a/b/0", cut);
+            partition.assertContents("a/b/2", 0);
+            partition.runUntil("the log is truncated", () -> partition.firstFrame() > 1);
+            partition.execute(new SegmentCommand.Delete("a/b/0"));
+            partition.execute(new SegmentCommand.Delete("a/b/2"));
+            partition.runUntil("all chunks are deleted", () -> partition.status.chunks() == 0);
         }
     }
 

@@ -36,22 +36,22 @@ class TieredPartitionTest {
     Path directory;
 
     @Test
-    void files() {
+    void runsLifecycleOnFileStorage() {
         try (ChunkStorage storage = fileStorage()) {
-            TieredPartition.live(storage);
+            TieredPartition.runLifecycle(storage);
         }
     }
 
     @ParameterizedTest
     @EnumSource
-    void filesThatFail(FaultyChunkStorage.Fault fault) {
+    void toleratesStorageFaults(FaultyChunkStorage.Fault fault) {
         try (ChunkStorage storage = new FaultyChunkStorage(fileStorage(), 7, fault)) {
-            TieredPartition.live(storage);
+            TieredPartition.runLifecycle(storage);
         }
     }
 
     @Test
-    void dataMayBeSkippedWhileItMoves() {
+    void supportsSkipDuringFlush() {
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = new TieredPartition(storage)) {
             partition.openMirrored("a/b/0");
@@ -61,7 +61,7 @@ class TieredPartitionTest {
                     partition.append("a/b/0", 40_000);
                 }
                 if (round % 5 == 0) {
-                    partition.untilFlushed();
+                    partition.awaitFlushed();
                 }
                 begin = partition.skip("a/b/0", 1 + 50_000 * (round % 3));
                 if (round % 4 == 0) {
@@ -69,44 +69,44 @@ class TieredPartitionTest {
                     partition.open("a/b/0");
                 }
                 partition.append("a/b/0", 100_000);
-                partition.check("a/b/0", begin);
+                partition.assertContents("a/b/0", begin);
             }
-            partition.untilFlushed();
+            partition.awaitFlushed();
             partition.crash();
-            partition.check("a/b/0", begin);
-            partition.ask(new SegmentCommand.Delete("a/b/0"));
-            partition.until("all chunks are deleted", () -> partition.status.chunks() == 0);
+            partition.assertContents("a/b/0", begin);
+            partition.execute(new SegmentCommand.Delete("a/b/0"));
+            partition.runUntil("all chunks are deleted", () -> partition.status.chunks() == 0);
         }
     }
 
     @Test
-    void withoutStorageEverythingStaysInTheLogUnlessSomeHasLeftIt() {
+    void runsWithoutStorageUnlessDataWasFlushed() {
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = new TieredPartition(null)) {
             partition.open("a/b/0");
             for (int i = 0; i < 20; i++) {
                 partition.append("a/b/0", 100_000);
             }
-            partition.until(
+            partition.runUntil(
                     "all data is reported as unflushed",
                     () -> partition.status.logBytes() == partition.length("a/b/0"));
             assertThat(partition.status.state()).isEqualTo(TierStatus.State.NONE);
-            partition.crashInto(null);
-            partition.check("a/b/0", 0);
-            partition.crashInto(storage);
-            partition.untilFlushed();
-            partition.crashInto(null);
-            partition.until(
+            partition.restartWith(null);
+            partition.assertContents("a/b/0", 0);
+            partition.restartWith(storage);
+            partition.awaitFlushed();
+            partition.restartWith(null);
+            partition.runUntil(
                     "the storage mismatch is detected",
                     () -> partition.status.state() == TierStatus.State.WRONG_STORAGE);
             assertThat(partition.status.problem()).contains("started without long-term storage");
-            partition.crashInto(storage);
-            partition.check("a/b/0", 0);
+            partition.restartWith(storage);
+            partition.assertContents("a/b/0", 0);
         }
     }
 
     @Test
-    void aLittleDataOfAQuietSegmentDoesNotKeepTheLogOfABusyOne() {
+    void flushesQuietSegmentToAllowLogTruncation() {
         TierOptions options = new TierOptions(64 << 10, TimeUnit.HOURS.toMillis(1), 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
@@ -118,13 +118,13 @@ class TieredPartitionTest {
             for (int i = 0; i < frames; i++) {
                 partition.append("a/b/busy", 64 << 10);
             }
-            partition.until("most of the log is truncated", () -> partition.framesKept() < frames / 2);
-            partition.check("a/b/quiet", 0);
+            partition.runUntil("most of the log is truncated", () -> partition.retainedFrames() < frames / 2);
+            partition.assertContents("a/b/quiet", 0);
         }
     }
 
     @Test
-    void dataStaysInTheLogUntilItsRoomIsWanted() {
+    void retainsDataInLogUntilSpaceIsNeeded() {
         TierOptions options = new TierOptions(true, 64 << 20, TimeUnit.HOURS.toMillis(1), 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
@@ -137,28 +137,28 @@ class TieredPartitionTest {
             for (int i = 0; i < frames; i++) {
                 partition.append("a/b/busy", 64 << 10);
             }
-            partition.ask(new SegmentCommand.Delete("a/b/gone"));
+            partition.execute(new SegmentCommand.Delete("a/b/gone"));
             int all = partition.length("a/b/quiet") + partition.length("a/b/busy");
-            partition.until("all data is reported as unflushed", () -> partition.status.logBytes() == all);
+            partition.runUntil("all data is reported as unflushed", () -> partition.status.logBytes() == all);
             assertThat(partition.status.chunks()).isZero();
 
             partition.crash();
             partition.open("a/b/quiet");
             partition.open("a/b/busy");
             partition.reclaimBelow(partition.lastFrame() - frames / 2);
-            partition.until(
+            partition.runUntil(
                     "the data blocking reclamation is flushed",
                     () -> partition.status.chunks() > 0 && partition.status.logBytes() < all - frames / 2 * (64 << 10));
             partition.append("a/b/busy", 100);
-            partition.until("the log is truncated", () -> partition.framesKept() < frames);
-            partition.check("a/b/quiet", 0);
-            partition.check("a/b/busy", 0);
+            partition.runUntil("the log is truncated", () -> partition.retainedFrames() < frames);
+            partition.assertContents("a/b/quiet", 0);
+            partition.assertContents("a/b/busy", 0);
         }
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void oldDataThatWasMergedBehindYoungerDataMovesWhenItsRoomIsWanted(boolean isRestarted) {
+    void flushesOlderMergedDataWhenSpaceIsNeeded(boolean isRestarted) {
         TierOptions options = new TierOptions(true, 64 << 20, TimeUnit.HOURS.toMillis(1), 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
@@ -173,14 +173,14 @@ class TieredPartitionTest {
                 partition.crash();
             }
             partition.reclaimBelow(old + 1);
-            partition.until(
+            partition.runUntil(
                     "the data is flushed", () -> partition.status.chunks() > 0 && partition.status.logBytes() == 0);
-            partition.check("a/b/target", 0);
+            partition.assertContents("a/b/target", 0);
         }
     }
 
     @Test
-    void newDataMovesWhileItIsInMemoryThoughOlderDataHasToBeReadBack() {
+    void flushesNewDataFromMemoryWhileReloadingOldData() {
         TierOptions options = new TierOptions(true, 64 << 10, 1, 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
@@ -191,7 +191,7 @@ class TieredPartitionTest {
             }
             partition.crash();
             partition.open("a/b/busy");
-            partition.until(
+            partition.runUntil(
                     "the storage identity is verified", () -> partition.status.state() == TierStatus.State.RUNNING);
             int read = partition.framesRead();
             partition.reclaimBelow(Long.MAX_VALUE);
@@ -199,18 +199,18 @@ class TieredPartitionTest {
                 partition.append("a/b/busy", 64 << 10);
                 // Flush two frames per appended frame; otherwise new frames would be evicted.
                 long left = frames - i + 32L;
-                partition.until("the storage keeps up", () -> partition.status.logBytes() < left * (64 << 10));
+                partition.runUntil("the storage keeps up", () -> partition.status.logBytes() < left * (64 << 10));
             }
-            partition.untilFlushed();
+            partition.awaitFlushed();
             assertThat(partition.framesRead() - read)
                     .as("mostly pre-crash frames are reloaded")
                     .isBetween(frames / 2, frames + frames / 4);
-            partition.check("a/b/busy", 0);
+            partition.assertContents("a/b/busy", 0);
         }
     }
 
     @Test
-    void onlyNewDataMovesWhileNobodyNeedsTheRoomOfOlderData() {
+    void flushesOnlyNewDataUntilOldFramesAreReclaimed() {
         TierOptions options = new TierOptions(true, 64 << 10, 1, 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
@@ -224,7 +224,7 @@ class TieredPartitionTest {
             partition.open("a/b/busy");
             partition.open("a/b/small");
             // Data appended before tiering has started is treated as old.
-            partition.until(
+            partition.runUntil(
                     "the storage identity is verified", () -> partition.status.state() == TierStatus.State.RUNNING);
             int read = partition.framesRead();
             partition.reclaimBelow(1);
@@ -232,47 +232,48 @@ class TieredPartitionTest {
             for (int i = 0; i < frames; i++) {
                 partition.append("a/b/busy", 64 << 10);
                 // The first append only establishes where new data starts.
-                partition.until("new data is flushed", () -> partition.status.logBytes() < (frames + 3L) * (64 << 10));
+                partition.runUntil(
+                        "new data is flushed", () -> partition.status.logBytes() < (frames + 3L) * (64 << 10));
             }
             assertThat(partition.status.logBytes()).isGreaterThan((long) frames * (64 << 10));
             assertThat(partition.framesRead()).isEqualTo(read);
 
             partition.reclaimBelow(Long.MAX_VALUE);
-            partition.untilFlushed();
-            partition.check("a/b/busy", 0);
-            partition.check("a/b/small", 0);
+            partition.awaitFlushed();
+            partition.assertContents("a/b/busy", 0);
+            partition.assertContents("a/b/small", 0);
         }
     }
 
     /** The transaction exceeds the flush size, but would be flushed only if its data became the oldest in the log. */
     @Test
-    void anAbortedTransactionNeverMovesFromALogThatIsNearlyFull() {
+    void doesNotFlushAbortedTransactionWhenLogIsNearlyFull() {
         String transaction = "a/b/busy#transaction.00000000000000000000000000000001";
         TierOptions options = new TierOptions(true, 64 << 10, 1, 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
             partition.open("a/b/busy");
             partition.open(transaction);
-            partition.until(
+            partition.runUntil(
                     "the storage identity is verified", () -> partition.status.state() == TierStatus.State.RUNNING);
             partition.reclaimBelow(1);
             for (int i = 0; i < 20; i++) {
                 partition.append(transaction, 128 << 10);
                 partition.append("a/b/busy", 64 << 10);
-                partition.until(
+                partition.runUntil(
                         "the parent segment is flushed",
                         () -> partition.status.logBytes() == partition.length(transaction));
             }
-            partition.ask(new SegmentCommand.Delete(transaction));
+            partition.execute(new SegmentCommand.Delete(transaction));
             partition.reclaimBelow(Long.MAX_VALUE);
-            partition.untilFlushed();
+            partition.awaitFlushed();
             assertThat(partition.status.chunks()).isOne();
-            partition.check("a/b/busy", 0);
+            partition.assertContents("a/b/busy", 0);
         }
     }
 
     @Test
-    void aSegmentThatWantsTinyChunksDoesNotKeepTheLogEither() {
+    void truncatesLogDespiteTinyRolloverSize() {
         TierOptions options = new TierOptions(64 << 10, TimeUnit.HOURS.toMillis(1), 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
@@ -283,13 +284,13 @@ class TieredPartitionTest {
                 partition.append("a/b/tiny", 100);
                 partition.append("a/b/busy", 64 << 10);
             }
-            partition.until("most of the log is truncated", () -> partition.framesKept() < frames / 2);
-            partition.check("a/b/tiny", 0);
+            partition.runUntil("most of the log is truncated", () -> partition.retainedFrames() < frames / 2);
+            partition.assertContents("a/b/tiny", 0);
         }
     }
 
     @Test
-    void aPartitionThatHasBecomeQuietKeepsLittleOfItsLog() {
+    void truncatesLogWhenPartitionIsIdle() {
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = new TieredPartition(storage)) {
             partition.open("a/b/0");
@@ -297,14 +298,14 @@ class TieredPartitionTest {
             for (int i = 0; i < frames; i++) {
                 partition.append("a/b/0", 100);
             }
-            partition.until("most of the log is truncated", () -> partition.framesKept() < frames / 2);
+            partition.runUntil("most of the log is truncated", () -> partition.retainedFrames() < frames / 2);
             partition.crash();
-            partition.check("a/b/0", 0);
+            partition.assertContents("a/b/0", 0);
         }
     }
 
     @Test
-    void aFrameIsNotReadBackAnewForEachSegmentThatHasALittleInIt() {
+    void reloadsEachFrameOnceForAllSegments() {
         int segments = 100;
         int rounds = 40;
         // Allow enough memory for all batches; otherwise frames are reloaded for the data that did not fit.
@@ -317,168 +318,168 @@ class TieredPartitionTest {
                 IntStream.range(0, segments).forEach(i -> partition.append("a/b/" + i, 1_000));
             }
             partition.idleSegments = 2 * segments;
-            partition.crashInto(storage);
+            partition.restartWith(storage);
             int before = partition.framesRead();
-            partition.untilFlushed();
+            partition.awaitFlushed();
             // Reloading frames per segment would take about 80 times as many reads.
             assertThat(partition.framesRead() - before).isBetween(segments * rounds / 2, segments * rounds * 5 / 4);
-            partition.check("a/b/0", 0);
-            partition.check("a/b/" + (segments - 1), 0);
+            partition.assertContents("a/b/0", 0);
+            partition.assertContents("a/b/" + (segments - 1), 0);
         }
     }
 
     @Test
-    void dataThatCannotBeCopiedIsMovedByTheNextOwner() {
+    void resumesFlushOnNextOwnerAfterOutOfMemory() {
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = new TieredPartition(null)) {
             partition.open("a/b/0");
             partition.append("a/b/0", 100_000);
-            partition.crashInto(storage);
-            partition.refusesMemory = true;
-            partition.until("the partition is lost", () -> partition.isLost);
+            partition.restartWith(storage);
+            partition.failNextAllocation = true;
+            partition.runUntil("the partition is lost", () -> partition.isLost);
             partition.crash();
-            partition.untilFlushed();
-            partition.check("a/b/0", 0);
+            partition.awaitFlushed();
+            partition.assertContents("a/b/0", 0);
         }
     }
 
     @Test
-    void aReadWaitsForMemory() {
+    void retriesReadAfterAllocationFailure() {
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = new TieredPartition(storage)) {
             partition.open("a/b/0");
             partition.append("a/b/0", 100_000);
-            partition.untilFlushed();
+            partition.awaitFlushed();
             partition.crash();
-            partition.refusesMemory = true;
-            partition.check("a/b/0", 0);
-            assertThat(partition.refusesMemory).isFalse();
+            partition.failNextAllocation = true;
+            partition.assertContents("a/b/0", 0);
+            assertThat(partition.failNextAllocation).isFalse();
         }
     }
 
     @Test
-    void aReadThatWaitsIsAMissAndTheNextOneAHit() {
+    void countsCacheMissThenHit() {
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = new TieredPartition(storage)) {
             partition.open("a/b/0");
             partition.append("a/b/0", 100_000);
-            partition.untilFlushed();
+            partition.awaitFlushed();
             partition.crash();
-            partition.check("a/b/0", 0);
-            partition.until("the miss is reported", () -> partition.status.misses() == 1);
+            partition.assertContents("a/b/0", 0);
+            partition.runUntil("the miss is reported", () -> partition.status.misses() == 1);
             assertThat(partition.status.hits()).isZero();
-            partition.check("a/b/0", 0);
-            partition.until("the hit is reported", () -> partition.status.hits() == 1);
+            partition.assertContents("a/b/0", 0);
+            partition.runUntil("the hit is reported", () -> partition.status.hits() == 1);
             assertThat(partition.status.misses()).isEqualTo(1);
         }
     }
 
     /** A receiver that has capacity when its read is deferred, but throws when the read is re-executed. */
-    private static final class FailingReceiver extends Rig.Answer implements ReplyRoom {
-        private boolean asked;
+    private static final class FailingReceiver extends SegmentsTestRig.ReplyCaptor implements ReplyCapacity {
+        private boolean called;
 
         @Override
-        public int bytes() {
-            if (asked) {
+        public int availableBytes() {
+            if (called) {
                 throw new IllegalStateException("injected failure");
             }
-            asked = true;
+            called = true;
             return 1;
         }
 
         @Override
-        public void taken(int bytes) {}
+        public void reserve(int bytes) {}
     }
 
     @Test
-    void aReadThatFailsCostsThoseBehindItNothing() {
+    void isolatesFailedReadFromOtherWaiters() {
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = new TieredPartition(storage)) {
             partition.open("a/b/0");
             partition.append("a/b/0", 100_000);
-            partition.untilFlushed();
+            partition.awaitFlushed();
             partition.crash();
-            SegmentCommand read = new SegmentCommand.Read("a/b/0", 0, 100_000, Rig.CONNECTION);
-            Rig.Answer failing = partition.begin(read, new FailingReceiver());
-            Rig.Answer behind = partition.begin(read);
-            partition.until("both reads complete", () -> !failing.isPending() && !behind.isPending());
+            SegmentCommand read = new SegmentCommand.Read("a/b/0", 0, 100_000, SegmentsTestRig.CONNECTION);
+            SegmentsTestRig.ReplyCaptor failing = partition.submit(read, new FailingReceiver());
+            SegmentsTestRig.ReplyCaptor next = partition.submit(read);
+            partition.runUntil("both reads complete", () -> !failing.isPending() && !next.isPending());
             assertThat(failing.lost).isNotNull();
-            assertThat(behind.data).isEqualTo(partition.expected("a/b/0"));
+            assertThat(next.data).isEqualTo(partition.expected("a/b/0"));
         }
     }
 
     @Test
-    void readsThatWaitForTheStorageEndWithTheirConnection() {
-        try (ChunkStorage storage = unreadable(fileStorage());
+    void failsPendingChunkReadsOnDisconnect() {
+        try (ChunkStorage storage = withFailingReads(fileStorage());
                 TieredPartition partition = new TieredPartition(storage)) {
             partition.open("a/b/0");
             partition.append("a/b/0", 100_000);
-            partition.untilFlushed();
+            partition.awaitFlushed();
             partition.crash();
-            SegmentCommand read = new SegmentCommand.Read("a/b/0", 0, 100_000, Rig.CONNECTION);
-            Rig.Answer first = partition.begin(read);
-            partition.until("the first read is waiting", () -> partition.status.misses() == 1);
-            List<Rig.Answer> others = IntStream.range(0, Connections.MAX_WAITING_READS)
-                    .mapToObj(i -> partition.begin(read))
+            SegmentCommand read = new SegmentCommand.Read("a/b/0", 0, 100_000, SegmentsTestRig.CONNECTION);
+            SegmentsTestRig.ReplyCaptor first = partition.submit(read);
+            partition.runUntil("the first read is waiting", () -> partition.status.misses() == 1);
+            List<SegmentsTestRig.ReplyCaptor> others = IntStream.range(0, BindingRegistry.MAX_WAITING_READS)
+                    .mapToObj(i -> partition.submit(read))
                     .toList();
-            partition.until("the oldest read is evicted", () -> !first.isPending());
+            partition.runUntil("the oldest read is evicted", () -> !first.isPending());
             assertThat(first.data).isEmpty();
-            assertThat(others).allMatch(Rig.Answer::isPending);
-            partition.begin(new SegmentCommand.Disconnected(Rig.CONNECTION));
+            assertThat(others).allMatch(SegmentsTestRig.ReplyCaptor::isPending);
+            partition.submit(new SegmentCommand.Disconnected(SegmentsTestRig.CONNECTION));
             assertThat(others).allMatch(other -> other.lost != null);
         }
     }
 
     /** Wraps a storage so that all reads fail. */
-    private static ChunkStorage unreadable(ChunkStorage storage) {
+    private static ChunkStorage withFailingReads(ChunkStorage storage) {
         return (ChunkStorage) Proxy.newProxyInstance(
                 ChunkStorage.class.getClassLoader(), new Class<?>[] {ChunkStorage.class}, (self, method, arguments) -> {
                     if (!method.getName().equals("read")) {
                         return method.invoke(storage, arguments);
                     }
                     ((ByteBuf) arguments[2]).release();
-                    refuse(arguments[3], arguments[4]);
+                    injectFailure(arguments[3], arguments[4]);
                     return null;
                 });
     }
 
-    private static void refuse(Object executor, Object callback) {
-        StorageException refusal = new StorageException(Kind.UNAVAILABLE, "injected failure");
-        ((CallbackExecutor) executor).execute(() -> ((Callback<?>) callback).failed(refusal));
+    private static void injectFailure(Object executor, Object callback) {
+        StorageException failure = new StorageException(Kind.UNAVAILABLE, "injected failure");
+        ((CallbackExecutor) executor).execute(() -> ((Callback<?>) callback).failed(failure));
     }
 
     @Test
-    void aChunkThatCannotBeDeletedKeepsNoOtherFromBeing() {
-        List<Object> kept = new ArrayList<>();
-        try (ChunkStorage storage = keepingTheFirst(fileStorage(), kept);
+    void continuesDeletingAfterUndeletableChunk() {
+        List<Object> undeletable = new ArrayList<>();
+        try (ChunkStorage storage = withUndeletableChunk(fileStorage(), undeletable);
                 TieredPartition partition = new TieredPartition(storage)) {
             partition.open("a/b/0");
             partition.append("a/b/0", 100_000);
-            partition.until("the first segment is flushed", () -> partition.status.chunks() == 1);
-            partition.ask(new SegmentCommand.Delete("a/b/0"));
-            partition.until("deleting the first chunk fails", () -> !kept.isEmpty());
+            partition.runUntil("the first segment is flushed", () -> partition.status.chunks() == 1);
+            partition.execute(new SegmentCommand.Delete("a/b/0"));
+            partition.runUntil("deleting the first chunk fails", () -> !undeletable.isEmpty());
             partition.open("a/b/1");
             partition.append("a/b/1", 100_000);
-            partition.until("the second segment is flushed", () -> partition.status.chunks() == 2);
-            partition.ask(new SegmentCommand.Delete("a/b/1"));
-            partition.until("the second chunk is deleted", () -> partition.status.chunks() == 1);
+            partition.runUntil("the second segment is flushed", () -> partition.status.chunks() == 2);
+            partition.execute(new SegmentCommand.Delete("a/b/1"));
+            partition.runUntil("the second chunk is deleted", () -> partition.status.chunks() == 1);
         }
     }
 
     /** Creates more orphans than fit in one listing page of 500. */
     @Test
-    void norDoesOneThatAFormerOwnerHasLeft() throws IOException {
-        try (ChunkStorage storage = keepingTheFirst(fileStorage(), new ArrayList<>());
+    void continuesDeletingAfterUndeletableOrphan() throws IOException {
+        try (ChunkStorage storage = withUndeletableChunk(fileStorage(), new ArrayList<>());
                 TieredPartition partition = new TieredPartition(storage)) {
             partition.open("a/b/0");
             partition.append("a/b/0", 100_000);
-            partition.untilFlushed();
+            partition.awaitFlushed();
             Path chunks = chunkDirectory();
             for (int number = 1_000; number <= 1_500; number++) {
                 Files.createFile(chunks.resolve(number + "-0"));
             }
             partition.crash();
-            partition.until("only the live chunk and the undeletable orphan remain", () -> count(chunks) == 2);
+            partition.runUntil("only the live chunk and the undeletable orphan remain", () -> count(chunks) == 2);
         }
     }
 
@@ -492,15 +493,16 @@ class TieredPartitionTest {
         return Objects.requireNonNull(chunks.toFile().list()).length;
     }
 
-    /** Wraps a storage so that the first chunk passed to delete can never be deleted. Adds its name to {@code kept}. */
-    private static ChunkStorage keepingTheFirst(ChunkStorage storage, List<Object> kept) {
+    /** Wraps a storage so that the first chunk passed to delete can never be deleted. Adds its name to {@code undeletable}. */
+    private static ChunkStorage withUndeletableChunk(ChunkStorage storage, List<Object> undeletable) {
         return (ChunkStorage) Proxy.newProxyInstance(
                 ChunkStorage.class.getClassLoader(), new Class<?>[] {ChunkStorage.class}, (self, method, arguments) -> {
-                    if (!method.getName().equals("delete") || !(kept.isEmpty() || kept.contains(arguments[0]))) {
+                    if (!method.getName().equals("delete")
+                            || !(undeletable.isEmpty() || undeletable.contains(arguments[0]))) {
                         return method.invoke(storage, arguments);
                     }
-                    kept.add(arguments[0]);
-                    refuse(arguments[1], arguments[2]);
+                    undeletable.add(arguments[0]);
+                    injectFailure(arguments[1], arguments[2]);
                     return null;
                 });
     }

@@ -22,7 +22,7 @@ class CommittedNumbersTest {
     }
 
     @Test
-    void inAnyOrderTheyBecomeOneRange() {
+    void coalescesConsecutiveNumbersAddedInAnyOrder() {
         List<Long> numbers = new ArrayList<>();
         for (long i = 100; i < 160; i++) {
             numbers.add(i);
@@ -41,7 +41,7 @@ class CommittedNumbersTest {
     }
 
     @Test
-    void theLargestAndTheSmallestNumberAreNoNeighbours() {
+    void doesNotWrapAroundAtLongBounds() {
         SortedMap<Long, Long> ranges = of(Long.MAX_VALUE, Long.MIN_VALUE, Long.MAX_VALUE - 1);
         assertThat(ranges).hasSize(2);
         assertThat(CommittedNumbers.contains(ranges, 0)).isFalse();
@@ -49,7 +49,7 @@ class CommittedNumbersTest {
     }
 
     @Test
-    void ofTooManyGapsTheLowestIsClosed() {
+    void closesLowestGapWhenRangeLimitIsExceeded() {
         SortedMap<Long, Long> ranges = new TreeMap<>();
         for (long i = 0; i <= CommittedNumbers.MAX_RANGES; i++) {
             ranges = CommittedNumbers.with(ranges, 10 * i);

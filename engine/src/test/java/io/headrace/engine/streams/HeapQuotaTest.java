@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
-import static io.headrace.engine.streams.Commands.S;
-import static io.headrace.engine.streams.Commands.createStream;
-import static io.headrace.engine.streams.Commands.fixed;
+import static io.headrace.engine.streams.StreamsFixtures.S;
+import static io.headrace.engine.streams.StreamsFixtures.createStream;
+import static io.headrace.engine.streams.StreamsFixtures.fixed;
 import static io.headrace.engine.streams.epochs.EpochExamples.cut;
 import static io.headrace.engine.streams.epochs.EpochExamples.id;
 import static io.headrace.engine.streams.epochs.EpochExamples.ranges;
@@ -41,17 +41,17 @@ class HeapQuotaTest {
     private static final UUID GROUP = new UUID(4, 4);
 
     /** Creates a partition with capacity for about twenty streams, containing one stream, reader group and table. */
-    private static Rig rig() {
-        Rig rig = new Rig(0, StreamsOptions.of(0, 1).withHeapBytes(80_000));
-        rig.ask(new StreamCommand.CreateScope("s"));
-        assertThat(rig.ask(createStream(S, 1))).isEqualTo(CreateStreamStatus.SUCCESS);
-        assertThat(rig.ask(createGroup("g"))).isInstanceOf(ReaderGroupCreated.class);
-        rig.ask(createTable("t"));
+    private static StreamsHarness rig() {
+        StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withHeapBytes(80_000));
+        rig.execute(new StreamCommand.CreateScope("s"));
+        assertThat(rig.execute(createStream(S, 1))).isEqualTo(CreateStreamStatus.SUCCESS);
+        assertThat(rig.execute(createGroup("g"))).isInstanceOf(ReaderGroupCreated.class);
+        rig.execute(createTable("t"));
         return rig;
     }
 
     private static StreamCommand createGroup(String name) {
-        return new StreamCommand.CreateReaderGroup("s", name, ReaderGroupConfiguration.over(GROUP, 2, S));
+        return new StreamCommand.CreateReaderGroup("s", name, ReaderGroupConfiguration.forStreams(GROUP, 2, S));
     }
 
     private static StreamCommand createTable(String name) {
@@ -63,18 +63,18 @@ class HeapQuotaTest {
     }
 
     /** Creates streams until one is rejected, and returns the number created. */
-    private static int fill(Rig rig) {
+    private static int fillWithStreams(StreamsHarness rig) {
         int streams = 0;
-        while (rig.ask(createStream(stream(streams), 1)) == CreateStreamStatus.SUCCESS) {
+        while (rig.execute(createStream(stream(streams), 1)) == CreateStreamStatus.SUCCESS) {
             streams++;
         }
         return streams;
     }
 
     /** Creates transactions until one is rejected, and returns the last one created. */
-    private static UUID fillUp(Rig rig) {
+    private static UUID fillWithTransactions(StreamsHarness rig) {
         UUID last = GROUP;
-        while (rig.ask(new StreamCommand.CreateTransaction(S, 600_000)) instanceof TransactionCreated begun) {
+        while (rig.execute(new StreamCommand.CreateTransaction(S, 600_000)) instanceof TransactionCreated begun) {
             last = begun.transaction();
         }
         return last;
@@ -84,48 +84,49 @@ class HeapQuotaTest {
         return new StreamCommand.UpdateStream(stream, fixed(segments).withTags(new TreeSet<>(List.of(tags))));
     }
 
-    private static void assertRefused(Rig rig, StreamCommand... commands) {
+    private static void assertRejected(StreamsHarness rig, StreamCommand... commands) {
         for (StreamCommand command : commands) {
-            assertThat(rig.ask(command)).as("%s", command).isInstanceOfSatisfying(Failed.class, refusal -> assertThat(
-                            refusal.code())
-                    .isEqualTo(Code.RESOURCE_EXHAUSTED));
+            assertThat(rig.execute(command))
+                    .as("%s", command)
+                    .isInstanceOfSatisfying(
+                            Failed.class, failure -> assertThat(failure.code()).isEqualTo(Code.RESOURCE_EXHAUSTED));
         }
     }
 
     @Test
-    void nothingNewIsMadeBeforeAllIsTaken() {
-        Rig rig = rig();
-        assertThat(fill(rig)).isBetween(5, 50);
-        assertThat(rig.machine.heapTaken()).isBetween(0.8, 0.9);
-        assertRefused(
+    void rejectsNewResourcesAtCreationLimit() {
+        StreamsHarness rig = rig();
+        assertThat(fillWithStreams(rig)).isBetween(5, 50);
+        assertThat(rig.machine.heapUsage()).isBetween(0.8, 0.9);
+        assertRejected(
                 rig,
                 new StreamCommand.CreateScope("s2"),
                 createStream(stream(99), 1),
                 createGroup("g2"),
                 createTable("t2"));
 
-        assertThat(rig.ask(new StreamCommand.CreateScope("s"))).isEqualTo(CreateScopeStatus.SCOPE_EXISTS);
-        assertThat(rig.ask(createStream(S, 1))).isEqualTo(CreateStreamStatus.STREAM_EXISTS);
-        assertThat(rig.ask(createGroup("g"))).isInstanceOf(ReaderGroupCreated.class);
-        assertThat(rig.ask(createTable("t"))).isEqualTo(StreamReply.CreateTableStatus.TABLE_EXISTS);
-        assertThat(rig.ask(new StreamCommand.CreateTransaction(S, 10_000))).isInstanceOf(TransactionCreated.class);
-        assertThat(rig.ask(new StreamCommand.Scale(S, Set.of(0L), ranges(0, 0.5, 0.5, 1))))
+        assertThat(rig.execute(new StreamCommand.CreateScope("s"))).isEqualTo(CreateScopeStatus.SCOPE_EXISTS);
+        assertThat(rig.execute(createStream(S, 1))).isEqualTo(CreateStreamStatus.STREAM_EXISTS);
+        assertThat(rig.execute(createGroup("g"))).isInstanceOf(ReaderGroupCreated.class);
+        assertThat(rig.execute(createTable("t"))).isEqualTo(StreamReply.CreateTableStatus.TABLE_EXISTS);
+        assertThat(rig.execute(new StreamCommand.CreateTransaction(S, 10_000))).isInstanceOf(TransactionCreated.class);
+        assertThat(rig.execute(new StreamCommand.Scale(S, Set.of(0L), ranges(0, 0.5, 0.5, 1))))
                 .isInstanceOf(ScaleStarted.class);
-        assertThat(rig.ask(update(stream(0), 1, "tag"))).isEqualTo(UpdateStreamStatus.SUCCESS);
+        assertThat(rig.execute(update(stream(0), 1, "tag"))).isEqualTo(UpdateStreamStatus.SUCCESS);
     }
 
     @Test
-    void whatIsThereGrowsUntilAllIsTaken() {
-        Rig rig = rig();
-        rig.ask(new StreamCommand.Scale(S, Set.of(0L), ranges(0, 0.5, 0.5, 1)));
-        rig.settle();
-        fill(rig);
-        rig.ask(update(stream(0), 1, "one", "two"));
-        rig.ask(new StreamCommand.NoteTimestamp(S, "w", 1, cut(0, 1)));
-        UUID transaction = fillUp(rig);
-        assertThat(rig.machine.heapTaken()).isBetween(1.0, 1.1);
-        ReaderGroupConfiguration more = ReaderGroupConfiguration.over(GROUP, 2, S, stream(0), stream(1));
-        assertRefused(
+    void rejectsGrowthWhenQuotaIsExhausted() {
+        StreamsHarness rig = rig();
+        rig.execute(new StreamCommand.Scale(S, Set.of(0L), ranges(0, 0.5, 0.5, 1)));
+        rig.runUntilIdle();
+        fillWithStreams(rig);
+        rig.execute(update(stream(0), 1, "one", "two"));
+        rig.execute(new StreamCommand.NoteTimestamp(S, "w", 1, cut(0, 1)));
+        UUID transaction = fillWithTransactions(rig);
+        assertThat(rig.machine.heapUsage()).isBetween(1.0, 1.1);
+        ReaderGroupConfiguration more = ReaderGroupConfiguration.forStreams(GROUP, 2, S, stream(0), stream(1));
+        assertRejected(
                 rig,
                 new StreamCommand.Scale(S, Set.of(id(1, 1)), ranges(0, 0.25, 0.25, 0.5)),
                 update(stream(0), 1, "one", "two", "three"),
@@ -134,43 +135,44 @@ class HeapQuotaTest {
                 new StreamCommand.UpdateReaderGroup("s", "g", more),
                 new StreamCommand.UpdateSubscriberCut(S, "s/g", GROUP, 0, cut(id(1, 1), 0, id(2, 1), 0)));
 
-        assertThat(rig.ask(new StreamCommand.NoteTimestamp(S, "w", 2, cut(0, 2))))
+        assertThat(rig.execute(new StreamCommand.NoteTimestamp(S, "w", 2, cut(0, 2))))
                 .isEqualTo(NoteTimestampStatus.SUCCESS);
-        assertThat(rig.ask(new StreamCommand.UpdateReaderGroup("s", "g", ReaderGroupConfiguration.over(GROUP, 0, S))))
+        assertThat(rig.execute(new StreamCommand.UpdateReaderGroup(
+                        "s", "g", ReaderGroupConfiguration.forStreams(GROUP, 0, S))))
                 .isInstanceOf(ReaderGroupUpdated.class);
-        assertThat(rig.ask(new StreamCommand.PingTransaction(S, transaction, 10_000)))
+        assertThat(rig.execute(new StreamCommand.PingTransaction(S, transaction, 10_000)))
                 .isEqualTo(PingStatus.OK);
-        assertThat(rig.ask(new StreamCommand.CommitTransaction(S, transaction, "", Long.MIN_VALUE)))
+        assertThat(rig.execute(new StreamCommand.CommitTransaction(S, transaction, "", Long.MIN_VALUE)))
                 .isEqualTo(TransactionStatus.SUCCESS);
-        assertThat(rig.ask(update(stream(0), 1, "one"))).isEqualTo(UpdateStreamStatus.SUCCESS);
-        assertThat(rig.ask(new StreamCommand.CheckStreamExists(S))).isEqualTo(new Exists(true));
+        assertThat(rig.execute(update(stream(0), 1, "one"))).isEqualTo(UpdateStreamStatus.SUCCESS);
+        assertThat(rig.execute(new StreamCommand.CheckStreamExists(S))).isEqualTo(new Exists(true));
     }
 
     @Test
-    void whatIsDeletedMakesRoomAtOnce() {
-        Rig rig = rig();
-        int streams = fill(rig);
-        fillUp(rig);
+    void freesQuotaImmediatelyOnDeletion() {
+        StreamsHarness rig = rig();
+        int streams = fillWithStreams(rig);
+        fillWithTransactions(rig);
         rig.crash();
-        assertRefused(rig, createStream(stream(streams), 1));
-        assertThat(rig.ask(new StreamCommand.SealStream(S))).isEqualTo(UpdateStreamStatus.SUCCESS);
+        assertRejected(rig, createStream(stream(streams), 1));
+        assertThat(rig.execute(new StreamCommand.SealStream(S))).isEqualTo(UpdateStreamStatus.SUCCESS);
         for (int i = 0; i < 2; i++) {
-            assertThat(rig.ask(new StreamCommand.SealStream(stream(i)))).isEqualTo(UpdateStreamStatus.SUCCESS);
-            assertThat(rig.ask(new StreamCommand.DeleteStream(stream(i)))).isEqualTo(DeleteStreamStatus.SUCCESS);
+            assertThat(rig.execute(new StreamCommand.SealStream(stream(i)))).isEqualTo(UpdateStreamStatus.SUCCESS);
+            assertThat(rig.execute(new StreamCommand.DeleteStream(stream(i)))).isEqualTo(DeleteStreamStatus.SUCCESS);
         }
-        assertThat(rig.ask(createStream(stream(streams), 1))).isEqualTo(CreateStreamStatus.SUCCESS);
-        assertThat(rig.ask(new StreamCommand.DeleteScopeRecursive("s"))).isEqualTo(DeleteScopeStatus.SUCCESS);
-        assertThat(rig.machine.heapTaken()).isLessThan(0.05);
+        assertThat(rig.execute(createStream(stream(streams), 1))).isEqualTo(CreateStreamStatus.SUCCESS);
+        assertThat(rig.execute(new StreamCommand.DeleteScopeRecursive("s"))).isEqualTo(DeleteScopeStatus.SUCCESS);
+        assertThat(rig.machine.heapUsage()).isLessThan(0.05);
     }
 
     @Test
-    void workThatWasBegunComesToItsEnd() {
-        Rig rig = new Rig(0, StreamsOptions.of(0, 1).withHeapBytes(1_500));
-        rig.ask(new StreamCommand.CreateScope("s"));
-        assertThat(rig.ask(createGroup("g")))
+    void completesStartedWorkThatExceedsQuota() {
+        StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withHeapBytes(1_500));
+        rig.execute(new StreamCommand.CreateScope("s"));
+        assertThat(rig.execute(createGroup("g")))
                 .isInstanceOfSatisfying(ReaderGroupCreated.class, created -> assertThat(created.status())
                         .isEqualTo(StreamReply.CreateReaderGroupStatus.SUCCESS));
-        assertThat(rig.machine.heapTaken()).isGreaterThan(2);
+        assertThat(rig.machine.heapUsage()).isGreaterThan(2);
         assertThat(rig.rows(Row.WorkRow.class)).isEmpty();
     }
 }

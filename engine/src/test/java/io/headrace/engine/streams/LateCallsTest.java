@@ -1,18 +1,18 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
-import static io.headrace.engine.streams.Commands.S;
-import static io.headrace.engine.streams.Commands.createStream;
-import static io.headrace.engine.streams.Commands.withStream;
+import static io.headrace.engine.streams.StreamsFixtures.S;
+import static io.headrace.engine.streams.StreamsFixtures.createStream;
+import static io.headrace.engine.streams.StreamsFixtures.withStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.calls.CallStamp;
 import io.headrace.engine.calls.CallStamp.Progress;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.streams.api.InternalCommand.AddSubscriber;
-import io.headrace.engine.streams.api.InternalCommand.Called;
 import io.headrace.engine.streams.api.InternalCommand.EnsureStream;
 import io.headrace.engine.streams.api.InternalCommand.RemoveSubscriber;
+import io.headrace.engine.streams.api.InternalCommand.WorkflowCall;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamReply.Outdated;
@@ -28,60 +28,60 @@ class LateCallsTest {
     private static final UUID GROUP = new UUID(4, 4);
 
     @Test
-    void whatWasDeletedIsNotCreatedAgain() {
-        Rig rig = withStream(1);
-        Called create = rig.streamCalls.stream()
+    void ignoresLateCreateAfterDeletion() {
+        StreamsHarness rig = withStream(1);
+        WorkflowCall create = rig.streamCalls.stream()
                 .filter(call -> call.command() instanceof EnsureStream)
                 .findFirst()
                 .orElseThrow();
-        rig.ask(new StreamCommand.SealStream(S));
-        rig.ask(new StreamCommand.DeleteStream(S));
-        assertThat(rig.ask(create)).isEqualTo(Outdated.INSTANCE);
+        rig.execute(new StreamCommand.SealStream(S));
+        rig.execute(new StreamCommand.DeleteStream(S));
+        assertThat(rig.execute(create)).isEqualTo(Outdated.INSTANCE);
         rig.crash();
-        assertThat(rig.ask(create)).isEqualTo(Outdated.INSTANCE);
+        assertThat(rig.execute(create)).isEqualTo(Outdated.INSTANCE);
         assertThat(rig.store.segments).isEmpty();
     }
 
     @Test
-    void whatWasCreatedAgainIsNotDeleted() {
-        Rig rig = withStream(1);
-        rig.ask(new StreamCommand.SealStream(S));
-        rig.ask(new StreamCommand.DeleteStream(S));
-        rig.ask(createStream(S, 1));
-        for (Called late : List.copyOf(rig.streamCalls)) {
-            assertThat(rig.ask(late)).as("%s", late).isEqualTo(Outdated.INSTANCE);
+    void ignoresLateDeleteAfterRecreation() {
+        StreamsHarness rig = withStream(1);
+        rig.execute(new StreamCommand.SealStream(S));
+        rig.execute(new StreamCommand.DeleteStream(S));
+        rig.execute(createStream(S, 1));
+        for (WorkflowCall late : List.copyOf(rig.streamCalls)) {
+            assertThat(rig.execute(late)).as("%s", late).isEqualTo(Outdated.INSTANCE);
         }
         assertThat(rig.store.get("s/_MARKa/1.#epoch.0").sealed).isFalse();
     }
 
     @Test
-    void whatWasCancelledIsNotSubscribedAgain() {
-        Rig rig = withStream(1);
-        Called add = new Called(
+    void ignoresLateSubscribeAfterUnsubscribe() {
+        StreamsHarness rig = withStream(1);
+        WorkflowCall add = new WorkflowCall(
                 new CallStamp(5, 2, 7, new Progress(8, List.of(7L))),
                 new AddSubscriber(S, "s/g", GROUP, 0, StreamCut.UNBOUNDED));
-        Called remove =
-                new Called(new CallStamp(5, 2, 8, new Progress(9, List.of(8L))), new RemoveSubscriber(S, "s/g", GROUP));
-        assertThat(rig.ask(add)).isEqualTo(UpdateSubscriberStatus.SUCCESS);
-        assertThat(rig.ask(remove)).isEqualTo(UpdateSubscriberStatus.SUCCESS);
-        assertThat(rig.ask(add)).isEqualTo(Outdated.INSTANCE);
+        WorkflowCall remove = new WorkflowCall(
+                new CallStamp(5, 2, 8, new Progress(9, List.of(8L))), new RemoveSubscriber(S, "s/g", GROUP));
+        assertThat(rig.execute(add)).isEqualTo(UpdateSubscriberStatus.SUCCESS);
+        assertThat(rig.execute(remove)).isEqualTo(UpdateSubscriberStatus.SUCCESS);
+        assertThat(rig.execute(add)).isEqualTo(Outdated.INSTANCE);
         rig.snapshot();
         rig.crash();
-        assertThat(rig.ask(add)).isEqualTo(Outdated.INSTANCE);
-        assertThat(rig.ask(new StreamCommand.ListSubscribers(S)))
+        assertThat(rig.execute(add)).isEqualTo(Outdated.INSTANCE);
+        assertThat(rig.execute(new StreamCommand.ListSubscribers(S)))
                 .isEqualTo(new Subscribers(SubscribersStatus.SUCCESS, List.of(), List.of()));
     }
 
     @Test
-    void aRepeatKeepsItsNumber() {
-        Rig rig = new Rig();
-        rig.ask(new StreamCommand.CreateScope("s"));
-        rig.silent = true;
+    void reusesCallNumberOnRetry() {
+        StreamsHarness rig = new StreamsHarness();
+        rig.execute(new StreamCommand.CreateScope("s"));
+        rig.dropMessages = true;
         rig.submit(createStream(S, 1));
         rig.step();
         rig.now += 30_000;
         rig.step();
-        List<SegmentCommand.Called> creations = rig.segmentCalls.stream()
+        List<SegmentCommand.WorkflowCall> creations = rig.segmentCalls.stream()
                 .filter(call -> call.segment().startsWith("s/a/"))
                 .toList();
         assertThat(creations).hasSize(2);
@@ -91,12 +91,12 @@ class LateCallsTest {
 
     /** Each call carries the sender's progress, so that an earlier call cannot take effect after it. */
     @Test
-    void laterStepsOutdateEarlierOnes() {
-        Rig rig = withStream(1);
-        rig.ask(new StreamCommand.SealStream(S));
+    void marksCallsOfEarlierStepsOutdated() {
+        StreamsHarness rig = withStream(1);
+        rig.execute(new StreamCommand.SealStream(S));
         rig.crash();
-        rig.ask(new StreamCommand.DeleteStream(S));
-        List<SegmentCommand.Called> calls = rig.segmentCalls.stream()
+        rig.execute(new StreamCommand.DeleteStream(S));
+        List<SegmentCommand.WorkflowCall> calls = rig.segmentCalls.stream()
                 .filter(call -> call.segment().equals("s/a/0.#epoch.0"))
                 .toList();
         assertThat(calls.stream().map(call -> call.command().getClass().getSimpleName()))

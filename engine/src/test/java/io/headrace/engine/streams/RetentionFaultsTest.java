@@ -1,16 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
-import static io.headrace.engine.streams.Commands.S;
-import static io.headrace.engine.streams.Commands.segment;
-import static io.headrace.engine.streams.RetainedStreams.EACH_SECOND;
-import static io.headrace.engine.streams.RetainedStreams.GROUP;
-import static io.headrace.engine.streams.RetainedStreams.append;
-import static io.headrace.engine.streams.RetainedStreams.head;
-import static io.headrace.engine.streams.RetainedStreams.prepare;
-import static io.headrace.engine.streams.RetainedStreams.release;
-import static io.headrace.engine.streams.RetainedStreams.rig;
-import static io.headrace.engine.streams.RetainedStreams.subscribe;
+import static io.headrace.engine.streams.RetentionFixtures.EACH_SECOND;
+import static io.headrace.engine.streams.RetentionFixtures.GROUP;
+import static io.headrace.engine.streams.RetentionFixtures.append;
+import static io.headrace.engine.streams.RetentionFixtures.head;
+import static io.headrace.engine.streams.RetentionFixtures.prepare;
+import static io.headrace.engine.streams.RetentionFixtures.release;
+import static io.headrace.engine.streams.RetentionFixtures.rig;
+import static io.headrace.engine.streams.RetentionFixtures.subscribe;
+import static io.headrace.engine.streams.StreamsFixtures.S;
+import static io.headrace.engine.streams.StreamsFixtures.segment;
 import static io.headrace.engine.streams.epochs.EpochExamples.cut;
 import static io.headrace.engine.streams.epochs.EpochExamples.id;
 import static io.headrace.engine.streams.epochs.EpochExamples.ranges;
@@ -37,19 +37,19 @@ import org.junit.jupiter.api.Test;
 class RetentionFaultsTest {
     /** The head never moves backwards and, without a maximum, never passes a subscriber's reported position. */
     @Test
-    void anythingMayHappen() {
+    void preservesHeadInvariantsUnderRandomOperations() {
         for (int seed = 0; seed < 40; seed++) {
             Random random = new Random(seed);
             boolean bySize = random.nextBoolean();
             RetentionPolicy.Type type = bySize ? RetentionPolicy.Type.SIZE : RetentionPolicy.Type.TIME;
-            Rig rig = rig(1, type, bySize ? random.nextInt(20) : random.nextInt(4_000), Long.MAX_VALUE);
+            StreamsHarness rig = rig(1, type, bySize ? random.nextInt(20) : random.nextInt(4_000), Long.MAX_VALUE);
             List<UUID> groups = List.of(GROUP, new UUID(4, 4));
-            Map<UUID, StreamCut> needed = new HashMap<>();
+            Map<UUID, StreamCut> released = new HashMap<>();
             for (UUID group : groups) {
                 subscribe(rig, "g" + group, group);
                 StreamCut cut = tail(rig);
                 release(rig, "g" + group, group, cut);
-                needed.put(group, cut);
+                released.put(group, cut);
             }
             StreamCut head = head(rig);
             int moved = 0;
@@ -64,34 +64,34 @@ class RetentionFaultsTest {
                     UUID group = groups.get(random.nextInt(2));
                     StreamCut cut = tail(rig);
                     release(rig, "g" + group, group, cut);
-                    needed.put(group, cut);
+                    released.put(group, cut);
                 }
                 if (random.nextInt(10) == 0) {
                     rig.crash();
                 }
-                rig.pass(random.nextInt(1_500));
+                rig.advanceTime(random.nextInt(1_500));
                 EpochGraph graph = new EpochGraph();
                 rig.rows(Row.EpochRow.class).stream()
                         .filter(row -> row.name().equals(S))
                         .forEach(row -> graph.add(row.epoch()));
-                StreamCut now = head(rig);
-                assertThat(StreamCuts.compare(graph, now, head))
-                        .as("seed %d: head %s must not precede %s", seed, now, head)
+                StreamCut newHead = head(rig);
+                assertThat(StreamCuts.compare(graph, newHead, head))
+                        .as("seed %d: head %s must not precede %s", seed, newHead, head)
                         .isEqualTo(StreamCuts.Order.EQUAL_OR_AFTER);
-                needed.forEach((group, cut) ->
-                        assertThat(StreamCuts.compare(graph, cut, now)).isEqualTo(StreamCuts.Order.EQUAL_OR_AFTER));
-                moved += now.equals(head) ? 0 : 1;
-                head = now;
+                released.forEach((group, cut) ->
+                        assertThat(StreamCuts.compare(graph, cut, newHead)).isEqualTo(StreamCuts.Order.EQUAL_OR_AFTER));
+                moved += newHead.equals(head) ? 0 : 1;
+                head = newHead;
             }
             assertThat(moved).as("seed %d", seed).isGreaterThan(2);
         }
     }
 
-    private static List<SegmentRange> current(Rig rig) {
-        return ((StreamReply.Segments) rig.ask(new StreamCommand.GetCurrentSegments(S))).segments();
+    private static List<SegmentRange> current(StreamsHarness rig) {
+        return ((StreamReply.Segments) rig.execute(new StreamCommand.GetCurrentSegments(S))).segments();
     }
 
-    private static StreamCut tail(Rig rig) {
+    private static StreamCut tail(StreamsHarness rig) {
         Map<Long, Long> offsets = new HashMap<>();
         for (SegmentRange segment : current(rig)) {
             offsets.put(segment.id(), (long)
@@ -101,26 +101,26 @@ class RetentionFaultsTest {
     }
 
     /** Splits a segment, or merges it with the next one. */
-    private static void scale(Rig rig, Random random, List<SegmentRange> current) {
+    private static void scale(StreamsHarness rig, Random random, List<SegmentRange> current) {
         int first = random.nextInt(current.size());
         SegmentRange one = current.get(first);
         if (first + 1 < current.size() && random.nextBoolean()) {
             SegmentRange two = current.get(first + 1);
-            rig.ask(new StreamCommand.Scale(S, Set.of(one.id(), two.id()), ranges(one.low(), two.high())));
+            rig.execute(new StreamCommand.Scale(S, Set.of(one.id(), two.id()), ranges(one.low(), two.high())));
         } else {
             double middle = (one.low() + one.high()) / 2;
-            rig.ask(new StreamCommand.Scale(S, Set.of(one.id()), ranges(one.low(), middle, middle, one.high())));
+            rig.execute(new StreamCommand.Scale(S, Set.of(one.id()), ranges(one.low(), middle, middle, one.high())));
         }
-        rig.settle();
+        rig.runUntilIdle();
     }
 
     @Test
-    void crashAtAnyStep() {
+    void recoversFromCrashAtAnyStep() {
         int points = 0;
         for (int crashAt = 1; ; crashAt++) {
-            Rig rig = new Rig(0, EACH_SECOND);
+            StreamsHarness rig = new StreamsHarness(0, EACH_SECOND);
             rig.crashAt = crashAt;
-            story(rig, "crash at step " + crashAt);
+            runScenario(rig, "crash at step " + crashAt);
             if (rig.steps < crashAt) {
                 break;
             }
@@ -130,24 +130,24 @@ class RetentionFaultsTest {
     }
 
     @Test
-    void faultsAndCrashes() {
+    void toleratesRandomFaultsAndCrashes() {
         for (long seed = 1; seed <= 60; seed++) {
-            Rig rig = new Rig(seed, EACH_SECOND);
-            rig.faults = 0.15;
+            StreamsHarness rig = new StreamsHarness(seed, EACH_SECOND);
+            rig.faultRate = 0.15;
             rig.crashChance = seed % 3 == 0 ? 0 : 0.01;
             rig.snapshotEvery = seed % 2 == 0 ? 50 : 0;
-            story(rig, "seed " + seed);
+            runScenario(rig, "seed " + seed);
         }
     }
 
     /** Verifies that, despite faults, the head reaches the expected position and all earlier data is deleted. */
-    private static void story(Rig rig, String name) {
+    private static void runScenario(StreamsHarness rig, String name) {
         prepare(rig, 2, RetentionPolicy.Type.SIZE, 4, 50);
         append(rig, segment(0, 0), 5);
         append(rig, segment(1, 0), 5);
         awaitSample(rig, 10);
-        rig.ask(new StreamCommand.Scale(S, Set.of(0L), ranges(0, 0.25, 0.25, 0.5)));
-        while (rig.ask(new StreamCommand.CheckScale(S, 0)) != StreamReply.CheckScaleStatus.SUCCESS) {
+        rig.execute(new StreamCommand.Scale(S, Set.of(0L), ranges(0, 0.25, 0.25, 0.5)));
+        while (rig.execute(new StreamCommand.CheckScale(S, 0)) != StreamReply.CheckScaleStatus.SUCCESS) {
             rig.step();
         }
         append(rig, segment(2, 1), 3);
@@ -160,26 +160,26 @@ class RetentionFaultsTest {
         assertThat(rig.store.get(segment(2, 1)).startOffset).as(name).isEqualTo(3);
         assertThat(rig.store.get(segment(1, 0)).startOffset).as(name).isEqualTo(5);
 
-        rig.ask(new StreamCommand.CreateReaderGroup("s", "g", ReaderGroupConfiguration.over(GROUP, 1, S)));
-        StreamCut needed = cut(id(2, 1), 3, id(3, 1), 0, id(1, 0), 6);
-        rig.ask(new StreamCommand.UpdateSubscriberCut(S, "s/g", GROUP, 0, needed));
+        rig.execute(new StreamCommand.CreateReaderGroup("s", "g", ReaderGroupConfiguration.forStreams(GROUP, 1, S)));
+        StreamCut released = cut(id(2, 1), 3, id(3, 1), 0, id(1, 0), 6);
+        rig.execute(new StreamCommand.UpdateSubscriberCut(S, "s/g", GROUP, 0, released));
         append(rig, segment(3, 1), 10);
-        await(rig, needed, name);
-        rig.ask(new StreamCommand.SealStream(S));
-        assertThat(rig.ask(new StreamCommand.DeleteStream(S)))
+        await(rig, released, name);
+        rig.execute(new StreamCommand.SealStream(S));
+        assertThat(rig.execute(new StreamCommand.DeleteStream(S)))
                 .as(name)
                 .isIn(StreamReply.DeleteStreamStatus.SUCCESS, StreamReply.DeleteStreamStatus.STREAM_NOT_FOUND);
         assertThat(rig.rows(SampleRow.class)).as(name).isEmpty();
     }
 
-    private static void awaitSample(Rig rig, long size) {
+    private static void awaitSample(StreamsHarness rig, long size) {
         for (int steps = 0; rig.rows(SampleRow.class).stream().noneMatch(s -> s.size() == size); steps++) {
             assertThat(steps).isLessThan(100_000);
             rig.step();
         }
     }
 
-    private static void await(Rig rig, StreamCut head, String name) {
+    private static void await(StreamsHarness rig, StreamCut head, String name) {
         for (int steps = 0;
                 !head(rig).equals(head) || !rig.rows(Row.WorkRow.class).isEmpty();
                 steps++) {

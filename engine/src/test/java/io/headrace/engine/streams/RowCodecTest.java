@@ -35,9 +35,9 @@ class RowCodecTest {
     }
 
     /** Returns a state machine with all sample rows applied. */
-    private static StreamsMachine filled() {
+    private static StreamsMachine populatedMachine() {
         StreamsMachine machine = machine();
-        DurableExamples.rows().forEach(row -> machine.apply(RowCodec.PUT, record(row), 1, 0));
+        RowExamples.rows().forEach(row -> machine.apply(RowCodec.PUT, record(row), 1, 0));
         return machine;
     }
 
@@ -58,15 +58,15 @@ class RowCodecTest {
      * new types, constants appended to an enum, and versioned components appended to a record.
      */
     @Test
-    void theLayoutIsTheKnownOne() throws IOException {
-        try (InputStream known = Objects.requireNonNull(getClass().getResourceAsStream("rows.txt"))) {
-            assertThat(RowCodec.ROWS.layout()).isEqualTo(new String(known.readAllBytes(), StandardCharsets.UTF_8));
+    void matchesRecordedLayout() throws IOException {
+        try (InputStream expected = Objects.requireNonNull(getClass().getResourceAsStream("rows.txt"))) {
+            assertThat(RowCodec.ROWS.layout()).isEqualTo(new String(expected.readAllBytes(), StandardCharsets.UTF_8));
         }
     }
 
     @Test
-    void everyRowAndWorkIsReadAsItWasWritten() {
-        List<Row> rows = DurableExamples.rows();
+    void roundTripsEveryRowAndWorkType() {
+        List<Row> rows = RowExamples.rows();
         for (Row row : rows) {
             ByteBuf bytes = record(row);
             assertThat(RowCodec.read(bytes)).isEqualTo(row);
@@ -81,14 +81,14 @@ class RowCodecTest {
     }
 
     @Test
-    void aRowInBytes() {
+    void encodesRowToExpectedBytes() {
         assertThat(ByteBufUtil.hexDump(record(new ScopeRow("s", new UUID(1, 2), 1000, true))))
                 .isEqualTo("0101" + "0000000173" + "00000000000000010000000000000002" + "00000000000003e8" + "01");
     }
 
     @Test
-    void aSnapshotHasRowsOfEachType() {
-        ByteBuf snapshot = snapshot(filled());
+    void includesEveryRowTypeInSnapshot() {
+        ByteBuf snapshot = snapshot(populatedMachine());
         StreamsMachine restored = machine();
         restored.restore(snapshot.duplicate());
         assertThat(snapshot(restored)).isEqualTo(snapshot);
@@ -101,25 +101,25 @@ class RowCodecTest {
     }
 
     @Test
-    void recordsOfTypeTwoRemoveRows() {
-        StreamsMachine machine = filled();
+    void appliesRemoveRecords() {
+        StreamsMachine machine = populatedMachine();
         int before = snapshot(machine).readableBytes();
-        DurableExamples.rows().stream()
+        RowExamples.rows().stream()
                 .filter(ScopeRow.class::isInstance)
                 .forEach(row -> machine.apply(RowCodec.REMOVE, record(row), 1, 0));
         assertThat(snapshot(machine).readableBytes()).isLessThan(before / 2);
     }
 
     @Test
-    void aSnapshotOfALaterVersionIsRefused() {
-        ByteBuf later = snapshot(filled()).setByte(0, 9);
+    void rejectsNewerSnapshotVersion() {
+        ByteBuf later = snapshot(populatedMachine()).setByte(0, 9);
         assertThatThrownBy(() -> machine().restore(later))
                 .isInstanceOf(LogException.class)
                 .hasMessage("unsupported snapshot version 9, expected 1");
     }
 
     @Test
-    void recordsOfAnotherTypeOrLengthAreRefused() {
+    void rejectsUnknownRecordTypeAndTrailingBytes() {
         ByteBuf row = record(new Row.CounterRow(9));
         assertThatThrownBy(() -> machine().apply(3, row.duplicate(), 1, 0))
                 .isInstanceOf(LogException.class)

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
-import static io.headrace.engine.streams.Commands.S;
+import static io.headrace.engine.streams.StreamsFixtures.S;
 import static io.headrace.engine.streams.epochs.EpochExamples.cut;
 import static io.headrace.engine.streams.epochs.EpochExamples.id;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,7 +10,7 @@ import io.headrace.engine.streams.Row.WriterRow;
 import io.headrace.engine.streams.WatermarkRule.Outcome;
 import io.headrace.engine.streams.epochs.EpochExamples;
 import io.headrace.engine.streams.epochs.EpochGraph;
-import io.headrace.engine.streams.epochs.Histories;
+import io.headrace.engine.streams.epochs.RandomStreamHistory;
 import io.headrace.engine.streams.epochs.StreamCuts;
 import io.headrace.engine.streams.epochs.Watermark;
 import java.util.List;
@@ -29,7 +29,7 @@ class WatermarkRuleTest {
         return new WriterRow(S, name, time, cut(id(0, 0), offset, id(1, 0), offset), true);
     }
 
-    private static WriterRow gone(WriterRow writer) {
+    private static WriterRow removed(WriterRow writer) {
         return new WriterRow(writer.name(), writer.writer(), writer.timestamp(), writer.position(), false);
     }
 
@@ -44,53 +44,53 @@ class WatermarkRuleTest {
     }
 
     @Test
-    void theFirst() {
-        Outcome outcome = decide(null, 0, 0, writer("a", 100, 5), writer("b", 102, 7), gone(writer("c", 101, 1)));
+    void includesAllWritersInFirstWatermark() {
+        Outcome outcome = decide(null, 0, 0, writer("a", 100, 5), writer("b", 102, 7), removed(writer("c", 101, 1)));
         assertThat(outcome.next()).isEqualTo(last(100, 102, 7));
         assertThat(outcome.inactive()).isEmpty();
         assertThat(outcome.waiting()).isEmpty();
     }
 
     @Test
-    void nobodyHasNotedAnything() {
+    void emitsNothingWithoutWriters() {
         assertThat(decide(null, 0, 0).next()).isNull();
         assertThat(decide(last(1, 1, 1), 0, 0).next()).isNull();
     }
 
     @Test
-    void withoutTimeOutNobodyWaits() {
-        WriterRow behind = writer("a", 100, 5);
+    void doesNotWaitWithZeroTimeout() {
+        WriterRow lagging = writer("a", 100, 5);
         WriterRow ahead = writer("b", 102, 7);
-        Outcome outcome = decide(last(100, 102, 7), 0, 0, behind, ahead);
+        Outcome outcome = decide(last(100, 102, 7), 0, 0, lagging, ahead);
         assertThat(outcome.next()).isEqualTo(last(102, 102, 7));
-        assertThat(outcome.inactive()).containsExactly(behind);
+        assertThat(outcome.inactive()).containsExactly(lagging);
     }
 
     @Test
-    void aWriterIsWaitedForUntilItsTimeIsOut() {
-        WriterRow behind = writer("a", 100, 5);
+    void waitsForLaggingWriterUntilTimeout() {
+        WriterRow lagging = writer("a", 100, 5);
         WriterRow ahead = writer("b", 200, 7);
         Watermark last = last(100, 110, 6);
-        assertThat(decide(last, 1_000, 50_000, behind, ahead).next()).isNull();
+        assertThat(decide(last, 1_000, 50_000, lagging, ahead).next()).isNull();
         assertThat(waiting).isEqualTo(Map.of("a", 50_000L));
-        assertThat(decide(last, 1_000, 50_999, behind, ahead).next()).isNull();
+        assertThat(decide(last, 1_000, 50_999, lagging, ahead).next()).isNull();
         assertThat(waiting).isEqualTo(Map.of("a", 50_000L));
-        Outcome outcome = decide(last, 1_000, 51_000, behind, ahead);
+        Outcome outcome = decide(last, 1_000, 51_000, lagging, ahead);
         assertThat(outcome.next()).isEqualTo(last(200, 200, 7));
-        assertThat(outcome.inactive()).containsExactly(behind);
+        assertThat(outcome.inactive()).containsExactly(lagging);
         assertThat(waiting).isEmpty();
     }
 
     @Test
-    void aWriterThatHasGoneIsNotWaitedFor() {
-        WriterRow behind = gone(writer("a", 100, 5));
-        Outcome outcome = decide(last(100, 110, 6), 1_000, 0, behind, writer("b", 200, 7));
+    void doesNotWaitForRemovedWriter() {
+        WriterRow lagging = removed(writer("a", 100, 5));
+        Outcome outcome = decide(last(100, 110, 6), 1_000, 0, lagging, writer("b", 200, 7));
         assertThat(outcome.next()).isEqualTo(last(200, 200, 7));
-        assertThat(outcome.inactive()).containsExactly(behind);
+        assertThat(outcome.inactive()).containsExactly(lagging);
     }
 
     @Test
-    void aWriterThatCatchesUpTakesPart() {
+    void includesWriterThatCatchesUp() {
         Watermark last = last(100, 110, 6);
         decide(last, 1_000, 0, writer("a", 100, 5), writer("b", 200, 7));
         Outcome outcome = decide(last, 1_000, 900, writer("a", 101, 8), writer("b", 200, 7));
@@ -99,14 +99,14 @@ class WatermarkRuleTest {
     }
 
     @Test
-    void whenAllAreBehindNothingIsSaid() {
+    void emitsNothingWhenAllWritersLag() {
         Outcome outcome = decide(last(100, 110, 6), 0, 0, writer("a", 100, 5), writer("b", 99, 7));
         assertThat(outcome.next()).isNull();
         assertThat(outcome.inactive()).hasSize(2);
     }
 
     @Test
-    void thePositionIsNotBehindTheLastOne() {
+    void neverMovesPositionBackwards() {
         Watermark last = new Watermark(1, 1, cut(id(2, 1), 3, id(3, 1), 4, id(1, 0), 9));
         Outcome outcome = decide(last, 0, 0, writer("a", 2, 20));
         assertThat(outcome.next()).isEqualTo(new Watermark(2, 2, cut(id(2, 1), 3, id(3, 1), 4, id(1, 0), 20)));
@@ -116,10 +116,10 @@ class WatermarkRuleTest {
      * Lower bounds increase, positions never move backwards, and every active writer's timestamp is within the bounds.
      */
     @Test
-    void anyWriters() {
+    void preservesInvariantsForRandomWriters() {
         for (int seed = 0; seed < 300; seed++) {
             Random random = new Random(seed);
-            Histories histories = new Histories(seed);
+            RandomStreamHistory histories = new RandomStreamHistory(seed);
             TreeMap<String, WriterRow> writers = new TreeMap<>();
             SortedMap<String, Long> waits = new TreeMap<>();
             Watermark last = null;
@@ -127,9 +127,9 @@ class WatermarkRuleTest {
             for (int step = 0; step < 60; step++) {
                 for (int notes = random.nextInt(4); notes > 0; notes--) {
                     String name = "w" + random.nextInt(4);
-                    WriterRow known = writers.get(name);
-                    long time = step + random.nextInt(20) + (known == null ? 0 : known.timestamp());
-                    writers.put(name, new WriterRow(S, name, time, histories.written(), random.nextInt(5) > 0));
+                    WriterRow previous = writers.get(name);
+                    long time = step + random.nextInt(20) + (previous == null ? 0 : previous.timestamp());
+                    writers.put(name, new WriterRow(S, name, time, histories.writerPosition(), random.nextInt(5) > 0));
                 }
                 Outcome outcome =
                         WatermarkRule.decide(histories.graph(), last, writers.values(), waits, seed % 3 * 2L, step);

@@ -37,7 +37,7 @@ class TableTest {
     private final Table fixedReplayed = new Table(replayed, 2, 3);
 
     @AfterEach
-    void replayGivesTheSameState() {
+    void verifyReplayedState() {
         assertThat(snapshot(replayed)).isEqualTo(snapshot(state));
         assertThat(hashedReplayed.length()).isEqualTo(hashed.length());
         assertThat(hashedReplayed.count()).isEqualTo(hashed.count());
@@ -49,7 +49,7 @@ class TableTest {
         HeapBase rows = new HeapBase();
         state.layers().forEach(rows::write);
         ByteBuf out = Unpooled.buffer();
-        rows.image(out);
+        rows.serialize(out);
         return out;
     }
 
@@ -108,7 +108,7 @@ class TableTest {
     }
 
     @Test
-    void versionsArePositions() {
+    void assignsPositionsAsVersions() {
         assertThat(put(fixed, entry("abc", ANY, "de"), entry("abd", ANY, ""))).isEqualTo(stored(0L, 22L));
         assertThat(get(fixed, "abd")).isEqualTo(entry("abd", 22, ""));
         assertThat(put(fixed, entry("abd", ANY, "x"))).isEqualTo(stored(42L));
@@ -121,9 +121,9 @@ class TableTest {
     }
 
     @Test
-    void conditionsOfPuts() {
+    void checksVersionConditionsOnPut() {
         put(hashed, entry("there", ANY, "old"));
-        TableReply other = new TableReply.OtherVersion();
+        TableReply other = new TableReply.VersionMismatch();
         assertThat(put(hashed, entry("there", ABSENT, "new"))).isEqualTo(other);
         assertThat(put(hashed, entry("there", 1, "new"))).isEqualTo(other);
         assertThat(put(hashed, entry("gone", 0, "new"))).isEqualTo(new TableReply.NoSuchKey());
@@ -134,10 +134,10 @@ class TableTest {
     }
 
     @Test
-    void conditionsOfRemovals() {
+    void checksVersionConditionsOnRemove() {
         put(hashed, entry("there", ANY, "old"));
-        assertThat(remove(hashed, key("there", ABSENT))).isEqualTo(new TableReply.OtherVersion());
-        assertThat(remove(hashed, key("there", 7))).isEqualTo(new TableReply.OtherVersion());
+        assertThat(remove(hashed, key("there", ABSENT))).isEqualTo(new TableReply.VersionMismatch());
+        assertThat(remove(hashed, key("there", 7))).isEqualTo(new TableReply.VersionMismatch());
         assertThat(remove(hashed, key("gone", 0))).isEqualTo(new TableReply.NoSuchKey());
         long before = hashed.length();
         assertThat(remove(hashed, key("gone", ABSENT))).isEqualTo(TableReply.Removed.INSTANCE);
@@ -149,30 +149,31 @@ class TableTest {
     }
 
     @Test
-    void theLengthCanBeACondition() {
+    void checksExpectedTableLength() {
         put(hashed, entry("a", ANY, ""));
         TableEntry entry = entry("b", ANY, "");
-        assertThat(execute(hashed, new TableCommand.Put(List.of(entry), 17))).isEqualTo(new TableReply.OtherLength(18));
+        assertThat(execute(hashed, new TableCommand.Put(List.of(entry), 17)))
+                .isEqualTo(new TableReply.LengthMismatch(18));
         assertThat(execute(hashed, new TableCommand.Put(List.of(entry), 18))).isEqualTo(stored(18L));
         assertThat(execute(hashed, new TableCommand.Remove(List.of(key("a", ANY)), 18)))
-                .isEqualTo(new TableReply.OtherLength(36));
+                .isEqualTo(new TableReply.LengthMismatch(36));
     }
 
     @Test
-    void oneFailureLeavesAllAsItWas() {
+    void leavesTableUnchangedWhenAnyKeyIsRejected() {
         put(fixed, entry("aaa", ANY, "1"), entry("aab", ANY, "2"));
         ByteBuf before = snapshot(state);
         assertThat(put(fixed, entry("aaa", 0, "x"), entry("aac", ABSENT, "x"), entry("aab", 0, "x")))
-                .isEqualTo(new TableReply.OtherVersion());
+                .isEqualTo(new TableReply.VersionMismatch());
         assertThat(put(fixed, entry("aaa", 0, "x"), entry("aac", ABSENT, "x"), entry("toolong", 0, "x")))
                 .isInstanceOf(TableReply.BadArgument.class);
-        assertThat(remove(fixed, key("aaa", ANY), key("aab", 0))).isEqualTo(new TableReply.OtherVersion());
+        assertThat(remove(fixed, key("aaa", ANY), key("aab", 0))).isEqualTo(new TableReply.VersionMismatch());
         assertThat(remove(fixed, key("aaa", ANY), key("aad", 0))).isEqualTo(new TableReply.NoSuchKey());
         assertThat(snapshot(state)).isEqualTo(before);
     }
 
     @Test
-    void ofTheSameKeyTwiceTheLastStays() {
+    void keepsLastValueForDuplicateKey() {
         assertThat(put(hashed, entry("k", ABSENT, "1"), entry("k", ABSENT, "2"), entry("k", ANY, "3")))
                 .isEqualTo(stored(0L, 19L, 38L));
         assertThat(get(hashed, "k")).isEqualTo(entry("k", 38, "3"));
@@ -185,7 +186,7 @@ class TableTest {
 
     @ParameterizedTest
     @CsvSource({"ab", "abcd", "''"})
-    void keysOfFixedLength(String wrong) {
+    void rejectsWrongKeyLength(String wrong) {
         assertThat(put(fixed, entry(wrong, ANY, ""))).isInstanceOf(TableReply.BadArgument.class);
         assertThat(remove(fixed, key(wrong, ANY))).isInstanceOf(TableReply.BadArgument.class);
         assertThat(execute(fixed, new TableCommand.Get(List.of(text("abc"), text(wrong)))))
@@ -193,7 +194,7 @@ class TableTest {
     }
 
     @Test
-    void limits() {
+    void enforcesSizeAndKeyCountLimits() {
         String longest = "k".repeat(Table.MAX_KEY_BYTES);
         assertThat(put(hashed, entry(longest, ANY, ""))).isEqualTo(stored(0L));
         assertThat(put(hashed, entry(longest + "k", ANY, ""))).isInstanceOf(TableReply.BadArgument.class);
@@ -203,15 +204,16 @@ class TableTest {
         assertThat(put(hashed, entry("k", ANY, largest))).isInstanceOf(TableReply.Stored.class);
         assertThat(get(hashed, "k").value()).isEqualTo(text(largest));
         TableEntry many = entry("m", ANY, "");
-        assertThat(execute(hashed, new TableCommand.Put(Collections.nCopies(TableUpdates.MAX_KEYS + 1, many), -1)))
+        assertThat(execute(
+                        hashed, new TableCommand.Put(Collections.nCopies(TableUpdateHandler.MAX_KEYS + 1, many), -1)))
                 .isInstanceOf(TableReply.BadArgument.class);
-        assertThat(execute(hashed, new TableCommand.Put(Collections.nCopies(TableUpdates.MAX_KEYS, many), -1)))
+        assertThat(execute(hashed, new TableCommand.Put(Collections.nCopies(TableUpdateHandler.MAX_KEYS, many), -1)))
                 .isInstanceOf(TableReply.Stored.class);
         assertThat(put(hashed)).isEqualTo(stored());
     }
 
     @Test
-    void aCommandLargerThanAFrameIsSeveralRecords() {
+    void splitsLargeCommandIntoSeveralRecords() {
         String largest = "v".repeat(Table.MAX_ENTRY_BYTES - Table.ENTRY_OVERHEAD - 3);
         TableReply reply = put(
                 fixed,
@@ -243,12 +245,13 @@ class TableTest {
     }
 
     @Test
-    void manyKeysAtATime() {
+    void getsMultipleKeysWithinLimits() {
         put(fixed, entry("aaa", ANY, "1"), entry("aab", ANY, "2"));
         assertThat(execute(fixed, new TableCommand.Get(List.of(text("aab"), text("zzz"), text("aaa"), text("aab")))))
                 .isEqualTo(new TableReply.Entries(List.of(
                         entry("aab", 21, "2"), entry("zzz", ABSENT, ""), entry("aaa", 0, "1"), entry("aab", 21, "2"))));
-        assertThat(execute(fixed, new TableCommand.Get(Collections.nCopies(TableUpdates.MAX_KEYS + 1, text("aaa")))))
+        assertThat(execute(
+                        fixed, new TableCommand.Get(Collections.nCopies(TableUpdateHandler.MAX_KEYS + 1, text("aaa")))))
                 .isInstanceOf(TableReply.BadArgument.class);
         put(fixed, entry("aaa", ANY, "v".repeat(1_040_384)));
         assertThat(execute(fixed, new TableCommand.Get(Collections.nCopies(16, text("aaa")))))
@@ -258,7 +261,7 @@ class TableTest {
     }
 
     @Test
-    void aWalkByBounds() {
+    void scansKeyRange() {
         put(fixed, entry("c\u00ffa", ANY, "5"), entry("aab", ANY, "2"), entry("b\u0000a", ANY, "3"));
         put(fixed, entry("aaa", ANY, "1"), entry("b\u00ffb", ANY, "4"));
         assertThat(keys(page(fixed, NONE, "", "", 9)))
@@ -280,7 +283,7 @@ class TableTest {
     }
 
     @Test
-    void aWalkByTokens() {
+    void paginatesWithContinuationTokens() {
         put(hashed, entry("a", ANY, "1"), entry("b", ANY, "3"), entry("aa", ANY, "2"), entry("c", ANY, "4"));
         TableReply.Page page = page(hashed, NONE, "", "", 2);
         assertThat(keys(page)).containsExactly("a", "aa");
@@ -305,19 +308,19 @@ class TableTest {
                 "\u0002\0\0\0\0\0\0\0\u0001k",
                 "\u0001\0\0\0\0\0\0\0\u0002k"
             })
-    void tokensOfOthers(String token) {
+    void rejectsInvalidContinuationToken(String token) {
         put(hashed, entry("k", ANY, "1"));
         assertThat(execute(hashed, new TableCommand.ReadPage(true, text(token), NONE, NONE, 9)))
                 .isInstanceOf(TableReply.BadArgument.class);
     }
 
     @Test
-    void pagesAreBounded() {
-        for (int i = 0; i < 2 * TableReads.MAX_PAGE_ENTRIES; i++) {
+    void limitsPageSize() {
+        for (int i = 0; i < 2 * TableReadHandler.MAX_PAGE_ENTRIES; i++) {
             put(hashed, entry("k" + i, ANY, ""));
         }
-        assertThat(page(hashed, NONE, "", "", Integer.MAX_VALUE).entries()).hasSize(TableReads.MAX_PAGE_ENTRIES);
-        String half = "v".repeat(TableReads.MAX_PAGE_BYTES / 4);
+        assertThat(page(hashed, NONE, "", "", Integer.MAX_VALUE).entries()).hasSize(TableReadHandler.MAX_PAGE_ENTRIES);
+        String half = "v".repeat(TableReadHandler.MAX_PAGE_BYTES / 4);
         for (int i = 0; i < 9; i++) {
             put(fixed, entry("00" + i, ANY, half));
         }
@@ -328,7 +331,7 @@ class TableTest {
     }
 
     @Test
-    void changes() {
+    void readsChangesInWriteOrder() {
         assertThat(execute(fixed, new TableCommand.ReadChanges(0, 9))).isEqualTo(new TableReply.Unsupported());
         assertThat(execute(hashed, new TableCommand.ReadChanges(0, 9)))
                 .isEqualTo(new TableReply.Changes(List.of(), true, 0));
@@ -346,7 +349,7 @@ class TableTest {
     }
 
     @Test
-    void nothingIsLeftOfATable() {
+    void removesAllRowsOnDrop() {
         put(hashed, entry("a", ANY, "1"));
         put(fixed, entry("abc", ANY, "1"));
         hashed.drop();

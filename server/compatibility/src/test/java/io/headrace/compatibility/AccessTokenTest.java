@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
-import static io.headrace.compatibility.Failures.assertStatus;
+import static io.headrace.compatibility.FailureAssertions.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
@@ -26,9 +26,9 @@ import org.junit.jupiter.api.DisplayName;
 
 @DisplayName("OpenID access tokens")
 class AccessTokenTest {
-    private static final Duration LIFE = Duration.ofMinutes(5);
+    private static final Duration TOKEN_TTL = Duration.ofMinutes(5);
 
-    private static Path folder;
+    private static Path directory;
     private static OpenIdProvider provider;
     private static SecuredServer server;
     private static int number;
@@ -38,9 +38,9 @@ class AccessTokenTest {
     @BeforeAll
     static void start() throws IOException {
         assumeThat(Server.isHeadrace()).isTrue();
-        folder = Directories.temporary("openid");
+        directory = ServerDirectories.createTemporary("openid");
         provider = new OpenIdProvider("first");
-        Path rules = Files.writeString(folder.resolve("rules"), "role=operator:prn::*,READ_UPDATE\n");
+        Path rules = Files.writeString(directory.resolve("rules"), "role=operator:prn::*,READ_UPDATE\n");
         server = new SecuredServer(
                 "openid",
                 "--token-life",
@@ -50,17 +50,17 @@ class AccessTokenTest {
                 "--oidc-audience",
                 OpenIdProvider.AUDIENCE,
                 "--oidc-keys",
-                provider.address(),
+                provider.jwksUrl(),
                 "--oidc-rules",
                 rules.toString());
     }
 
     @AfterAll
-    static void end() {
+    static void stop() {
         if (server != null) {
             server.close();
             provider.close();
-            Directories.remove(folder);
+            ServerDirectories.remove(directory);
         }
     }
 
@@ -72,8 +72,8 @@ class AccessTokenTest {
     private Client client(Supplier<String> token) {
         Client client = new Client(
                 server.process(),
-                named("openid"),
-                server.anonymous()
+                uniqueName("openid"),
+                server.anonymousConfig()
                         .credentials(SecuredServer.credentials("Bearer", token))
                         .build());
         clients.push(client);
@@ -84,54 +84,54 @@ class AccessTokenTest {
         return client(() -> token);
     }
 
-    private static String named(String kind) {
+    private static String uniqueName(String kind) {
         return kind + "-" + ++number;
     }
 
-    private static Map<String, Object> operator() {
-        return OpenIdProvider.claims("anna", "operator", LIFE);
+    private static Map<String, Object> operatorClaims() {
+        return OpenIdProvider.claims("anna", "operator", TOKEN_TTL);
     }
 
-    private static Map<String, Object> with(String claim, Object value) {
-        Map<String, Object> claims = operator();
+    private static Map<String, Object> operatorClaimsWith(String claim, Object value) {
+        Map<String, Object> claims = operatorClaims();
         claims.put(claim, value);
         return claims;
     }
 
     @Case("SEC-19")
-    void aTokenGrantsWhatTheRulesSay() {
-        assertThat(client(provider.sign(operator())).streams().createScope(named("x")))
+    void grantsPermissionsAccordingToRules() {
+        assertThat(client(provider.sign(operatorClaims())).streams().createScope(uniqueName("x")))
                 .isTrue();
-        Client guest = client(provider.sign(OpenIdProvider.claims("guest", "visitor", LIFE)));
-        assertStatus(Status.Code.PERMISSION_DENIED, () -> guest.streams().createScope(named("x")));
-        assertThat(server.process().logged()).contains("token:guest may not call createScope");
+        Client guest = client(provider.sign(OpenIdProvider.claims("guest", "visitor", TOKEN_TTL)));
+        assertStatus(Status.Code.PERMISSION_DENIED, () -> guest.streams().createScope(uniqueName("x")));
+        assertThat(server.process().readLog()).contains("token:guest may not call createScope");
     }
 
     @Case("SEC-20")
-    void tokensOfOthersGrantNothing() {
-        List<String> wrong = new ArrayList<>(List.of(
+    void rejectsInvalidTokens() {
+        List<String> invalidTokens = new ArrayList<>(List.of(
                 provider.sign(OpenIdProvider.claims("anna", "operator", Duration.ofSeconds(-10))),
-                provider.sign(with("iss", "https://id.test/realms/office")),
-                provider.sign(with("aud", "office")),
-                provider.unsigned(operator()),
-                provider.signedWithPublicKey(operator())));
+                provider.sign(operatorClaimsWith("iss", "https://id.test/realms/office")),
+                provider.sign(operatorClaimsWith("aud", "office")),
+                provider.unsigned(operatorClaims()),
+                provider.signedWithPublicKey(operatorClaims())));
         // The server refreshes its key set on an unknown key ID, but rate-limits the refreshes.
         for (String keyId : List.of("first", "second", "third", "fourth", "fifth")) {
             try (OpenIdProvider other = new OpenIdProvider(keyId)) {
-                wrong.add(other.sign(operator()));
+                invalidTokens.add(other.sign(operatorClaims()));
             }
         }
-        for (String token : wrong) {
+        for (String token : invalidTokens) {
             assertStatus(
-                    Status.Code.UNAUTHENTICATED, () -> client(token).streams().createScope(named("x")));
+                    Status.Code.UNAUTHENTICATED, () -> client(token).streams().createScope(uniqueName("x")));
         }
     }
 
     /** Runs for longer than the five seconds of clock skew that the server tolerates. */
     @Case("SEC-21")
-    void tokensThatAreRenewedAreEnough() {
+    void acceptsRenewedShortLivedTokens() {
         Client client = client(() -> provider.sign(OpenIdProvider.claims("anna", "operator", Duration.ofSeconds(1))));
-        client.stream("t", 1);
+        client.createStream("t", 1);
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(8);
         int events = 0;
         while (System.nanoTime() < end) {
@@ -142,12 +142,12 @@ class AccessTokenTest {
 
     /** Clients parse the token's expiration time with the standard Base64 alphabet, although tokens use Base64url. */
     @Case("SEC-47")
-    void clientsCanReadTheTokensOfEverybody() {
+    void issuesParsableTokensForAnyUsername() {
         for (String letter :
                 List.of("a", "?", ">", "~", "\u007f", "\u00ff", "\u6771", "\ud83d\ude00", "\"", "\\", "%")) {
             for (int length = 1; length <= 3; length++) {
                 String name = letter.repeat(length);
-                Client client = client(provider.sign(OpenIdProvider.claims(name, "operator", LIFE)));
+                Client client = client(provider.sign(OpenIdProvider.claims(name, "operator", TOKEN_TTL)));
                 String token = client.controller()
                         .getOrRefreshDelegationTokenFor(
                                 "a.b-" + length, "t.-" + "z".repeat(length), AccessOperation.READ_WRITE)
@@ -161,9 +161,9 @@ class AccessTokenTest {
     }
 
     @Case("SEC-61")
-    void tokensAreNotLogged() {
-        assertThat(client(provider.sign(operator())).streams().createScope(named("x")))
+    void doesNotLogTokens() {
+        assertThat(client(provider.sign(operatorClaims())).streams().createScope(uniqueName("x")))
                 .isTrue();
-        server.assertKeepsSecrets();
+        server.assertNoSecretsLeaked();
     }
 }

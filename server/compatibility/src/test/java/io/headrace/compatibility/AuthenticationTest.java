@@ -19,10 +19,10 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 
 @DisplayName("Authentication")
-class AuthenticationTest extends SecuredCases {
+class AuthenticationTest extends SecuredServerTestBase {
     @Case({"SEC-02", "SEC-12", "SEC-13", "SEC-14", "SEC-15"})
-    void othersAreToldThatTheyAreNotKnown() {
-        assertRefused(server.anonymous().build(), "the client has sent none");
+    void rejectsMissingAndInvalidCredentials() {
+        assertUnauthenticated(server.anonymousConfig().build(), "the client has sent none");
         for (Credentials wrong : List.of(
                 new DefaultCredentials("wrong", SecuredServer.ADMIN),
                 new DefaultCredentials(SecuredServer.ADMIN, "nobody"),
@@ -31,74 +31,76 @@ class AuthenticationTest extends SecuredCases {
                         "Basic", () -> Base64.getEncoder().encodeToString("root".getBytes(StandardCharsets.UTF_8))),
                 SecuredServer.credentials("basic", () -> "cm9vdDpyb290"),
                 SecuredServer.credentials("Foo", () -> "bar"))) {
-            assertRefused(server.anonymous().credentials(wrong).build(), "Authentication failed");
+            assertUnauthenticated(server.anonymousConfig().credentials(wrong).build(), "Authentication failed");
         }
     }
 
-    private static void assertRefused(ClientConfig config, String message) {
+    private static void assertUnauthenticated(ClientConfig config, String message) {
         try (StreamManager streams = StreamManager.create(config)) {
             assertThatThrownBy(() -> streams.createScope("x"))
-                    .isInstanceOfSatisfying(StatusRuntimeException.class, refused -> {
-                        assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
-                        assertThat(String.valueOf(refused.getTrailers())).doesNotContain("authorization");
+                    .isInstanceOfSatisfying(StatusRuntimeException.class, error -> {
+                        assertThat(error.getStatus().getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
+                        assertThat(String.valueOf(error.getTrailers())).doesNotContain("authorization");
                     })
                     .hasMessageContaining(message);
         }
     }
 
     @Case({"SEC-09"})
-    void passwordsHaveAnyLetters() {
-        String user = named("any");
+    void acceptsPasswordWithColonAndNonAsciiCharacters() {
+        String user = uniqueName("any");
         String password = "p:\u00e4\u6771";
-        server.putWithPassword(user, password, "prn::/,READ_UPDATE");
-        assertThat(client(server.anonymous()
+        server.putUserWithPassword(user, password, "prn::/,READ_UPDATE");
+        assertThat(client(server.anonymousConfig()
                                 .credentials(new DefaultCredentials(password, user))
                                 .build())
                         .streams()
-                        .createScope(named("x")))
+                        .createScope(uniqueName("x")))
                 .isTrue();
     }
 
     @Case({"SEC-42"})
-    void httpAsksToo() {
-        client(SecuredServer.ADMIN).stream("t", 1);
-        String user = named("rest");
-        server.put(user, stream(scope, "t") + ",READ");
-        assertThat(server.get("/v1/scopes/" + scope + "/streams/t", null)).isEqualTo(401);
-        assertThat(server.get("/v1/scopes/" + scope + "/streams/t", "nobody")).isEqualTo(401);
-        assertThat(server.get("/v1/scopes/" + scope + "/streams/t", user)).isEqualTo(200);
-        assertThat(server.get("/v1/scopes/" + scope, user)).isEqualTo(403);
-        assertThat(server.get("/v1/health/liveness", null)).isEqualTo(200);
-        assertThat(server.get("/v1/health/details", user)).isEqualTo(403);
+    void enforcesAccessControlOverHttp() {
+        client(SecuredServer.ADMIN).createStream("t", 1);
+        String user = uniqueName("rest");
+        server.putUser(user, streamResource(scope, "t") + ",READ");
+        assertThat(server.getStatus("/v1/scopes/" + scope + "/streams/t", null)).isEqualTo(401);
+        assertThat(server.getStatus("/v1/scopes/" + scope + "/streams/t", "nobody"))
+                .isEqualTo(401);
+        assertThat(server.getStatus("/v1/scopes/" + scope + "/streams/t", user)).isEqualTo(200);
+        assertThat(server.getStatus("/v1/scopes/" + scope, user)).isEqualTo(403);
+        assertThat(server.getStatus("/v1/health/liveness", null)).isEqualTo(200);
+        assertThat(server.getStatus("/v1/health/details", user)).isEqualTo(403);
     }
 
     @Case("SEC-39")
-    void damagedLinesOfAccountsHurtNobodyElse() {
-        String halved = named("halved");
-        String partly = named("partly");
-        server.put(partly, "prn::/ READ", "prn::/,READ_UPDATE");
-        server.putText("");
-        server.putText(halved + ":353030303a00:prn::*,READ");
-        server.putText("nobody");
-        String last = named("last");
-        server.put(last, "prn::/,READ_UPDATE");
-        assertThat(client(last).streams().createScope(named("x"))).isTrue();
-        assertThat(client(partly).streams().createScope(named("x"))).isTrue();
-        assertThat(server.process().logged())
-                .contains(halved + " cannot log in", "prn::/ READ", "there is no account in it");
+    void skipsMalformedAccountLines() {
+        String truncatedHashUser = uniqueName("halved");
+        String partlyValidUser = uniqueName("partly");
+        server.putUser(partlyValidUser, "prn::/ READ", "prn::/,READ_UPDATE");
+        server.putRawLine("");
+        server.putRawLine(truncatedHashUser + ":353030303a00:prn::*,READ");
+        server.putRawLine("nobody");
+        String last = uniqueName("last");
+        server.putUser(last, "prn::/,READ_UPDATE");
+        assertThat(client(last).streams().createScope(uniqueName("x"))).isTrue();
+        assertThat(client(partlyValidUser).streams().createScope(uniqueName("x")))
+                .isTrue();
+        assertThat(server.process().readLog())
+                .contains(truncatedHashUser + " cannot log in", "prn::/ READ", "there is no account in it");
     }
 
     /** Uses child processes because system properties and environment variables affect every client in a JVM. */
     @Case({"SEC-10", "SEC-11"})
-    void credentialsComeFromTheSurroundings() throws Exception {
+    void loadsCredentialsFromSystemProperties() throws Exception {
         String admin = Base64.getEncoder().encodeToString("root:root".getBytes(StandardCharsets.UTF_8));
         List<String> both = List.of("-Dpravega.client.auth.method=Basic", "-Dpravega.client.auth.token=" + admin);
-        assertThat(createScopeElsewhere(both)).contains("created true");
+        assertThat(createScopeInChildProcess(both)).contains("created true");
         List<String> absent = List.of("-Dpravega.client.auth.method=Nobody", "-Dpravega.client.auth.loadDynamic=true");
-        assertThat(createScopeElsewhere(absent)).contains("rejected UNAUTHENTICATED");
+        assertThat(createScopeInChildProcess(absent)).contains("rejected UNAUTHENTICATED");
     }
 
-    private String createScopeElsewhere(List<String> properties) throws IOException, InterruptedException {
+    private String createScopeInChildProcess(List<String> properties) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
@@ -106,10 +108,10 @@ class AuthenticationTest extends SecuredCases {
                 System.getProperty("java.class.path")));
         command.addAll(properties);
         command.addAll(List.of(
-                ScopeProgram.class.getName(),
+                CreateScopeMain.class.getName(),
                 server.process().controller().toString(),
-                server.process().trust(),
-                named("x")));
+                server.process().trustedCertificate(),
+                uniqueName("x")));
         ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD);
         // Put an unknown user in the environment to verify that system properties take precedence.
         if (properties.get(0).endsWith("=Basic")) {

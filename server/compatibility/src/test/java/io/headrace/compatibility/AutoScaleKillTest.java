@@ -23,14 +23,14 @@ import org.junit.jupiter.api.Timeout;
 /** Runs against a server whose auto-scaling clock is accelerated 120 times. */
 @DisplayName("Auto-scaling across server crashes")
 class AutoScaleKillTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int PLAIN_KEYS = 14;
     private static final int TRANSACTION_KEYS = 2;
     private static final int EVENTS = 5;
 
     @Case(value = "AUT-08", durable = true)
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
-    void killedWhileLoadScales() throws Exception {
+    void preservesEventsWhenKilledDuringAutoScaling() throws Exception {
         try (HeadraceProcess server = Server.startHeadrace("auto-scale-kill", "--scaling-pace", "120");
                 Client client = new Client(server)) {
             client.createScope();
@@ -39,25 +39,25 @@ class AutoScaleKillTest {
                     .build();
             assertThat(client.streams().createStream(client.scope(), "a", growing))
                     .isTrue();
-            client.checkpointedGroup("g", "a");
-            KeyOrder order = new KeyOrder(PLAIN_KEYS + TRANSACTION_KEYS);
+            client.createCheckpointedGroup("g", "a");
+            KeyOrderVerifier order = new KeyOrderVerifier(PLAIN_KEYS + TRANSACTION_KEYS);
             AtomicBoolean allRead = new AtomicBoolean();
             List<Future<?>> reading = new ArrayList<>();
             for (String id : List.of("r1", "r2")) {
                 EventStreamReader<String> reader = client.reader(id, "g");
-                reading.add(client.inBackground(() -> read(reader, order, allRead)));
+                reading.add(client.runAsync(() -> read(reader, order, allRead)));
             }
             AtomicBoolean stop = new AtomicBoolean();
             List<Future<?>> writing = new ArrayList<>();
             KeyWriter plain = new KeyWriter(client.writer("a"), PLAIN_KEYS + TRANSACTION_KEYS);
-            writing.add(client.inBackground(() -> writePlain(plain, stop)));
+            writing.add(client.runAsync(() -> writePlain(plain, stop)));
             List<AtomicLong> committed = new ArrayList<>();
             for (int i = 0; i < TRANSACTION_KEYS; i++) {
                 int key = PLAIN_KEYS + i;
                 AtomicLong count = new AtomicLong();
                 committed.add(count);
                 TransactionalEventStreamWriter<String> writer = client.transactions("a");
-                writing.add(client.inBackground(() -> writeTransactions(writer, key, count, stop)));
+                writing.add(client.runAsync(() -> writeTransactions(writer, key, count, stop)));
             }
 
             awaitSplit(server, client, 0);
@@ -69,14 +69,14 @@ class AutoScaleKillTest {
             }
             stop.set(true);
             for (Future<?> writer : writing) {
-                writer.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                writer.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             }
             long total = plain.acknowledged()
                     + committed.stream().mapToLong(AtomicLong::get).sum();
             awaitRead(order, total, reading);
             allRead.set(true);
             for (Future<?> reader : reading) {
-                reader.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                reader.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             }
             order.assertContains(plain);
             for (int i = 0; i < TRANSACTION_KEYS; i++) {
@@ -87,7 +87,7 @@ class AutoScaleKillTest {
         }
     }
 
-    private static void read(EventStreamReader<String> reader, KeyOrder order, AtomicBoolean stop) {
+    private static void read(EventStreamReader<String> reader, KeyOrderVerifier order, AtomicBoolean stop) {
         while (!stop.get()) {
             try {
                 order.readOnce(reader);
@@ -124,25 +124,26 @@ class AutoScaleKillTest {
         }
     }
 
-    /** Waits for more than {@code known} split decisions, and returns while the last split is in progress. */
-    private static void awaitSplit(HeadraceProcess server, Client client, int known) throws InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        String scaling = server.scaling(client.scope(), "a");
-        while (splits(scaling) <= known) {
+    /** Waits for more than {@code previousSplits} split decisions, and returns while the last split is in progress. */
+    private static void awaitSplit(HeadraceProcess server, Client client, int previousSplits)
+            throws InterruptedException {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        String scaling = server.scalingStatus(client.scope(), "a");
+        while (countSplits(scaling) <= previousSplits) {
             assertThat(System.nanoTime()).as(scaling).isLessThan(deadline);
             TimeUnit.MILLISECONDS.sleep(10);
-            scaling = server.scaling(client.scope(), "a");
+            scaling = server.scalingStatus(client.scope(), "a");
         }
     }
 
     /** Returns the number of split decisions. */
-    private static int splits(String scaling) {
+    private static int countSplits(String scaling) {
         int decisions = scaling.indexOf("\"decisions\"");
         return decisions < 0 ? 0 : scaling.substring(decisions).split("\"split\"", -1).length - 1;
     }
 
-    private static void awaitRead(KeyOrder order, long total, List<Future<?>> reading) throws Exception {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+    private static void awaitRead(KeyOrderVerifier order, long total, List<Future<?>> reading) throws Exception {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (order.count() < total) {
             assertThat(System.nanoTime())
                     .as("%s of %s events", order.count(), total)

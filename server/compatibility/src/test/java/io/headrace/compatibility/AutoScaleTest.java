@@ -42,7 +42,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @DisplayName("Auto-scaling")
 class AutoScaleTest {
     private static final String PACE = "60";
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int KEYS = 16;
 
     private static @Nullable Server server;
@@ -58,7 +58,7 @@ class AutoScaleTest {
     }
 
     @AfterAll
-    static void end() {
+    static void stop() {
         if (server != null) {
             server.close();
         }
@@ -88,22 +88,22 @@ class AutoScaleTest {
         return client.controller().getCurrentSegments(client.scope(), stream).join();
     }
 
-    private int count(String stream) {
+    private int segmentCount(String stream) {
         return segments(stream).getNumberOfSegments();
     }
 
     /** Returns the server's scaling status for the stream. */
-    private String explanation(String stream) {
+    private String scalingStatus(String stream) {
         return server instanceof HeadraceProcess single
-                ? single.scaling(client.scope(), stream)
+                ? single.scalingStatus(client.scope(), stream)
                 : "scaling status is not queried on a cluster";
     }
 
     private void await(String stream, BooleanSupplier condition) throws InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("condition not met within " + PATIENCE + "; " + explanation(stream));
+                throw new AssertionError("condition not met within " + TIMEOUT + "; " + scalingStatus(stream));
             }
             TimeUnit.MILLISECONDS.sleep(50);
         }
@@ -120,7 +120,7 @@ class AutoScaleTest {
         private final Future<?> running;
 
         Load(Step step) {
-            running = client.inBackground(() -> {
+            running = client.runAsync(() -> {
                 for (int i = 0; !stop.get(); i++) {
                     step.run(i);
                 }
@@ -128,55 +128,55 @@ class AutoScaleTest {
         }
 
         /** Stops the workload and propagates any failure. */
-        void end() throws Exception {
+        void stop() throws Exception {
             stop.set(true);
-            running.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            running.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
     }
 
-    private Load writing(String stream) {
+    private Load startWriting(String stream) {
         EventStreamWriter<String> writer = client.writer(stream);
         return new Load(i -> writer.writeEvent("key-" + i % KEYS, "event-" + i).join());
     }
 
     @Case({"AUT-01", "AUT-02"})
     @Execution(ExecutionMode.CONCURRENT)
-    void segmentsComeWithLoadAndGoWithIt() throws Exception {
+    void splitsUnderLoadAndMergesWhenIdle() throws Exception {
         create("a", ScalingPolicy.byEventRate(1, 2, 1));
-        Load load = writing("a");
-        await("a", () -> count("a") >= 2);
-        load.end();
-        assertThat(explanation("a")).contains("\"decision\" : \"split\"");
-        await("a", () -> count("a") == 1);
-        assertThat(explanation("a")).contains("\"decision\" : \"merge\"");
+        Load load = startWriting("a");
+        await("a", () -> segmentCount("a") >= 2);
+        load.stop();
+        assertThat(scalingStatus("a")).contains("\"decision\" : \"split\"");
+        await("a", () -> segmentCount("a") == 1);
+        assertThat(scalingStatus("a")).contains("\"decision\" : \"merge\"");
         client.write("a", "still there");
     }
 
     @Case("AUT-02")
     @Execution(ExecutionMode.CONCURRENT)
-    void theMinimumStays() throws Exception {
+    void keepsMinimumSegmentCount() throws Exception {
         create("a", ScalingPolicy.byDataRate(1_000, 2, 3));
         create("b", ScalingPolicy.byDataRate(1_000, 2, 3));
         assertThat(client.streams()
                         .updateStream(client.scope(), "b", configuration(ScalingPolicy.byDataRate(1_000, 2, 1))))
                 .isTrue();
-        await("b", () -> count("b") == 1);
-        await("a", () -> explanation("a").split("AT_MINIMUM", -1).length > 3);
-        assertThat(count("a")).isEqualTo(3);
+        await("b", () -> segmentCount("b") == 1);
+        await("a", () -> scalingStatus("a").split("AT_MINIMUM", -1).length > 3);
+        assertThat(segmentCount("a")).isEqualTo(3);
     }
 
     @Case("AUT-03")
     @Execution(ExecutionMode.CONCURRENT)
-    void transactionsAreLoad() throws Exception {
+    void splitsUnderTransactionalLoad() throws Exception {
         create("a", ScalingPolicy.byEventRate(1, 2, 1));
         TransactionalEventStreamWriter<String> writer = client.transactions("a");
-        Load load = new Load(i -> transaction(writer, i));
-        await("a", () -> count("a") >= 2);
-        load.end();
-        assertThat(explanation("a")).contains("\"decision\" : \"split\"");
+        Load load = new Load(i -> commitTransaction(writer, i));
+        await("a", () -> segmentCount("a") >= 2);
+        load.stop();
+        assertThat(scalingStatus("a")).contains("\"decision\" : \"split\"");
     }
 
-    private static void transaction(TransactionalEventStreamWriter<String> writer, int number)
+    private static void commitTransaction(TransactionalEventStreamWriter<String> writer, int number)
             throws TxnFailedException {
         Transaction<String> transaction = writer.beginTxn();
         for (int i = 0; i < 50; i++) {
@@ -188,10 +188,10 @@ class AutoScaleTest {
     @Tag(Server.CLUSTER)
     @Case("AUT-04")
     @Execution(ExecutionMode.CONCURRENT)
-    void readersSeeEachEventOnce() throws Exception {
+    void deliversEachEventOnceDuringAutoScaling() throws Exception {
         create("a", ScalingPolicy.byEventRate(1, 3, 1));
-        client.checkpointedGroup("g", "a");
-        KeyOrder order = new KeyOrder(KEYS);
+        client.createCheckpointedGroup("g", "a");
+        KeyOrderVerifier order = new KeyOrderVerifier(KEYS);
         List<Load> reading = new ArrayList<>();
         for (String id : List.of("r1", "r2")) {
             EventStreamReader<String> reader = client.reader(id, "g");
@@ -202,12 +202,12 @@ class AutoScaleTest {
             writer.writeRounds(1);
             writer.flush();
         });
-        await("a", () -> count("a") >= 3);
-        await("a", () -> count("a") >= 5);
-        writing.end();
+        await("a", () -> segmentCount("a") >= 3);
+        await("a", () -> segmentCount("a") >= 5);
+        writing.stop();
         await("a", () -> order.count() >= writer.acknowledged());
         for (Load reader : reading) {
-            reader.end();
+            reader.stop();
         }
         order.assertComplete(writer);
     }
@@ -215,7 +215,7 @@ class AutoScaleTest {
     /** Two cold segments are separated by a hot segment that is too narrow to split. */
     @Case("AUT-07")
     @Execution(ExecutionMode.CONCURRENT)
-    void coldSegmentsThatAreNoNeighbours() throws Exception {
+    void doesNotMergeNonAdjacentColdSegments() throws Exception {
         create("a", ScalingPolicy.byEventRate(1, 2, 1));
         double hash = HashHelper.seededWith("EventRouter").hashToRange("hot");
         // The client treats a range's upper bound as inclusive.
@@ -225,32 +225,32 @@ class AutoScaleTest {
         assertThat(before.getSegmentForKey("hot").getSegmentId()).isEqualTo(SegmentIds.id(2, 1));
         EventStreamWriter<String> writer = client.writer("a");
         Load load = new Load(i -> writer.writeEvent("hot", "event-" + i).join());
-        await("a", () -> explanation("a").split("coldUntil", -1).length > 2);
-        await("a", () -> explanation("a").contains("TOO_NARROW"));
+        await("a", () -> scalingStatus("a").split("coldUntil", -1).length > 2);
+        await("a", () -> scalingStatus("a").contains("TOO_NARROW"));
         assertThat(segments("a").getSegments()).isEqualTo(before.getSegments());
-        load.end();
-        await("a", () -> count("a") == 1);
+        load.stop();
+        await("a", () -> segmentCount("a") == 1);
     }
 
     /** A second stream scales under the same load, which proves that the load and duration were sufficient. */
     @Case("AUT-05")
     @Execution(ExecutionMode.CONCURRENT)
-    void aFixedStreamStaysAsItIs() throws Exception {
+    void doesNotScaleFixedStream() throws Exception {
         create("fixed", ScalingPolicy.fixed(2));
         create("a", ScalingPolicy.byEventRate(1, 2, 2));
         Collection<Segment> before = segments("fixed").getSegments();
-        Load fixed = writing("fixed");
-        Load scaling = writing("a");
-        await("a", () -> count("a") >= 6);
-        fixed.end();
-        scaling.end();
+        Load fixed = startWriting("fixed");
+        Load scaling = startWriting("a");
+        await("a", () -> segmentCount("a") >= 6);
+        fixed.stop();
+        scaling.stop();
         assertThat(segments("fixed").getSegments()).isEqualTo(before);
-        assertThat(explanation("fixed")).contains("FIXED").doesNotContain("NO_REPORT");
+        assertThat(scalingStatus("fixed")).contains("FIXED").doesNotContain("NO_REPORT");
     }
 
     @Case("AUT-06")
     @Execution(ExecutionMode.CONCURRENT)
-    void onlyTheHotSegmentIsSplit() throws Exception {
+    void splitsOnlyHotSegment() throws Exception {
         create("a", ScalingPolicy.byEventRate(10, 2, 4));
         StreamSegments before = segments("a");
         assertThat(before.getNumberOfSegments()).isEqualTo(4);
@@ -260,8 +260,8 @@ class AutoScaleTest {
             String key = i % 1_000 == 0 ? "key-" + i / 1_000 % KEYS : "hot";
             writer.writeEvent(key, "event-" + i).join();
         });
-        await("a", () -> count("a") > 4);
-        load.end();
+        await("a", () -> segmentCount("a") > 4);
+        load.stop();
         List<Segment> left = new ArrayList<>(before.getSegments());
         assertThat(left.remove(hot)).isTrue();
         assertThat(segments("a").getSegments()).containsAll(left).doesNotContain(hot);

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
-import static io.headrace.compatibility.Failures.assertStatus;
+import static io.headrace.compatibility.FailureAssertions.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Tag;
 @DisplayName("Byte streams")
 class ByteStreamTest {
     @Case("BYT-01")
-    void aReaderWaits(Client client) throws Exception {
-        client.stream("a", 1);
+    void blocksReadUntilDataArrives(Client client) throws Exception {
+        client.createStream("a", 1);
         ByteStreamReader reader = reader(client);
-        Future<byte[]> read = client.inBackground(() -> read(reader, 10));
+        Future<byte[]> read = client.runAsync(() -> read(reader, 10));
         assertThatThrownBy(() -> read.get(300, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
         write(client, bytes(10));
         assertThat(read.get(30, TimeUnit.SECONDS)).isEqualTo(bytes(10));
@@ -32,8 +32,8 @@ class ByteStreamTest {
 
     @Tag(Server.CLUSTER)
     @Case("BYT-02")
-    void theEndOfASealedStream(Client client) throws IOException {
-        client.stream("a", 1);
+    void returnsEofAtEndOfSealedStream(Client client) throws IOException {
+        client.createStream("a", 1);
         ByteStreamWriter writer = writer(client);
         writer.write(bytes(10));
         writer.closeAndSeal();
@@ -44,8 +44,8 @@ class ByteStreamTest {
     }
 
     @Case({"BYT-03", "BYT-11"})
-    void truncationMovesTheHead(Client client) throws IOException {
-        client.stream("a", 1);
+    void advancesHeadOnTruncation(Client client) throws IOException {
+        client.createStream("a", 1);
         ByteStreamWriter writer = writer(client);
         writer.write(bytes(100));
         writer.flush();
@@ -60,8 +60,8 @@ class ByteStreamTest {
     }
 
     @Case("BYT-04")
-    void readingBeforeTheHead(Client client) throws IOException {
-        client.stream("a", 1);
+    void failsToReadBeforeHead(Client client) throws IOException {
+        client.createStream("a", 1);
         ByteStreamWriter writer = writer(client);
         writer.write(bytes(10));
         writer.flush();
@@ -74,8 +74,8 @@ class ByteStreamTest {
     }
 
     @Case("BYT-05")
-    void oneWriteOfManyBlocks(Client client) throws IOException {
-        client.stream("a", 1);
+    void writesDataSpanningMultipleBlocks(Client client) throws IOException {
+        client.createStream("a", 1);
         byte[] data = new byte[2 * 8 * 1024 * 1024 + 17];
         new Random(1).nextBytes(data);
         write(client, data);
@@ -83,8 +83,8 @@ class ByteStreamTest {
     }
 
     @Case("BYT-06")
-    void aReadReturnsWhatIsThere(Client client) throws Exception {
-        client.stream("a", 1);
+    void returnsAvailableBytes(Client client) throws Exception {
+        client.createStream("a", 1);
         ByteStreamWriter writer = writer(client);
         for (int i = 0; i < 10; i++) {
             writer.write(bytes(10));
@@ -99,7 +99,7 @@ class ByteStreamTest {
             read += count;
         }
         assertThat(read).isEqualTo(100);
-        Future<Integer> next = client.inBackground(() -> reader.read(buffer));
+        Future<Integer> next = client.runAsync(() -> reader.read(buffer));
         assertThatThrownBy(() -> next.get(300, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
         writer.write(bytes(3));
         writer.flush();
@@ -107,44 +107,44 @@ class ByteStreamTest {
     }
 
     @Case("BYT-07")
-    void aSecondLife(Client client) throws IOException {
-        for (int life = 1; life <= 2; life++) {
-            client.stream("a", 1);
-            write(client, bytes(10 * life));
+    void writesAndReadsRecreatedStream(Client client) throws IOException {
+        for (int generation = 1; generation <= 2; generation++) {
+            client.createStream("a", 1);
+            write(client, bytes(10 * generation));
             ByteStreamReader reader = reader(client);
-            assertThat(reader.fetchTailOffset()).isEqualTo(10L * life);
-            assertThat(read(reader, 10 * life)).isEqualTo(bytes(10 * life));
+            assertThat(reader.fetchTailOffset()).isEqualTo(10L * generation);
+            assertThat(read(reader, 10 * generation)).isEqualTo(bytes(10 * generation));
             assertThat(client.streams().sealStream(client.scope(), "a")).isTrue();
             assertThat(client.streams().deleteStream(client.scope(), "a")).isTrue();
         }
     }
 
     @Case("BYT-08")
-    void oneSegmentOnly(Client client) {
-        client.stream("a", 2);
+    void rejectsMultiSegmentStream(Client client) {
+        client.createStream("a", 2);
         assertThatThrownBy(() -> writer(client)).isInstanceOf(IllegalStateException.class);
     }
 
     @Case("BYT-09")
-    void absentStreams(Client client) {
+    void failsForMissingStream(Client client) {
         client.createScope();
         assertStatus(Status.Code.NOT_FOUND, () -> writer(client));
         assertStatus(Status.Code.NOT_FOUND, () -> reader(client));
     }
 
     @Case("BYT-10")
-    void noWriterOnASealedStream(Client client) {
-        client.stream("a", 1);
+    void rejectsWriterForSealedStream(Client client) {
+        client.createStream("a", 1);
         assertThat(client.streams().sealStream(client.scope(), "a")).isTrue();
         assertThatThrownBy(() -> writer(client)).isInstanceOf(IllegalStateException.class);
     }
 
     private static ByteStreamWriter writer(Client client) {
-        return client.own(client.bytes().createByteStreamWriter("a"));
+        return client.register(client.bytes().createByteStreamWriter("a"));
     }
 
     private static ByteStreamReader reader(Client client) {
-        return client.own(client.bytes().createByteStreamReader("a"));
+        return client.register(client.bytes().createByteStreamReader("a"));
     }
 
     private static void write(Client client, byte[] data) throws IOException {

@@ -19,10 +19,10 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * tests that cover pending cases.
  */
 public final class CaseExtension implements ParameterResolver, AfterEachCallback, ExecutionCondition {
-    static final String NOT_YET_REACHED = "pending: ";
+    static final String PENDING_PREFIX = "pending: ";
 
     private static final Namespace NAMESPACE = Namespace.create(CaseExtension.class);
-    private static final boolean ALL = System.getProperty("compat.all") != null;
+    private static final boolean RUN_PENDING = System.getProperty("compat.all") != null;
 
     @Override
     public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
@@ -34,10 +34,10 @@ public final class CaseExtension implements ParameterResolver, AfterEachCallback
             return ConditionEvaluationResult.disabled("the reference server loses its data on restart");
         }
         Set<String> missing = new TreeSet<>(Arrays.asList(tested.get().value()));
-        missing.retainAll(Cases.notYetReached());
-        return missing.isEmpty() || ALL
+        missing.retainAll(CaseCatalog.pending());
+        return missing.isEmpty() || RUN_PENDING
                 ? ConditionEvaluationResult.enabled("expected to pass")
-                : ConditionEvaluationResult.disabled(NOT_YET_REACHED + String.join(", ", missing));
+                : ConditionEvaluationResult.disabled(PENDING_PREFIX + String.join(", ", missing));
     }
 
     @Override
@@ -49,33 +49,33 @@ public final class CaseExtension implements ParameterResolver, AfterEachCallback
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         if (parameter.getParameter().getType() == Server.class) {
-            return own(context).server(context.getRequiredTestMethod().getName());
+            return resources(context).server(context.getRequiredTestMethod().getName());
         }
-        return own(context).client(shared(context));
+        return resources(context).client(sharedServer(context));
     }
 
     @Override
     public void afterEach(ExtensionContext context) {
-        own(context).close();
+        resources(context).close();
     }
 
     /** Returns the shared server. Replaces it after a crash so that one test cannot fail all later ones. */
-    private static Server shared(ExtensionContext context) {
+    private static Server sharedServer(ExtensionContext context) {
         Store store = context.getRoot().getStore(NAMESPACE);
-        Shared shared = store.getOrComputeIfAbsent(Shared.class);
+        SharedServer shared = store.getOrComputeIfAbsent(SharedServer.class);
         return shared.server();
     }
 
-    private static Own own(ExtensionContext context) {
-        return context.getStore(NAMESPACE).getOrComputeIfAbsent(Own.class);
+    private static TestResources resources(ExtensionContext context) {
+        return context.getStore(NAMESPACE).getOrComputeIfAbsent(TestResources.class);
     }
 
     /** Holds the shared server for the whole test run. JUnit closes it with the root store. */
-    static final class Shared implements AutoCloseable {
+    static final class SharedServer implements AutoCloseable {
         private Server server = Server.start("shared");
 
         synchronized Server server() {
-            if (!server.alive()) {
+            if (!server.isAlive()) {
                 server.close();
                 server = Server.start("shared-after-crash");
             }
@@ -89,12 +89,12 @@ public final class CaseExtension implements ParameterResolver, AfterEachCallback
     }
 
     /** The resources opened for one test. */
-    static final class Own implements AutoCloseable {
+    static final class TestResources implements AutoCloseable {
         private Optional<Client> client = Optional.empty();
         private Optional<Server> server = Optional.empty();
 
-        Client client(Server on) {
-            Client created = new Client(on);
+        Client client(Server target) {
+            Client created = new Client(target);
             client = Optional.of(created);
             return created;
         }

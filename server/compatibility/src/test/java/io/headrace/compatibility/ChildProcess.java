@@ -21,24 +21,24 @@ import java.util.function.Predicate;
 /** A child process that signals readiness with a line on standard output. It is killed when this JVM exits. */
 final class ChildProcess {
     /** Startup performs many syncs, and each can take seconds while the disk flushes data written before a kill. */
-    private static final Duration READY = Duration.ofMinutes(5);
+    private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(5);
     /** Number of log lines included in a startup error, enough for a thread dump. */
-    private static final int TOLD_LINES = 600;
+    private static final int LOG_TAIL_LINES = 600;
 
-    private static final Duration DUMP = Duration.ofSeconds(2);
+    private static final Duration THREAD_DUMP_WAIT = Duration.ofSeconds(2);
 
     private final Process process;
     private final Thread hook;
     private final Path log;
     /** The log offset of this process's output. Earlier bytes are from previous runs. */
-    private final int logBegin;
+    private final int logStartOffset;
 
     private final CompletableFuture<String> readyLine = new CompletableFuture<>();
 
-    private ChildProcess(Process process, Path log, int logBegin) {
+    private ChildProcess(Process process, Path log, int logStartOffset) {
         this.process = process;
         this.log = log;
-        this.logBegin = logBegin;
+        this.logStartOffset = logStartOffset;
         this.hook = new Thread(this::destroy, "shutdown-" + log.getFileName());
         Runtime.getRuntime().addShutdownHook(hook);
     }
@@ -53,12 +53,12 @@ final class ChildProcess {
         try {
             Files.createDirectories(directory);
             Files.createDirectories(log.toAbsolutePath().getParent());
-            int logBegin = Files.exists(log) ? (int) Files.size(log) : 0;
+            int logStartOffset = Files.exists(log) ? (int) Files.size(log) : 0;
             Process process = new ProcessBuilder(command)
                     .directory(directory.toFile())
                     .redirectError(Redirect.appendTo(log.toFile()))
                     .start();
-            ChildProcess child = new ChildProcess(process, log, logBegin);
+            ChildProcess child = new ChildProcess(process, log, logStartOffset);
             Thread reader = new Thread(() -> child.copyOutput(ready), "output-" + log.getFileName());
             reader.setDaemon(true);
             reader.start();
@@ -71,59 +71,59 @@ final class ChildProcess {
     /** Waits for the readiness line and returns it. */
     String awaitReady() {
         try {
-            return readyLine.get(READY.toSeconds(), TimeUnit.SECONDS);
+            return readyLine.get(STARTUP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             kill();
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted while waiting for the server to start", e);
         } catch (TimeoutException e) {
-            throw failed("server did not become ready within " + READY.toMinutes() + " min", e);
+            throw startupFailure("server did not become ready within " + STARTUP_TIMEOUT.toMinutes() + " min", e);
         } catch (ExecutionException e) {
-            throw failed("server exited during startup", e);
+            throw startupFailure("server exited during startup", e);
         }
     }
 
     /** Triggers a thread dump if the process is alive, kills it, and returns an exception with the log tail. */
-    private IllegalStateException failed(String what, Exception cause) {
-        List<String> said = said();
-        String last = said.get(said.size() - 1);
+    private IllegalStateException startupFailure(String message, Exception cause) {
+        List<String> tail = logTail();
+        String last = tail.get(tail.size() - 1);
         if (process.isAlive()) {
             signal("QUIT");
             // There is no signal that the dump is complete, so wait a fixed time.
             process.onExit()
-                    .completeOnTimeout(process, DUMP.toSeconds(), TimeUnit.SECONDS)
+                    .completeOnTimeout(process, THREAD_DUMP_WAIT.toSeconds(), TimeUnit.SECONDS)
                     .join();
         }
         kill();
         return new IllegalStateException(
-                what + ": " + last + "\nLast lines of " + log + ":\n" + String.join("\n", said()), cause);
+                message + ": " + last + "\nLast lines of " + log + ":\n" + String.join("\n", logTail()), cause);
     }
 
     /** Returns the last lines of the process output. */
-    private List<String> said() {
+    private List<String> logTail() {
         try {
             byte[] all = Files.readAllBytes(log);
-            List<String> lines = new String(all, logBegin, all.length - logBegin, StandardCharsets.UTF_8)
+            List<String> lines = new String(all, logStartOffset, all.length - logStartOffset, StandardCharsets.UTF_8)
                     .lines()
                     .toList();
             return lines.isEmpty()
                     ? List.of("(no output)")
-                    : lines.subList(Math.max(0, lines.size() - TOLD_LINES), lines.size());
+                    : lines.subList(Math.max(0, lines.size() - LOG_TAIL_LINES), lines.size());
         } catch (IOException e) {
             return List.of(e.toString());
         }
     }
 
-    boolean alive() {
+    boolean isAlive() {
         return process.isAlive();
     }
 
     /** Sends SIGKILL to the process and its descendants and waits for them to exit. */
     void kill() {
-        List<ProcessHandle> started = process.descendants().toList();
+        List<ProcessHandle> descendants = process.descendants().toList();
         destroy();
         process.onExit().join();
-        started.forEach(each -> each.onExit().join());
+        descendants.forEach(descendant -> descendant.onExit().join());
         Runtime.getRuntime().removeShutdownHook(hook);
     }
 

@@ -64,11 +64,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Client implements AutoCloseable {
     /** Timeout for reading an event that is known to exist. */
-    static final Duration PATIENCE = Duration.ofSeconds(30);
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     static final UTF8StringSerializer STRINGS = new UTF8StringSerializer();
 
-    private static final AtomicInteger NUMBER = new AtomicInteger();
+    private static final AtomicInteger COUNTER = new AtomicInteger();
 
     private final Server server;
     private final String scope;
@@ -83,7 +83,7 @@ final class Client implements AutoCloseable {
     private @Nullable ExecutorService background;
 
     Client(Server server) {
-        this(server, "scope-" + NUMBER.incrementAndGet() + "-" + Long.toString(System.nanoTime(), 36));
+        this(server, "scope-" + COUNTER.incrementAndGet() + "-" + Long.toString(System.nanoTime(), 36));
     }
 
     Client(Server server, String scope) {
@@ -101,13 +101,13 @@ final class Client implements AutoCloseable {
     }
 
     /** Creates a client for the same server with a new scope. It is closed with this client. */
-    Client other() {
-        return own(new Client(server));
+    Client newClientInNewScope() {
+        return register(new Client(server));
     }
 
     /** Creates an independent client for the same server and scope, to simulate another process. */
-    Client twin() {
-        return own(new Client(server, scope));
+    Client newClientInSameScope() {
+        return register(new Client(server, scope));
     }
 
     String scope() {
@@ -129,14 +129,14 @@ final class Client implements AutoCloseable {
 
     synchronized StreamManager streams() {
         if (streams == null) {
-            streams = own(StreamManager.create(config));
+            streams = register(StreamManager.create(config));
         }
         return streams;
     }
 
     synchronized ReaderGroupManager groups() {
         if (groups == null) {
-            groups = own(ReaderGroupManager.withScope(scope, config));
+            groups = register(ReaderGroupManager.withScope(scope, config));
         }
         return groups;
     }
@@ -150,24 +150,24 @@ final class Client implements AutoCloseable {
             ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(8);
             scheduler.setRemoveOnCancelPolicy(true);
             scheduler.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-            Controller itsOwn = new ControllerImpl(
+            Controller factoryController = new ControllerImpl(
                     ControllerImplConfig.builder().clientConfig(config).build(), scheduler);
-            events = own(
-                    new ClientFactoryImpl(scope, itsOwn, config, new SocketConnectionFactoryImpl(config, scheduler)));
+            events = register(new ClientFactoryImpl(
+                    scope, factoryController, config, new SocketConnectionFactoryImpl(config, scheduler)));
         }
         return events;
     }
 
     ByteStreamClientFactory bytes() {
-        return own(ByteStreamClientFactory.withScope(scope, config));
+        return register(ByteStreamClientFactory.withScope(scope, config));
     }
 
     SynchronizerClientFactory synchronizers() {
-        return own(SynchronizerClientFactory.withScope(scope, config));
+        return register(SynchronizerClientFactory.withScope(scope, config));
     }
 
     BatchClientFactory batches() {
-        return own(BatchClientFactory.withScope(scope, config));
+        return register(BatchClientFactory.withScope(scope, config));
     }
 
     /**
@@ -176,7 +176,7 @@ final class Client implements AutoCloseable {
      */
     synchronized Controller controller() {
         if (controller == null) {
-            controller = own(new ControllerImpl(
+            controller = register(new ControllerImpl(
                     ControllerImplConfig.builder()
                             .clientConfig(config)
                             .retryAttempts(10)
@@ -192,7 +192,7 @@ final class Client implements AutoCloseable {
 
     synchronized ConnectionPool pool() {
         if (pool == null) {
-            pool = own(new ConnectionPoolImpl(config, new SocketConnectionFactoryImpl(config)));
+            pool = register(new ConnectionPoolImpl(config, new SocketConnectionFactoryImpl(config)));
         }
         return pool;
     }
@@ -201,7 +201,7 @@ final class Client implements AutoCloseable {
         if (executor == null) {
             ScheduledExecutorService created = Executors.newScheduledThreadPool(4);
             executor = created;
-            own(created::shutdownNow);
+            register(created::shutdownNow);
         }
         return executor;
     }
@@ -215,32 +215,32 @@ final class Client implements AutoCloseable {
      * Runs a task on a dedicated thread, which is interrupted on close. Does not use {@link #executor}, because the
      * Pravega client hangs if those threads are busy.
      */
-    Future<?> inBackground(Task task) {
-        return inBackground(() -> {
+    Future<?> runAsync(Task task) {
+        return runAsync(() -> {
             task.run();
             return null;
         });
     }
 
     /** Runs a task on a dedicated thread and returns its future result. */
-    synchronized <T> Future<T> inBackground(Callable<T> task) {
+    synchronized <T> Future<T> runAsync(Callable<T> task) {
         if (background == null) {
             ExecutorService created = Executors.newCachedThreadPool();
             background = created;
-            own(created::shutdownNow);
+            register(created::shutdownNow);
         }
         return background.submit(task);
     }
 
     /** Registers {@code resource} to be closed after the test. Closing it earlier or twice is harmless. */
-    synchronized <T extends AutoCloseable> T own(T resource) {
+    synchronized <T extends AutoCloseable> T register(T resource) {
         opened.push(resource);
         return resource;
     }
 
     /** Returns a segment metadata client, which can also truncate the segment without involving the controller. */
     SegmentMetadataClient segment(String stream, long id) {
-        return own(new SegmentMetadataClientFactoryImpl(controller(), pool())
+        return register(new SegmentMetadataClientFactoryImpl(controller(), pool())
                 .createSegmentMetadataClient(
                         new Segment(scope, stream, id), DelegationTokenProviderFactory.createWithEmptyToken()));
     }
@@ -253,13 +253,13 @@ final class Client implements AutoCloseable {
     }
 
     /** Creates a stream with a fixed segment count in the test's scope. */
-    String stream(String name, int segments) {
+    String createStream(String name, int segments) {
         createScope();
         assertThat(streams().createStream(scope, name, fixed(segments))).isTrue();
         return name;
     }
 
-    Stream named(String stream) {
+    Stream scopedStream(String stream) {
         return Stream.of(scope, stream);
     }
 
@@ -273,27 +273,27 @@ final class Client implements AutoCloseable {
      * Creates a reader group without bounds or automatic checkpoints. Its readers refresh the group state before each
      * read, so they see a checkpoint immediately.
      */
-    ReaderGroup group(String name, String... streamNames) {
+    ReaderGroup createGroup(String name, String... streamNames) {
         ReaderGroupConfig.ReaderGroupConfigBuilder builder =
                 ReaderGroupConfig.builder().disableAutomaticCheckpoints().groupRefreshTimeMillis(1);
         for (String stream : streamNames) {
-            builder.stream(named(stream));
+            builder.stream(scopedStream(stream));
         }
-        return group(name, builder.build());
+        return createGroup(name, builder.build());
     }
 
     /**
      * Creates an unbounded reader group with frequent checkpoints, so its readers advance to successor segments
      * automatically.
      */
-    ReaderGroup checkpointedGroup(String name, String... streamNames) {
+    ReaderGroup createCheckpointedGroup(String name, String... streamNames) {
         ReaderGroupConfig.ReaderGroupConfigBuilder builder = ReaderGroupConfig.builder()
                 .automaticCheckpointIntervalMillis(500)
                 .groupRefreshTimeMillis(200);
         for (String stream : streamNames) {
-            builder.stream(named(stream));
+            builder.stream(scopedStream(stream));
         }
-        return group(name, builder.build());
+        return createGroup(name, builder.build());
     }
 
     /**
@@ -301,14 +301,14 @@ final class Client implements AutoCloseable {
      * per second, and queued polls run on that executor. With the default single thread, a queued poll deadlocks until
      * it times out.
      */
-    ReaderGroup group(String name, ReaderGroupConfig groupConfig) {
+    ReaderGroup createGroup(String name, ReaderGroupConfig groupConfig) {
         assertThat(groups().createReaderGroup(name, groupConfig)).isTrue();
         ClientFactoryImpl factory = new ClientFactoryImpl(scope, controller(), pool());
-        return own(new ReaderGroupManagerImpl(scope, controller(), factory).getReaderGroup(name));
+        return register(new ReaderGroupManagerImpl(scope, controller(), factory).getReaderGroup(name));
     }
 
     EventStreamReader<String> reader(String id, String group) {
-        return own(
+        return register(
                 events().createReader(id, group, STRINGS, ReaderConfig.builder().build()));
     }
 
@@ -325,14 +325,14 @@ final class Client implements AutoCloseable {
      * stream scales.
      */
     <T> EventStreamWriter<T> writer(String stream, Serializer<T> serializer, EventWriterConfig writerConfig) {
-        return own(new PublishedWriter<>(events().createEventWriter(stream, serializer, writerConfig)));
+        return register(new SafeClosingWriter<>(events().createEventWriter(stream, serializer, writerConfig)));
     }
 
     /**
      * Creates a transactional writer with the minimum lease of 10 seconds. It pings transactions until they complete.
      */
     TransactionalEventStreamWriter<String> transactions(String stream) {
-        return own(events().createTransactionalEventWriter(
+        return register(events().createTransactionalEventWriter(
                         stream,
                         STRINGS,
                         EventWriterConfig.builder()
@@ -350,7 +350,7 @@ final class Client implements AutoCloseable {
     }
 
     /** Returns an event of exactly {@code size} bytes, including its 8-byte header. */
-    static String sized(String prefix, int size) {
+    static String sizedEvent(String prefix, int size) {
         return prefix + "x".repeat(size - 8 - prefix.length());
     }
 
@@ -360,14 +360,14 @@ final class Client implements AutoCloseable {
     }
 
     static EventRead<String> nextRead(EventStreamReader<String> reader) {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() < deadline) {
             EventRead<String> read = reader.readNextEvent(1000);
             if (read.getEvent() != null) {
                 return read;
             }
         }
-        return fail("no event received within " + PATIENCE);
+        return fail("no event received within " + TIMEOUT);
     }
 
     static List<String> next(EventStreamReader<String> reader, int count) {
@@ -379,40 +379,40 @@ final class Client implements AutoCloseable {
     }
 
     /** Asserts that neither an event nor a checkpoint is available. */
-    static void nothing(EventStreamReader<String> reader) {
+    static void assertNothingToRead(EventStreamReader<String> reader) {
         EventRead<String> read = reader.readNextEvent(300);
         assertThat(read.getEvent()).isNull();
         assertThat(read.isCheckpoint()).isFalse();
     }
 
     /** Asserts that no event is available, ignoring an automatic checkpoint. */
-    static void noEvent(EventStreamReader<String> reader) {
+    static void assertNoEvent(EventStreamReader<String> reader) {
         EventRead<String> read = reader.readNextEvent(300);
         assertThat((read.isCheckpoint() ? reader.readNextEvent(300) : read).getEvent())
                 .isNull();
     }
 
     /**
-     * Polls the reader until {@code outcome} completes, asserting that no events arrive. Readers take part in group
+     * Polls the reader until {@code future} completes, asserting that no events arrive. Readers take part in group
      * operations only while polled.
      */
-    static <T> T whileReading(EventStreamReader<String> reader, CompletableFuture<T> outcome) throws Exception {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (!outcome.isDone() && System.nanoTime() < deadline) {
-            nothing(reader);
+    static <T> T pollUntilDone(EventStreamReader<String> reader, CompletableFuture<T> future) throws Exception {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        while (!future.isDone() && System.nanoTime() < deadline) {
+            assertNothingToRead(reader);
         }
-        return outcome.get(0, TimeUnit.SECONDS);
+        return future.get(0, TimeUnit.SECONDS);
     }
 
     /**
      * Returns the remaining events in the reader's segments, which must all be sealed. At the next checkpoint, the
      * reader advances only past segments that it has fully read.
      */
-    static List<String> readToTheEnd(EventStreamReader<String> reader) {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+    static List<String> readToEnd(EventStreamReader<String> reader) {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         List<String> events = new ArrayList<>();
         EventRead<String> read = reader.readNextEvent(100);
-        while (read.getEvent() != null || !hasEnded(read.getPosition())) {
+        while (read.getEvent() != null || !isAtEnd(read.getPosition())) {
             assertThat(System.nanoTime())
                     .as("waiting for the end of all segments, at %s", read.getPosition())
                     .isLessThan(deadline);
@@ -424,7 +424,7 @@ final class Client implements AutoCloseable {
         return events;
     }
 
-    private static boolean hasEnded(Position position) {
+    private static boolean isAtEnd(Position position) {
         Collection<Long> offsets =
                 ((PositionImpl) position).getOwnedSegmentsWithOffsets().values();
         return !offsets.isEmpty() && offsets.stream().allMatch(offset -> offset < 0);
@@ -442,11 +442,11 @@ final class Client implements AutoCloseable {
 
     /** Reads the streams with a new single-reader group, expecting exactly {@code count} events. */
     List<String> readAll(int count, String... streamNames) {
-        String group = "all" + NUMBER.incrementAndGet();
-        group(group, streamNames);
+        String group = "all" + COUNTER.incrementAndGet();
+        createGroup(group, streamNames);
         EventStreamReader<String> reader = reader("r", group);
         List<String> events = next(reader, count);
-        nothing(reader);
+        assertNothingToRead(reader);
         reader.close();
         return events;
     }

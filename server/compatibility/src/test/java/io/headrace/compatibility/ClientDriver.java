@@ -34,7 +34,7 @@ import java.util.UUID;
 final class ClientDriver {
     private static final int RETRIES = 600;
     private static final int BACKOFF_MILLIS = 1_000;
-    private static final long READ_MILLIS = 300_000;
+    private static final long READ_TIMEOUT_MILLIS = 300_000;
 
     private final ClientConfig config;
     private final PrintStream responses;
@@ -83,11 +83,11 @@ final class ClientDriver {
     }
 
     private EventStreamWriter<String> newWriter(Stream stream) {
-        EventWriterConfig patient = EventWriterConfig.builder()
+        EventWriterConfig writerConfig = EventWriterConfig.builder()
                 .retryAttempts(RETRIES)
                 .maxBackoffMillis(BACKOFF_MILLIS)
                 .build();
-        return factory(stream).createEventWriter(stream.getStreamName(), new UTF8StringSerializer(), patient);
+        return factory(stream).createEventWriter(stream.getStreamName(), new UTF8StringSerializer(), writerConfig);
     }
 
     private void read(Stream stream, int count) {
@@ -108,7 +108,7 @@ final class ClientDriver {
             for (int i = 0; i < count; i++) {
                 responses.println("event "
                         + Objects.requireNonNull(
-                                reader.readNextEvent(READ_MILLIS).getEvent(), "no event arrived"));
+                                reader.readNextEvent(READ_TIMEOUT_MILLIS).getEvent(), "no event arrived"));
             }
         }
     }

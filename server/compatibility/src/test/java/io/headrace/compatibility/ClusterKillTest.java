@@ -35,35 +35,35 @@ class ClusterKillTest {
 
     @Test
     @Timeout(value = 6, unit = TimeUnit.MINUTES)
-    void killedNodesAreReplaced() throws Exception {
+    void failsOverWhenNodesAreKilled() throws Exception {
         assumeThat(Server.isHeadrace()).isTrue();
         try (ClusterProcesses cluster = Server.startCluster("cluster");
                 Client client = new Client(cluster)) {
             client.createScope();
-            client.stream("a", 4);
-            client.stream("t", 2);
-            client.checkpointedGroup("g", "a");
+            client.createStream("a", 4);
+            client.createStream("t", 2);
+            client.createCheckpointedGroup("g", "a");
             AtomicBoolean stop = new AtomicBoolean();
             AtomicBoolean allRead = new AtomicBoolean();
-            KeyOrder order = new KeyOrder(KEYS);
+            KeyOrderVerifier order = new KeyOrderVerifier(KEYS);
             List<Future<?>> reading = new ArrayList<>();
             for (String id : List.of("r1", "r2")) {
                 EventStreamReader<String> reader = client.reader(id, "g");
-                reading.add(client.inBackground(() -> read(reader, order, allRead)));
+                reading.add(client.runAsync(() -> read(reader, order, allRead)));
             }
             KeyWriter writer = new KeyWriter(client.writer("a"), KEYS);
-            Future<?> writing = client.inBackground(() -> write(writer, stop));
+            Future<?> writing = client.runAsync(() -> write(writer, stop));
             TransactionalEventStreamWriter<String> transactions = client.transactions("t");
             Set<Integer> committed = new TreeSet<>();
             AtomicLong commits = new AtomicLong();
-            Future<?> committing = client.inBackground(() -> commit(transactions, committed, commits, stop));
+            Future<?> committing = client.runAsync(() -> commit(transactions, committed, commits, stop));
 
-            goOn(writer, writing, commits, committing);
+            awaitProgress(writer, writing, commits, committing);
             for (int node = 0; node < 2; node++) {
                 cluster.kill(node);
-                goOn(writer, writing, commits, committing);
+                awaitProgress(writer, writing, commits, committing);
                 cluster.restart(node);
-                goOn(writer, writing, commits, committing);
+                awaitProgress(writer, writing, commits, committing);
             }
             stop.set(true);
             writing.get(2, TimeUnit.MINUTES);
@@ -79,11 +79,11 @@ class ClusterKillTest {
     }
 
     /** Waits for writes and commits to progress. Each round is flushed, so the acknowledgements cover all segments. */
-    private static void goOn(KeyWriter writer, Future<?> writing, AtomicLong commits, Future<?> committing)
+    private static void awaitProgress(KeyWriter writer, Future<?> writing, AtomicLong commits, Future<?> committing)
             throws Exception {
-        long enough = commits.get() + 3;
+        long targetCommits = commits.get() + 3;
         writer.awaitAcknowledged(writer.acknowledged() + EVENTS, writing);
-        while (commits.get() < enough) {
+        while (commits.get() < targetCommits) {
             assertThat(committing.isDone()).as("transaction task has stopped").isFalse();
             TimeUnit.MILLISECONDS.sleep(10);
         }
@@ -113,7 +113,7 @@ class ClusterKillTest {
         }
     }
 
-    private static void read(EventStreamReader<String> reader, KeyOrder order, AtomicBoolean stop) {
+    private static void read(EventStreamReader<String> reader, KeyOrderVerifier order, AtomicBoolean stop) {
         while (!stop.get()) {
             try {
                 order.readOnce(reader);
@@ -123,7 +123,7 @@ class ClusterKillTest {
         }
     }
 
-    private static void awaitRead(KeyOrder order, KeyWriter writer, List<Future<?>> reading) throws Exception {
+    private static void awaitRead(KeyOrderVerifier order, KeyWriter writer, List<Future<?>> reading) throws Exception {
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
         while (order.count() < writer.acknowledged()) {
             assertThat(System.nanoTime()).as("%s events read", order.count()).isLessThan(deadline);
@@ -138,7 +138,7 @@ class ClusterKillTest {
 
     /** Asserts that every committed transaction is fully readable. The last commit may still be in progress. */
     private static void assertTransactions(Client client, Set<Integer> committed) {
-        client.group("h", "t");
+        client.createGroup("h", "t");
         EventStreamReader<String> reader = client.reader("r3", "h");
         Set<String> parts = new TreeSet<>();
         Set<Integer> numbers = new TreeSet<>();

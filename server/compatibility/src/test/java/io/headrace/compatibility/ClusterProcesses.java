@@ -28,7 +28,7 @@ final class ClusterProcesses implements Server {
         this.name = name;
         this.launcher = launcher;
         this.logs = logs;
-        this.data = Directories.temporary(name);
+        this.data = ServerDirectories.createTemporary(name);
         this.ports =
                 Stream.generate(TestPorts::next).limit(2 + NODES * PORTS.size()).toList();
     }
@@ -55,15 +55,15 @@ final class ClusterProcesses implements Server {
         return "127.0.0.1:" + ports.get(0);
     }
 
-    private void startStorage(String what, int port, String... more) {
+    private void startStorage(String role, int port, String... extraArguments) {
         List<String> arguments = new ArrayList<>(List.of(
-                what,
+                role,
                 "--data",
-                data.resolve(what).toString(),
+                data.resolve(role).toString(),
                 "--port",
                 ports.get(port).toString()));
-        arguments.addAll(List.of(more));
-        ChildProcess process = launch(what, arguments);
+        arguments.addAll(List.of(extraArguments));
+        ChildProcess process = launch(role, arguments);
         storage.add(process);
         process.awaitReady();
     }
@@ -92,11 +92,11 @@ final class ClusterProcesses implements Server {
         return ports.get(2 + node * PORTS.size() + index);
     }
 
-    private ChildProcess launch(String what, List<String> arguments) {
+    private ChildProcess launch(String role, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of(launcher.toString()));
         command.addAll(arguments);
         return ChildProcess.start(
-                command, data, logs.resolve(name + "-" + what + ".log"), line -> line.startsWith("READY "));
+                command, data, logs.resolve(name + "-" + role + ".log"), line -> line.startsWith("READY "));
     }
 
     /** Sends SIGKILL to a node and waits for it to exit. */
@@ -118,8 +118,8 @@ final class ClusterProcesses implements Server {
     }
 
     @Override
-    public boolean alive() {
-        return nodes.stream().allMatch(ChildProcess::alive);
+    public boolean isAlive() {
+        return nodes.stream().allMatch(ChildProcess::isAlive);
     }
 
     @Override
@@ -141,11 +141,11 @@ final class ClusterProcesses implements Server {
     public void close() {
         nodes.forEach(ChildProcess::kill);
         storage.forEach(ChildProcess::kill);
-        Directories.remove(data);
+        ServerDirectories.remove(data);
     }
 
     @Override
-    public boolean durable() {
+    public boolean isDurable() {
         return true;
     }
 }

@@ -2,8 +2,8 @@
 package io.headrace.compatibility;
 
 import static io.headrace.compatibility.Client.next;
-import static io.headrace.compatibility.Failures.assertStatus;
-import static io.headrace.compatibility.Failures.failure;
+import static io.headrace.compatibility.FailureAssertions.assertStatus;
+import static io.headrace.compatibility.FailureAssertions.awaitFailure;
 import static io.headrace.compatibility.SegmentIds.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -53,7 +53,7 @@ class ConnectionTest {
     private static final int HTTP2_GOAWAY = 7;
 
     @Case({"CON-01", "CON-02"})
-    void oneOfTwoControllersIsDown(Client client) throws IOException {
+    void connectsWhenOneControllerIsDown(Client client) throws IOException {
         String both = "127.0.0.1:" + closedPort() + ",127.0.0.1:" + client.uri().getPort();
         for (String scheme : List.of("tcp", "pravega")) {
             try (StreamManager streams = StreamManager.create(ClientConfig.builder()
@@ -68,16 +68,16 @@ class ConnectionTest {
     }
 
     @Case("CON-03")
-    void allControllersAreDown(Client client) throws IOException {
-        ClientConfig nobody = ClientConfig.builder()
+    void failsWhenAllControllersAreDown(Client client) throws IOException {
+        ClientConfig unreachable = ClientConfig.builder()
                 .controllerURI(URI.create("tcp://127.0.0.1:" + closedPort()))
                 .build();
         // Use fewer retries than the default, which would take 90 seconds.
         ControllerImplConfig fewAttempts = ControllerImplConfig.builder()
-                .clientConfig(nobody)
+                .clientConfig(unreachable)
                 .retryAttempts(3)
                 .build();
-        Controller controller = client.own(new ControllerImpl(fewAttempts, client.executor()));
+        Controller controller = client.register(new ControllerImpl(fewAttempts, client.executor()));
         assertThatThrownBy(() -> controller.createScope("s").join())
                 .isInstanceOf(CompletionException.class)
                 .hasCauseInstanceOf(RetriesExhaustedException.class);
@@ -86,9 +86,9 @@ class ConnectionTest {
     @Case(
             value = {"CON-04", "CON-06", "CON-07"},
             durable = true)
-    void killedInTheMiddleOfWork(Server server) throws Exception {
+    void completesInFlightOperationsAfterCrash(Server server) throws Exception {
         try (Client client = new Client(server)) {
-            client.stream("a", 1);
+            client.createStream("a", 1);
             Transaction<String> transaction = client.transactions("a").beginTxn();
             transaction.writeEvent("k", "inside");
             transaction.flush();
@@ -104,36 +104,36 @@ class ConnectionTest {
             SegmentIds.awaitCurrent(client, "a", Set.of(id(1, 1), id(2, 1)));
 
             assertThat(transaction.checkStatus()).isEqualTo(Transaction.Status.OPEN);
-            Future<?> committed = client.inBackground(() -> transaction.commit());
+            Future<?> committed = client.runAsync(() -> transaction.commit());
             server.kill();
             server.restart();
             committed.get(60, TimeUnit.SECONDS);
-            client.checkpointedGroup("g", "a");
+            client.createCheckpointedGroup("g", "a");
             assertThat(next(client.reader("r", "g"))).isEqualTo("inside");
         }
     }
 
     /** Uses a one-second call timeout instead of the default two minutes. */
     @Case("CON-05")
-    void aSilentServer() throws Exception {
+    void timesOutAndRetriesWhenServerIsUnresponsive() throws Exception {
         assumeThat(Server.isHeadrace())
                 .as("requires a server that can be paused")
                 .isTrue();
         try (HeadraceProcess server = Server.startHeadrace("silent");
                 Client client = new Client(server)) {
-            client.stream("a", 1);
-            Controller impatient = impatient(client, 3);
-            Controller persistent = impatient(client, 100);
-            assertThat(impatient.checkScopeExists(client.scope()).join()).isTrue();
-            assertThat(persistent.checkScopeExists(client.scope()).join()).isTrue();
+            client.createStream("a", 1);
+            Controller fewRetries = shortTimeoutController(client, 3);
+            Controller manyRetries = shortTimeoutController(client, 100);
+            assertThat(fewRetries.checkScopeExists(client.scope()).join()).isTrue();
+            assertThat(manyRetries.checkScopeExists(client.scope()).join()).isTrue();
             server.pause();
-            Throwable failure = failure(impatient.checkScopeExists(client.scope()));
+            Throwable failure = awaitFailure(fewRetries.checkScopeExists(client.scope()));
             assertThat(failure).isInstanceOf(RetriesExhaustedException.class);
             assertStatus(Status.Code.DEADLINE_EXCEEDED, () -> {
                 throw failure;
             });
-            CompletableFuture<Boolean> created = persistent.createStream(client.scope(), "b", Client.fixed(3));
-            assertThat(failure(impatient.checkScopeExists(client.scope())))
+            CompletableFuture<Boolean> created = manyRetries.createStream(client.scope(), "b", Client.fixed(3));
+            assertThat(awaitFailure(fewRetries.checkScopeExists(client.scope())))
                     .isInstanceOf(RetriesExhaustedException.class);
             assertThat(created).isNotDone();
             server.resume();
@@ -144,7 +144,7 @@ class ConnectionTest {
     }
 
     /** Opens a controller connection with a one-second call timeout and the given number of attempts. */
-    private static Controller impatient(Client client, int attempts) {
+    private static Controller shortTimeoutController(Client client, int attempts) {
         ControllerImplConfig config = ControllerImplConfig.builder()
                 .clientConfig(client.config())
                 .timeoutMillis(1_000)
@@ -152,13 +152,13 @@ class ConnectionTest {
                 .initialBackoffMillis(1)
                 .maxBackoffMillis(100)
                 .build();
-        return client.own(new ControllerImpl(config, client.executor()));
+        return client.register(new ControllerImpl(config, client.executor()));
     }
 
     @Case("CON-09")
-    void pingsOnAnIdleConnectionAreAnswered(Client client) throws IOException {
+    void acknowledgesPingsOnIdleConnection(Client client) throws IOException {
         try (Socket socket = new Socket(client.uri().getHost(), client.uri().getPort())) {
-            socket.setSoTimeout((int) Client.PATIENCE.toMillis());
+            socket.setSoTimeout((int) Client.TIMEOUT.toMillis());
             DataOutputStream out = new DataOutputStream(socket.getOutputStream());
             DataInputStream in = new DataInputStream(socket.getInputStream());
             out.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -166,26 +166,26 @@ class ConnectionTest {
             for (int i = 0; i < 20; i++) {
                 writeFrame(out, HTTP2_PING, new byte[8]);
             }
-            int answered = 0;
-            while (answered < 20) {
+            int pingAcks = 0;
+            while (pingAcks < 20) {
                 int length = in.readUnsignedByte() << 16 | in.readUnsignedShort();
                 int type = in.readUnsignedByte();
                 assertThat(type).isNotEqualTo(HTTP2_GOAWAY);
-                boolean acknowledges = in.readUnsignedByte() == 1;
-                answered += type == HTTP2_PING && acknowledges ? 1 : 0;
+                boolean isAck = in.readUnsignedByte() == 1;
+                pingAcks += type == HTTP2_PING && isAck ? 1 : 0;
                 in.readFully(new byte[4 + length]);
             }
         }
     }
 
     @Case("CON-10")
-    void noConnectionIsLeaked(Client client) {
-        client.stream("a", 1);
-        ConnectionPoolImpl pool =
-                client.own(new ConnectionPoolImpl(client.config(), new SocketConnectionFactoryImpl(client.config())));
+    void doesNotLeakConnections(Client client) {
+        client.createStream("a", 1);
+        ConnectionPoolImpl pool = client.register(
+                new ConnectionPoolImpl(client.config(), new SocketConnectionFactoryImpl(client.config())));
         ClientFactoryImpl factory = new ClientFactoryImpl(client.scope(), client.controller(), pool);
-        client.checkpointedGroup("g", "a");
-        EventStreamWriter<String> writer = new PublishedWriter<>(factory.createEventWriter(
+        client.createCheckpointedGroup("g", "a");
+        EventStreamWriter<String> writer = new SafeClosingWriter<>(factory.createEventWriter(
                 "a",
                 Client.STRINGS,
                 EventWriterConfig.builder().enableConnectionPooling(false).build()));
@@ -211,11 +211,11 @@ class ConnectionTest {
 
     @Tag(Server.CLUSTER)
     @Case("CON-11")
-    void repeatedCalls(Client client) {
-        client.stream("a", 1);
-        client.write("a", Client.sized("1", 30));
+    void handlesRepeatedCallsIdempotently(Client client) {
+        client.createStream("a", 1);
+        client.write("a", Client.sizedEvent("1", 30));
         Controller controller = client.controller();
-        StreamConfiguration more = StreamConfiguration.builder()
+        StreamConfiguration twoSegments = StreamConfiguration.builder()
                 .scalingPolicy(ScalingPolicy.fixed(2))
                 .build();
         StreamCut cut = SegmentIds.cut(client, "a", Map.of(0L, 30L));
@@ -224,7 +224,7 @@ class ConnectionTest {
                     .isTrue();
         }
         for (int i = 0; i < 2; i++) {
-            assertThat(controller.updateStream(client.scope(), "a", more).join())
+            assertThat(controller.updateStream(client.scope(), "a", twoSegments).join())
                     .isTrue();
         }
         assertThat(SegmentIds.current(client, "a")).containsExactly(id(1, 1), id(2, 1));
@@ -239,7 +239,7 @@ class ConnectionTest {
 
     @Tag(Server.CLUSTER)
     @Case("SEC-17")
-    void credentialsAreIgnoredWhereNobodyAsks(Client client) {
+    void ignoresCredentialsWhenSecurityIsDisabled(Client client) {
         ClientConfig config = ClientConfig.builder()
                 .controllerURI(client.uri())
                 .credentials(new DefaultCredentials("a", "b"))

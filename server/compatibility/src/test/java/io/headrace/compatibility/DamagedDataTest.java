@@ -19,15 +19,15 @@ import org.junit.jupiter.api.Test;
 @DisplayName("Corrupt data")
 class DamagedDataTest {
     @Test
-    void readerFailsAtDamageAndResumesAfterSkip() throws Exception {
+    void failsAtDamagedRangeAndResumesAfterSkip() throws Exception {
         assumeThat(Server.isHeadrace())
                 .as("requires access to the server's chunk files")
                 .isTrue();
         try (HeadraceProcess server = Server.startHeadrace("damaged-data", "--tier2-delay", "100ms");
                 Client client = new Client(server)) {
-            client.stream("s", 1);
+            client.createStream("s", 1);
             // Write more than 1 MiB so that the server records an event boundary.
-            client.write("s", "before", Client.sized("", 1_200_000));
+            client.write("s", "before", Client.sizedEvent("", 1_200_000));
             client.write("s", "after");
             Path chunk = awaitChunk(server);
             // Once this write is acknowledged, the preceding flush record is also durable.
@@ -38,7 +38,7 @@ class DamagedDataTest {
             Files.delete(chunk);
             Files.write(chunk, content);
             server.restart();
-            client.group("g", "s");
+            client.createGroup("g", "s");
 
             EventStreamReader<String> reader = client.reader("first", "g");
             assertThat(Client.next(reader)).isEqualTo("before");
@@ -46,17 +46,17 @@ class DamagedDataTest {
             assertThatThrownBy(() -> Client.next(reader))
                     .hasStackTraceContaining("segment " + segment + ", offsets 262144 to 524288");
 
-            headrace(server, "damage", "skip", segment);
+            runCommand(server, "damage", "skip", segment);
             assertThatThrownBy(() -> Client.next(reader)).hasStackTraceContaining("reader-group skip-damage");
             reader.close();
-            headrace(server, "reader-group", "skip-damage", client.scope() + "/g");
+            runCommand(server, "reader-group", "skip-damage", client.scope() + "/g");
 
             assertThat(Client.next(client.reader("second", "g"))).isEqualTo("after");
         }
     }
 
-    private static void headrace(HeadraceProcess server, String... words) throws Exception {
-        Process command = server.command(words).redirectErrorStream(true).start();
+    private static void runCommand(HeadraceProcess server, String... args) throws Exception {
+        Process command = server.command(args).redirectErrorStream(true).start();
         String output = new String(command.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(command.waitFor()).as(output).isZero();
     }

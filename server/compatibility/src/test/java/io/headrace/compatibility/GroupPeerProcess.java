@@ -13,17 +13,17 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs the reactive client program {@code GroupPeer.java} in a child process and sends it commands. */
 final class GroupPeerProcess implements AutoCloseable {
-    private static final long PATIENCE_SECONDS = 90;
+    private static final long TIMEOUT_SECONDS = 90;
 
     /** An event read by the peer, with its hex-encoded pointer and position. */
-    record Read(String value, String pointer, String position) {}
+    record ReceivedEvent(String value, String pointer, String position) {}
 
     private final Process process;
     private final Writer commands;
     private final Thread reader;
-    private final LinkedBlockingQueue<String> answers = new LinkedBlockingQueue<>();
-    private final List<Read> events = new ArrayList<>();
-    private final LinkedBlockingQueue<String> endings = new LinkedBlockingQueue<>();
+    private final LinkedBlockingQueue<String> responses = new LinkedBlockingQueue<>();
+    private final List<ReceivedEvent> events = new ArrayList<>();
+    private final LinkedBlockingQueue<String> terminations = new LinkedBlockingQueue<>();
 
     private GroupPeerProcess(Process process) {
         this.process = process;
@@ -34,8 +34,8 @@ final class GroupPeerProcess implements AutoCloseable {
     }
 
     static GroupPeerProcess start(Client client, String stream) {
-        return client.own(new GroupPeerProcess(
-                PeerPrograms.start("GroupPeer", List.of(client.uri().toString(), client.scope() + "/" + stream))));
+        return client.register(new GroupPeerProcess(
+                PeerLauncher.start("GroupPeer", List.of(client.uri().toString(), client.scope() + "/" + stream))));
     }
 
     private void readOutput() {
@@ -43,27 +43,27 @@ final class GroupPeerProcess implements AutoCloseable {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 String[] words = line.split(" ", -1);
                 if (words[0].equals("event")) {
-                    add(new Read(words[1], words[2], words[3]));
+                    add(new ReceivedEvent(words[1], words[2], words[3]));
                 } else if (words[0].equals("ended")) {
-                    endings.add(line);
+                    terminations.add(line);
                 } else {
-                    answers.add(line);
+                    responses.add(line);
                 }
             }
         } catch (IOException e) {
-            answers.add("failed " + e);
+            responses.add("failed " + e);
         }
-        answers.add("failed: peer process exited");
+        responses.add("failed: peer process exited");
     }
 
-    private synchronized void add(Read event) {
+    private synchronized void add(ReceivedEvent event) {
         events.add(event);
         notifyAll();
     }
 
     /** Waits until the peer has read {@code count} events. */
     synchronized void awaitValues(int count) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (events.size() < count) {
             long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
             if (left <= 0) {
@@ -74,24 +74,24 @@ final class GroupPeerProcess implements AutoCloseable {
     }
 
     /** Returns the events read so far. */
-    synchronized List<Read> events() {
+    synchronized List<ReceivedEvent> events() {
         return List.copyOf(events);
     }
 
     List<String> values() {
-        return events().stream().map(Read::value).toList();
+        return events().stream().map(ReceivedEvent::value).toList();
     }
 
     /** Runs a command that must succeed, and returns its output lines split into words. */
-    List<String[]> run(String command, Object... more) {
-        send(command, more);
-        return answer();
+    List<String[]> run(String command, Object... args) {
+        send(command, args);
+        return awaitResponse();
     }
 
-    /** Sends a command without waiting. Use {@link #answer} to get the result. */
-    void send(String command, Object... more) {
+    /** Sends a command without waiting. Use {@link #awaitResponse} to get the result. */
+    void send(String command, Object... args) {
         StringBuilder line = new StringBuilder(command);
-        for (Object word : more) {
+        for (Object word : args) {
             line.append(' ').append(word);
         }
         try {
@@ -102,9 +102,9 @@ final class GroupPeerProcess implements AutoCloseable {
         }
     }
 
-    List<String[]> answer() {
+    List<String[]> awaitResponse() {
         List<String[]> lines = new ArrayList<>();
-        for (String line = next(answers); !line.equals("ok"); line = next(answers)) {
+        for (String line = next(responses); !line.equals("ok"); line = next(responses)) {
             if (line.startsWith("failed")) {
                 throw new AssertionError(line);
             }
@@ -114,18 +114,18 @@ final class GroupPeerProcess implements AutoCloseable {
     }
 
     /** Runs a command and returns the second word of its single output line. */
-    String ask(String command, Object... more) {
-        return run(command, more).get(0)[1];
+    String query(String command, Object... args) {
+        return run(command, args).get(0)[1];
     }
 
     /** Waits for the peer's reader to terminate and returns the status line. */
-    String ending() {
-        return next(endings);
+    String awaitReaderTermination() {
+        return next(terminations);
     }
 
     private static String next(LinkedBlockingQueue<String> lines) {
         try {
-            String line = lines.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            String line = lines.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             if (line == null) {
                 throw new AssertionError("timed out waiting for peer output");
             }
@@ -138,10 +138,10 @@ final class GroupPeerProcess implements AutoCloseable {
     /** Sends SIGKILL to the peer and waits until all its output is consumed. */
     void kill() {
         process.destroyForcibly();
-        awaitEnd();
+        awaitExit();
     }
 
-    private void awaitEnd() {
+    private void awaitExit() {
         try {
             process.waitFor();
             reader.join();
@@ -159,7 +159,7 @@ final class GroupPeerProcess implements AutoCloseable {
             } catch (IOException e) {
                 process.destroyForcibly();
             }
-            awaitEnd();
+            awaitExit();
         }
     }
 }

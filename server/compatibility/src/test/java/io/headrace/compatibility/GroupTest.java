@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.compatibility.Client.assertNothingToRead;
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.Client.nextRead;
-import static io.headrace.compatibility.Client.nothing;
-import static io.headrace.compatibility.Client.sized;
+import static io.headrace.compatibility.Client.sizedEvent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -35,40 +35,44 @@ import org.junit.jupiter.api.Tag;
 @DisplayName("Reader groups")
 class GroupTest {
     @Case("RGP-01")
-    void createdTwiceWithOneConfiguration(Client client) {
-        client.stream("a", 1);
-        assertThat(client.groups().createReaderGroup("g", over(client, "a"))).isTrue();
-        assertThat(client.groups().createReaderGroup("g", over(client, "a"))).isTrue();
+    void acceptsRepeatedCreateWithSameConfig(Client client) {
+        client.createStream("a", 1);
+        assertThat(client.groups().createReaderGroup("g", configFor(client, "a")))
+                .isTrue();
+        assertThat(client.groups().createReaderGroup("g", configFor(client, "a")))
+                .isTrue();
     }
 
     @Case("RGP-02")
-    void anotherConfigurationIsRefused(Client client) {
-        client.stream("a", 1);
-        client.stream("b", 1);
-        assertThat(client.groups().createReaderGroup("g", over(client, "a"))).isTrue();
-        assertThatThrownBy(() -> client.groups().createReaderGroup("g", over(client, "b")))
+    void rejectsCreateWithDifferentConfig(Client client) {
+        client.createStream("a", 1);
+        client.createStream("b", 1);
+        assertThat(client.groups().createReaderGroup("g", configFor(client, "a")))
+                .isTrue();
+        assertThatThrownBy(() -> client.groups().createReaderGroup("g", configFor(client, "b")))
                 .isInstanceOf(ConfigMismatchException.class);
     }
 
     @Case("RGP-03")
-    void createdAgainAfterAReset(Client client) {
-        client.stream("a", 1);
-        ReaderGroup group = client.group("g", over(client, "a"));
-        group.resetReaderGroup(over(client, "a"));
-        assertThat(client.groups().createReaderGroup("g", over(client, "a"))).isFalse();
+    void returnsFalseForCreateAfterReset(Client client) {
+        client.createStream("a", 1);
+        ReaderGroup group = client.createGroup("g", configFor(client, "a"));
+        group.resetReaderGroup(configFor(client, "a"));
+        assertThat(client.groups().createReaderGroup("g", configFor(client, "a")))
+                .isFalse();
     }
 
     @Case("RGP-04")
-    void badNamesAndMissingScopes(Client client) {
-        assertThatThrownBy(() -> client.groups().createReaderGroup("g", over(client.other(), "a")))
+    void rejectsInvalidNameAndMissingScope(Client client) {
+        assertThatThrownBy(() -> client.groups().createReaderGroup("g", configFor(client.newClientInNewScope(), "a")))
                 .isInstanceOf(IllegalArgumentException.class);
-        client.stream("a", 1);
-        assertThatThrownBy(() -> client.groups().createReaderGroup("bad name", over(client, "a")))
+        client.createStream("a", 1);
+        assertThatThrownBy(() -> client.groups().createReaderGroup("bad name", configFor(client, "a")))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Case({"RGP-05", "RGP-06", "RGP-08"})
-    void anAbsentGroup(Client client) {
+    void failsForMissingGroup(Client client) {
         client.createScope();
         assertThatThrownBy(() -> client.groups().getReaderGroup("g")).isInstanceOf(ReaderGroupNotFoundException.class);
         assertThatThrownBy(() -> client.groups().deleteReaderGroup("g"))
@@ -78,76 +82,76 @@ class GroupTest {
     }
 
     @Case("RGP-07")
-    void aDeletedGroupStartsAnew(Client client) {
-        client.stream("a", 1);
+    void startsRecreatedGroupAtHead(Client client) {
+        client.createStream("a", 1);
         client.write("a", "1", "2");
-        client.group("g", "a");
+        client.createGroup("g", "a");
         try (EventStreamReader<String> reader = client.reader("r", "g")) {
             assertThat(next(reader, 2)).containsExactly("1", "2");
         }
         client.groups().deleteReaderGroup("g");
-        client.group("g", "a");
+        client.createGroup("g", "a");
         assertThat(next(client.reader("r", "g"), 2)).containsExactly("1", "2");
     }
 
     @Case("RGP-09")
-    void noGroupOverAMissingStream(Client client) {
+    void rejectsGroupForMissingStream(Client client) {
         client.createScope();
-        assertThatThrownBy(() -> client.group("g", "absent")).isInstanceOf(InvalidStreamException.class);
+        assertThatThrownBy(() -> client.createGroup("g", "absent")).isInstanceOf(InvalidStreamException.class);
     }
 
     @Tag(Server.CLUSTER)
     @Case({"RGP-10", "RGP-28"})
-    void twoReadersShareTwoSegments(Client client) {
-        client.stream("a", 2);
-        ReaderGroup group = client.group("g", checkpointing(client));
+    void balancesSegmentsAcrossReaders(Client client) {
+        client.createStream("a", 2);
+        ReaderGroup group = client.createGroup("g", autoCheckpointConfig(client));
         EventStreamReader<String> first = client.reader("r1", "g");
-        Client.noEvent(first);
+        Client.assertNoEvent(first);
         EventStreamReader<String> second = client.reader("r2", "g");
         assertThat(group.getOnlineReaders()).containsExactlyInAnyOrder("r1", "r2");
-        Map<String, Integer> shares = Map.of();
-        for (int i = 0; i < 60 && !shares.equals(Map.of("r1", 1, "r2", 1)); i++) {
+        Map<String, Integer> distribution = Map.of();
+        for (int i = 0; i < 60 && !distribution.equals(Map.of("r1", 1, "r2", 1)); i++) {
             assertThat(first.readNextEvent(500).getEvent()).isNull();
             assertThat(second.readNextEvent(500).getEvent()).isNull();
-            shares = group.getReaderSegmentDistribution().getReaderSegmentDistribution();
+            distribution = group.getReaderSegmentDistribution().getReaderSegmentDistribution();
         }
-        assertThat(shares).isEqualTo(Map.of("r1", 1, "r2", 1));
+        assertThat(distribution).isEqualTo(Map.of("r1", 1, "r2", 1));
         assertThat(group.getReaderSegmentDistribution().getUnassignedSegments()).isZero();
     }
 
     @Case({"RGP-11", "WR-02"})
-    void fewerReadersThanSegments(Client client) throws Exception {
-        readByMany(client, 5, 2);
+    void readsWithFewerReadersThanSegments(Client client) throws Exception {
+        assertEachEventReadOnce(client, 5, 2);
     }
 
     @Case({"RGP-11", "WR-02"})
-    void moreReadersThanSegments(Client client) throws Exception {
-        readByMany(client, 2, 4);
+    void readsWithMoreReadersThanSegments(Client client) throws Exception {
+        assertEachEventReadOnce(client, 2, 4);
     }
 
     @Case("RGP-12")
-    void severalStreamsAndScopes(Client client) {
-        client.stream("a", 1);
-        client.stream("b", 2);
-        Client other = client.other();
-        other.stream("c", 1);
+    void readsStreamsFromMultipleScopes(Client client) {
+        client.createStream("a", 1);
+        client.createStream("b", 2);
+        Client other = client.newClientInNewScope();
+        other.createStream("c", 1);
         client.write("a", "a1");
         client.write("b", "b1");
         other.write("c", "c1");
-        client.group(
+        client.createGroup(
                 "g",
-                ReaderGroupConfig.builder().disableAutomaticCheckpoints().stream(client.named("a")).stream(
-                                client.named("b"))
-                        .stream(other.named("c"))
+                ReaderGroupConfig.builder().disableAutomaticCheckpoints().stream(client.scopedStream("a")).stream(
+                                client.scopedStream("b"))
+                        .stream(other.scopedStream("c"))
                         .build());
         assertThat(next(client.reader("r", "g"), 3)).containsExactlyInAnyOrder("a1", "b1", "c1");
     }
 
     @Case("RGP-13")
-    void aClosedReaderIsTakenOverFrom(Client client) {
-        client.stream("a", 1);
+    void reassignsSegmentsOfClosedReader(Client client) {
+        client.createStream("a", 1);
         client.write("a", "1", "2", "3", "4");
-        client.group("g", "a");
+        client.createGroup("g", "a");
         EventStreamReader<String> first = client.reader("r1", "g");
         assertThat(next(first, 2)).containsExactly("1", "2");
         first.close();
@@ -156,10 +160,10 @@ class GroupTest {
 
     @Tag(Server.CLUSTER)
     @Case({"RGP-13", "RGP-15"})
-    void aReaderDeclaredOfflineIsTakenOverFromAndTold(Client client) {
-        client.stream("a", 1);
+    void reassignsSegmentsAndNotifiesOfflineReader(Client client) {
+        client.createStream("a", 1);
         client.write("a", "1", "2", "3", "4");
-        ReaderGroup group = client.group("g", "a");
+        ReaderGroup group = client.createGroup("g", "a");
         EventStreamReader<String> first = client.reader("r1", "g");
         Position position = nextRead(first).getPosition();
         assertThat(next(first)).isEqualTo("2");
@@ -174,10 +178,10 @@ class GroupTest {
     }
 
     @Case("RGP-13")
-    void withoutPositionTheLastCheckpointCounts(Client client) throws Exception {
-        client.stream("a", 1);
+    void resumesAtLastCheckpointWithoutPosition(Client client) throws Exception {
+        client.createStream("a", 1);
         client.write("a", "1", "2", "3");
-        ReaderGroup group = client.group("g", "a");
+        ReaderGroup group = client.createGroup("g", "a");
         EventStreamReader<String> first = client.reader("r1", "g");
         assertThat(next(first)).isEqualTo("1");
         CompletableFuture<?> checkpoint = group.initiateCheckpoint("c", client.executor());
@@ -190,10 +194,10 @@ class GroupTest {
     }
 
     @Case("RGP-14")
-    void aSilentCheckpointMovesNoTakeOver(Client client) throws Exception {
-        client.stream("a", 1);
+    void ignoresSilentCheckpointOnReaderFailover(Client client) throws Exception {
+        client.createStream("a", 1);
         client.write("a", "1", "2", "3");
-        ReaderGroup group = client.group("g", "a");
+        ReaderGroup group = client.createGroup("g", "a");
         EventStreamReader<String> first = client.reader("r1", "g");
         assertThat(next(first)).isEqualTo("1");
         CompletableFuture<?> checkpoint = group.initiateCheckpoint("c", client.executor());
@@ -202,23 +206,23 @@ class GroupTest {
         assertThat(checkpoint.get(30, TimeUnit.SECONDS)).isNotNull();
         CompletableFuture<Map<Stream, StreamCut>> cuts = group.generateStreamCuts(client.executor());
         assertThat(next(first)).isEqualTo("3");
-        assertThat(Client.whileReading(first, cuts)).hasSize(1);
+        assertThat(Client.pollUntilDone(first, cuts)).hasSize(1);
         group.readerOffline("r1", null);
         assertThat(next(client.reader("r2", "g"), 2)).containsExactly("2", "3");
     }
 
     @Case("RGP-16")
-    void aResetGroup(Client client) {
-        client.stream("a", 1);
-        client.stream("b", 1);
-        client.write("a", sized("1", 30), sized("2", 30));
+    void startsAtNewCutsAfterReset(Client client) {
+        client.createStream("a", 1);
+        client.createStream("b", 1);
+        client.write("a", sizedEvent("1", 30), sizedEvent("2", 30));
         client.write("b", "b1");
-        ReaderGroup group = client.group("g", "a");
+        ReaderGroup group = client.createGroup("g", "a");
         EventStreamReader<String> old = client.reader("r1", "g");
-        assertThat(next(old)).isEqualTo(sized("1", 30));
+        assertThat(next(old)).isEqualTo(sizedEvent("1", 30));
         group.resetReaderGroup(ReaderGroupConfig.builder().disableAutomaticCheckpoints().stream(
-                        client.named("a"), SegmentIds.cut(client, "a", Map.of(0L, 30L)))
-                .stream(client.named("b"))
+                        client.scopedStream("a"), SegmentIds.cut(client, "a", Map.of(0L, 30L)))
+                .stream(client.scopedStream("b"))
                 .build());
         assertThatThrownBy(() -> {
                     for (int i = 0; i < 10; i++) {
@@ -226,19 +230,19 @@ class GroupTest {
                     }
                 })
                 .isInstanceOf(ReinitializationRequiredException.class);
-        assertThat(next(client.reader("r2", "g"), 2)).containsExactlyInAnyOrder(sized("2", 30), "b1");
+        assertThat(next(client.reader("r2", "g"), 2)).containsExactlyInAnyOrder(sizedEvent("2", 30), "b1");
         assertThat(group.getStreamNames()).containsExactlyInAnyOrder(client.scope() + "/a", client.scope() + "/b");
     }
 
     @Case("RGP-17")
-    void twoResetsWithOneBase(Client client) {
-        client.stream("a", 1);
-        client.stream("b", 1);
-        client.stream("c", 1);
-        ReaderGroup one = client.group("g", "a");
-        ReaderGroup two = client.own(client.twin().groups().getReaderGroup("g"));
-        one.resetReaderGroup(over(client, "b"));
-        two.resetReaderGroup(over(client, "c"));
+    void appliesTwoResetsFromSameGeneration(Client client) {
+        client.createStream("a", 1);
+        client.createStream("b", 1);
+        client.createStream("c", 1);
+        ReaderGroup one = client.createGroup("g", "a");
+        ReaderGroup two = client.register(client.newClientInSameScope().groups().getReaderGroup("g"));
+        one.resetReaderGroup(configFor(client, "b"));
+        two.resetReaderGroup(configFor(client, "c"));
         assertThat(one.getStreamNames()).isEqualTo(two.getStreamNames()).containsExactly(client.scope() + "/c");
         ReaderGroupConfig config =
                 client.controller().getReaderGroupConfig(client.scope(), "g").join();
@@ -248,25 +252,25 @@ class GroupTest {
     }
 
     @Case({"RGP-18", "RGP-19"})
-    void subscription(Client client) {
-        client.stream("a", 1);
-        ReaderGroup group = client.group("g", subscribing(client, StreamDataRetention.NONE));
+    void updatesSubscribersOnResetAndDelete(Client client) {
+        client.createStream("a", 1);
+        ReaderGroup group = client.createGroup("g", subscriberConfig(client, StreamDataRetention.NONE));
         assertThat(subscribers(client)).isEmpty();
-        group.resetReaderGroup(subscribing(client, StreamDataRetention.AUTOMATIC_RELEASE_AT_LAST_CHECKPOINT));
+        group.resetReaderGroup(subscriberConfig(client, StreamDataRetention.AUTOMATIC_RELEASE_AT_LAST_CHECKPOINT));
         assertThat(subscribers(client)).containsExactly(client.scope() + "/g");
-        group.resetReaderGroup(subscribing(client, StreamDataRetention.NONE));
+        group.resetReaderGroup(subscriberConfig(client, StreamDataRetention.NONE));
         assertThat(subscribers(client)).isEmpty();
-        client.group("h", subscribing(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
+        client.createGroup("h", subscriberConfig(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
         assertThat(subscribers(client)).containsExactly(client.scope() + "/h");
         client.groups().deleteReaderGroup("h");
         assertThat(subscribers(client)).isEmpty();
     }
 
     @Case("RGP-20")
-    void segmentCountsAreNotified(Client client) throws InterruptedException {
-        client.stream("a", 1);
+    void notifiesListenerOfSegmentCount(Client client) throws InterruptedException {
+        client.createStream("a", 1);
         client.write("a", "1", "2");
-        ReaderGroup group = client.group("g", checkpointing(client));
+        ReaderGroup group = client.createGroup("g", autoCheckpointConfig(client));
         EventStreamReader<String> reader = client.reader("r", "g");
         LinkedBlockingQueue<String> notified = new LinkedBlockingQueue<>();
         group.getSegmentNotifier(client.executor())
@@ -280,68 +284,70 @@ class GroupTest {
     }
 
     @Case({"RGP-21", "RGP-22", "RGP-24"})
-    void unreadBytes(Client client) throws Exception {
-        client.stream("a", 1);
-        ReaderGroup group = client.group("g", "a");
+    void reportsUnreadBytes(Client client) throws Exception {
+        client.createStream("a", 1);
+        ReaderGroup group = client.createGroup("g", "a");
         assertThat(group.getMetrics().unreadBytes()).isZero();
-        client.write("a", sized("1", 30), sized("2", 30));
+        client.write("a", sizedEvent("1", 30), sizedEvent("2", 30));
         EventStreamReader<String> reader = client.reader("r", "g");
         assertThat(next(reader, 2)).hasSize(2);
         CompletableFuture<?> checkpoint = group.initiateCheckpoint("c", client.executor());
         assertThat(reader.readNextEvent(10_000).isCheckpoint()).isTrue();
-        nothing(reader);
+        assertNothingToRead(reader);
         assertThat(checkpoint.get(30, TimeUnit.SECONDS)).isNotNull();
         assertThat(group.getMetrics().unreadBytes()).isZero();
-        client.write("a", sized("3", 30));
+        client.write("a", sizedEvent("3", 30));
         assertThat(group.getMetrics().unreadBytes()).isEqualTo(30);
         CompletableFuture<?> cuts = group.generateStreamCuts(client.executor());
-        assertThat(next(reader)).isEqualTo(sized("3", 30));
-        assertThat(Client.whileReading(reader, cuts)).isNotNull();
+        assertThat(next(reader)).isEqualTo(sizedEvent("3", 30));
+        assertThat(Client.pollUntilDone(reader, cuts)).isNotNull();
         assertThat(group.getMetrics().unreadBytes()).isEqualTo(30);
-        client.write("a", sized("4", 30));
+        client.write("a", sizedEvent("4", 30));
         assertThat(group.getMetrics().unreadBytes()).isEqualTo(60);
     }
 
     @Case("RGP-23")
-    void unreadBytesEndAtTheEndCut(Client client) throws Exception {
-        client.stream("a", 1);
-        ReaderGroup group = client.group(
+    void limitsUnreadBytesToEndCut(Client client) throws Exception {
+        client.createStream("a", 1);
+        ReaderGroup group = client.createGroup(
                 "g",
                 ReaderGroupConfig.builder().disableAutomaticCheckpoints().stream(
-                                client.named("a"), StreamCut.UNBOUNDED, SegmentIds.cut(client, "a", Map.of(0L, 90L)))
+                                client.scopedStream("a"),
+                                StreamCut.UNBOUNDED,
+                                SegmentIds.cut(client, "a", Map.of(0L, 90L)))
                         .build());
-        client.write("a", sized("1", 30), sized("2", 30));
+        client.write("a", sizedEvent("1", 30), sizedEvent("2", 30));
         EventStreamReader<String> reader = client.reader("r", "g");
         assertThat(next(reader, 2)).hasSize(2);
         CompletableFuture<?> checkpoint = group.initiateCheckpoint("c", client.executor());
         assertThat(reader.readNextEvent(10_000).isCheckpoint()).isTrue();
-        nothing(reader);
+        assertNothingToRead(reader);
         assertThat(checkpoint.get(30, TimeUnit.SECONDS)).isNotNull();
-        client.write("a", sized("3", 30), sized("4", 30));
+        client.write("a", sizedEvent("3", 30), sizedEvent("4", 30));
         assertThat(group.getMetrics().unreadBytes()).isEqualTo(30);
     }
 
     @Case("RGP-25")
-    void unreadBytesOverAScaling(Client client) {
-        client.stream("a", 1);
-        ReaderGroup group = client.group("g", "a");
-        client.write("a", sized("1", 30), sized("2", 30));
+    void countsUnreadBytesAcrossScaling(Client client) {
+        client.createStream("a", 1);
+        ReaderGroup group = client.createGroup("g", "a");
+        client.write("a", sizedEvent("1", 30), sizedEvent("2", 30));
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, 0.5, 1.0)).isTrue();
-        client.write("a", sized("3", 30));
+        client.write("a", sizedEvent("3", 30));
         assertThat(group.getMetrics().unreadBytes()).isEqualTo(90);
     }
 
     @Case("RGP-26")
-    void aReaderIdIsUnique(Client client) {
-        client.stream("a", 1);
-        client.group("g", "a");
-        nothing(client.reader("r", "g"));
+    void rejectsDuplicateReaderId(Client client) {
+        client.createStream("a", 1);
+        client.createGroup("g", "a");
+        assertNothingToRead(client.reader("r", "g"));
         assertThatThrownBy(() -> client.reader("r", "g")).isInstanceOf(IllegalStateException.class);
     }
 
     @Case("RGP-27")
-    void oneReaderServesManySegments(Client client) {
-        client.stream("a", 10);
+    void readsManySegmentsWithOneReader(Client client) {
+        client.createStream("a", 10);
         EventStreamWriter<String> writer = client.writer("a");
         for (int i = 0; i < 40; i++) {
             writer.writeEvent("key" + i, "e" + i).join();
@@ -349,9 +355,9 @@ class GroupTest {
         assertThat(client.readAll(40, "a")).hasSize(40).doesNotHaveDuplicates();
     }
 
-    private static void readByMany(Client client, int segments, int readers) throws Exception {
-        client.stream("a", segments);
-        client.group("g", "a");
+    private static void assertEachEventReadOnce(Client client, int segments, int readers) throws Exception {
+        client.createStream("a", segments);
+        client.createGroup("g", "a");
         Set<String> expected = new TreeSet<>();
         try (var writer = client.writer("a")) {
             List<CompletableFuture<Void>> writes = new ArrayList<>();
@@ -374,26 +380,27 @@ class GroupTest {
             }
         }
         for (EventStreamReader<String> reader : open) {
-            nothing(reader);
+            assertNothingToRead(reader);
         }
         assertThat(all).doesNotHaveDuplicates();
         assertThat(new TreeSet<>(all)).isEqualTo(expected);
     }
 
-    private static ReaderGroupConfig over(Client client, String stream) {
-        return ReaderGroupConfig.builder().disableAutomaticCheckpoints().stream(client.named(stream))
+    private static ReaderGroupConfig configFor(Client client, String stream) {
+        return ReaderGroupConfig.builder().disableAutomaticCheckpoints().stream(client.scopedStream(stream))
                 .build();
     }
 
     /** Enables automatic checkpoints, because segments are reassigned and completed only at checkpoints. */
-    private static ReaderGroupConfig checkpointing(Client client) {
+    private static ReaderGroupConfig autoCheckpointConfig(Client client) {
         return ReaderGroupConfig.builder().automaticCheckpointIntervalMillis(500).groupRefreshTimeMillis(200).stream(
-                        client.named("a"))
+                        client.scopedStream("a"))
                 .build();
     }
 
-    private static ReaderGroupConfig subscribing(Client client, StreamDataRetention type) {
-        return ReaderGroupConfig.builder().disableAutomaticCheckpoints().retentionType(type).stream(client.named("a"))
+    private static ReaderGroupConfig subscriberConfig(Client client, StreamDataRetention type) {
+        return ReaderGroupConfig.builder().disableAutomaticCheckpoints().retentionType(type).stream(
+                        client.scopedStream("a"))
                 .build();
     }
 

@@ -36,7 +36,7 @@ final class HeadraceProcess implements Server {
         this.launcher = launcher;
         this.log = log;
         this.options = options;
-        this.data = Directories.temporary(name);
+        this.data = ServerDirectories.createTemporary(name);
         this.process = launch(port(), port(), port());
         this.ports = awaitReady();
     }
@@ -86,7 +86,7 @@ final class HeadraceProcess implements Server {
     }
 
     /** Returns the path of the certificate that clients of a secured server must trust. */
-    String trust() {
+    String trustedCertificate() {
         Matcher trust = TRUST.matcher(ports.group());
         if (!trust.find()) {
             throw new IllegalStateException("no certificate in readiness line: " + ports.group());
@@ -95,7 +95,7 @@ final class HeadraceProcess implements Server {
     }
 
     /** Returns the full server log. */
-    String logged() {
+    String readLog() {
         try {
             return Files.readString(log);
         } catch (IOException e) {
@@ -104,7 +104,7 @@ final class HeadraceProcess implements Server {
     }
 
     /** Returns a stream's scaling status, or the error text if the request fails. */
-    String scaling(String scope, String stream) {
+    String scalingStatus(String scope, String stream) {
         return get("/v1/scopes/" + scope + "/streams/" + stream + "/scaling");
     }
 
@@ -130,8 +130,8 @@ final class HeadraceProcess implements Server {
     }
 
     @Override
-    public boolean alive() {
-        return process.alive();
+    public boolean isAlive() {
+        return process.isAlive();
     }
 
     @Override
@@ -155,25 +155,25 @@ final class HeadraceProcess implements Server {
     }
 
     /** Like {@link #restart}, but with different options. */
-    void restartWith(String... others) {
-        options = List.of(others);
+    void restartWith(String... newOptions) {
+        options = List.of(newOptions);
         restart();
     }
 
     @Override
     public void close() {
         process.kill();
-        Directories.remove(data);
+        ServerDirectories.remove(data);
     }
 
     @Override
-    public boolean durable() {
+    public boolean isDurable() {
         return true;
     }
 
     @Override
     public long storedBytes() {
-        return Directories.size(data);
+        return ServerDirectories.size(data);
     }
 
     @Override
@@ -208,9 +208,9 @@ final class HeadraceProcess implements Server {
     }
 
     /** Builds a CLI command that targets this server. */
-    ProcessBuilder command(String... words) {
+    ProcessBuilder command(String... args) {
         List<String> line = new ArrayList<>(List.of(launcher.toString()));
-        line.addAll(List.of(words));
+        line.addAll(List.of(args));
         line.addAll(List.of("--controller", controller().getAuthority(), "--http", http().getAuthority()));
         return new ProcessBuilder(line);
     }

@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
-import static io.headrace.compatibility.Failures.assertStatus;
-import static io.headrace.compatibility.Failures.failure;
-import static io.headrace.compatibility.Failures.unexpected;
+import static io.headrace.compatibility.FailureAssertions.assertStatus;
+import static io.headrace.compatibility.FailureAssertions.awaitFailure;
+import static io.headrace.compatibility.FailureAssertions.failOnReturn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -42,8 +42,8 @@ import org.junit.jupiter.api.Tag;
 
 @DisplayName("Key-value tables")
 class KeyValueTableTest {
-    private static final int PRIMARY = 4;
-    private static final int SECONDARY = 2;
+    private static final int PRIMARY_KEY_LENGTH = 4;
+    private static final int SECONDARY_KEY_LENGTH = 2;
 
     private static KeyValueTableConfiguration configuration(int partitions, int primary, int secondary) {
         return KeyValueTableConfiguration.builder()
@@ -54,16 +54,17 @@ class KeyValueTableTest {
     }
 
     private static KeyValueTableManager manager(Client client) {
-        return client.own(KeyValueTableManager.create(client.config()));
+        return client.register(KeyValueTableManager.create(client.config()));
     }
 
     private static boolean create(Client client, String table) {
-        return manager(client).createKeyValueTable(client.scope(), table, configuration(4, PRIMARY, SECONDARY));
+        return manager(client)
+                .createKeyValueTable(client.scope(), table, configuration(4, PRIMARY_KEY_LENGTH, SECONDARY_KEY_LENGTH));
     }
 
     private static KeyValueTable open(Client client, String table) {
-        KeyValueTableFactory factory = client.own(KeyValueTableFactory.withScope(client.scope(), client.config()));
-        return client.own(factory.forKeyValueTable(
+        KeyValueTableFactory factory = client.register(KeyValueTableFactory.withScope(client.scope(), client.config()));
+        return client.register(factory.forKeyValueTable(
                 table, KeyValueTableClientConfiguration.builder().build()));
     }
 
@@ -108,23 +109,23 @@ class KeyValueTableTest {
     }
 
     private static void assertBadVersion(CompletableFuture<?> update) {
-        assertThat(failure(update)).isInstanceOf(BadKeyVersionException.class);
+        assertThat(awaitFailure(update)).isInstanceOf(BadKeyVersionException.class);
     }
 
     @Case("KVT-01")
-    void creation(Client client) {
+    void returnsFalseForDuplicateCreate(Client client) {
         client.createScope();
         assertThat(create(client, "t")).isTrue();
         assertThat(create(client, "t")).isFalse();
     }
 
     @Case("KVT-02")
-    void creationWithoutAScope(Client client) {
+    void rejectsCreateInMissingScope(Client client) {
         assertThatThrownBy(() -> create(client, "t")).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Case("KVT-03")
-    void deletion(Client client) {
+    void returnsFalseForRepeatedDelete(Client client) {
         client.createScope();
         create(client, "t");
         KeyValueTableManager manager = manager(client);
@@ -133,13 +134,13 @@ class KeyValueTableTest {
     }
 
     @Case("KVT-04")
-    void anAbsentTable(Client client) {
+    void failsToOpenMissingTable(Client client) {
         client.createScope();
         assertStatus(Status.Code.NOT_FOUND, () -> open(client, "none"));
     }
 
     @Case("KVT-05")
-    void inserts(Client client) {
+    void insertsOnlyAbsentKey(Client client) {
         KeyValueTable table = table(client);
         get(table.update(new Insert(key("key1"), bytes("first"))));
         assertBadVersion(table.update(new Insert(key("key1"), bytes("second"))));
@@ -150,7 +151,7 @@ class KeyValueTableTest {
     }
 
     @Case("KVT-06")
-    void updates(Client client) {
+    void checksVersionOnPut(Client client) {
         KeyValueTable table = table(client);
         Version first = put(table, key("key1"), "1");
         Version second = get(table.update(new Put(key("key1"), bytes("2"), first)));
@@ -158,12 +159,12 @@ class KeyValueTableTest {
         assertThat(get(table.get(key("key1"))).getVersion()).isEqualTo(second);
         assertValue(table, key("key1"), "2");
         get(table.update(new Remove(key("key1"))));
-        assertThat(failure(table.update(new Put(key("key1"), bytes("4"), second))))
+        assertThat(awaitFailure(table.update(new Put(key("key1"), bytes("4"), second))))
                 .isInstanceOfAny(BadKeyVersionException.class, NoSuchKeyException.class);
     }
 
     @Case("KVT-07")
-    void removals(Client client) {
+    void checksVersionOnRemove(Client client) {
         KeyValueTable table = table(client);
         Version first = put(table, key("key1"), "1");
         Version second = put(table, key("key1"), "2");
@@ -175,7 +176,7 @@ class KeyValueTableTest {
     }
 
     @Case("KVT-08")
-    void aVersionOfAnotherPartition(Client client) {
+    void rejectsVersionFromOtherPartition(Client client) {
         KeyValueTable table = table(client);
         Version version = put(table, key("key0"), "x");
         for (int i = 1; ; i++) {
@@ -197,14 +198,14 @@ class KeyValueTableTest {
 
     /** Returns the exception thrown by the call or reported by its future. */
     private static Throwable catchFailure(Supplier<CompletableFuture<?>> call) {
-        List<CompletableFuture<?>> made = new ArrayList<>(1);
-        Throwable thrown = catchThrowable(() -> made.add(call.get()));
-        return thrown == null ? failure(made.get(0)) : thrown;
+        List<CompletableFuture<?>> futures = new ArrayList<>(1);
+        Throwable thrown = catchThrowable(() -> futures.add(call.get()));
+        return thrown == null ? awaitFailure(futures.get(0)) : thrown;
     }
 
     @Tag(Server.CLUSTER)
     @Case("KVT-09")
-    void severalKeysAtOnce(Client client) {
+    void updatesMultipleKeysAtomically(Client client) {
         KeyValueTable table = table(client);
         List<TableModification> inserts = new ArrayList<>();
         for (int i = 10; i < 20; i++) {
@@ -231,52 +232,52 @@ class KeyValueTableTest {
     }
 
     @Case("KVT-10")
-    void updatesThatDoNotBelongTogether(Client client) {
+    void rejectsBatchWithMixedPrimaryKeysOrOperations(Client client) {
         KeyValueTable table = table(client);
-        assertRefused(
+        assertRejected(
                 () -> table.update(List.of(new Insert(key("key1"), bytes("1")), new Insert(key("key2"), bytes("1")))));
-        assertRefused(() -> table.update(List.of(new Insert(key("key1"), bytes("1")), new Remove(key("key1", "01")))));
+        assertRejected(() -> table.update(List.of(new Insert(key("key1"), bytes("1")), new Remove(key("key1", "01")))));
         assertThat(get(table.get(key("key1")))).isNull();
     }
 
-    private static void assertRefused(Supplier<CompletableFuture<?>> call) {
+    private static void assertRejected(Supplier<CompletableFuture<?>> call) {
         assertThat(catchFailure(call)).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Case("KVT-11")
-    void wrongLengths(Client client) {
+    void rejectsInvalidKeyAndValueLengths(Client client) {
         KeyValueTable table = table(client);
-        assertRefused(() -> table.update(new Insert(key("longer"), bytes("1"))));
-        assertRefused(() -> table.update(new Insert(key("key1", "longer"), bytes("1"))));
-        assertRefused(() -> table.get(key("key")));
+        assertRejected(() -> table.update(new Insert(key("longer"), bytes("1"))));
+        assertRejected(() -> table.update(new Insert(key("key1", "longer"), bytes("1"))));
+        assertRejected(() -> table.get(key("key")));
         String largest = "v".repeat(KeyValueTable.MAXIMUM_VALUE_LENGTH);
-        assertRefused(() -> table.update(new Insert(key("key1"), bytes(largest + "v"))));
+        assertRejected(() -> table.update(new Insert(key("key1"), bytes(largest + "v"))));
         put(table, key("key1"), largest);
         assertValue(table, key("key1"), largest);
     }
 
     @Case("KVT-12")
-    void tooMuchAtOnce(Client client) {
+    void rejectsOversizedBatch(Client client) {
         KeyValueTable table = table(client);
-        List<TableModification> most = new ArrayList<>();
+        List<TableModification> maxBatch = new ArrayList<>();
         for (int i = 0; i < 256; i++) {
-            most.add(new Insert(key("key1", "" + (char) (i / 16 + 'a') + (char) (i % 16 + 'a')), bytes("v" + i)));
+            maxBatch.add(new Insert(key("key1", "" + (char) (i / 16 + 'a') + (char) (i % 16 + 'a')), bytes("v" + i)));
         }
-        assertThat(get(table.update(most))).hasSize(256);
-        List<TableModification> more = new ArrayList<>(most);
-        more.add(new Insert(key("key1", "zz"), bytes("v")));
-        assertRefused(() -> table.update(more));
+        assertThat(get(table.update(maxBatch))).hasSize(256);
+        List<TableModification> oversizedBatch = new ArrayList<>(maxBatch);
+        oversizedBatch.add(new Insert(key("key1", "zz"), bytes("v")));
+        assertRejected(() -> table.update(oversizedBatch));
         List<TableModification> large = new ArrayList<>();
         ByteBuffer value = bytes("v".repeat(1_000_000));
         for (int i = 10; i < 27; i++) {
             large.add(new Insert(key("key2", "" + i), value));
         }
-        assertRefused(() -> table.update(large));
+        assertRejected(() -> table.update(large));
         assertThat(get(table.update(large.subList(0, 16)))).hasSize(16);
     }
 
     @Case("KVT-13")
-    void manyLargeEntries(Client client) {
+    void getsManyLargeEntries(Client client) {
         KeyValueTable table = table(client);
         List<TableKey> keys = new ArrayList<>();
         for (int i = 100; i < 130; i++) {
@@ -302,7 +303,7 @@ class KeyValueTableTest {
     }
 
     @Case("KVT-14")
-    void withoutSecondaryKeys(Client client) {
+    void supportsTableWithoutSecondaryKeys(Client client) {
         client.createScope();
         assertThat(manager(client).createKeyValueTable(client.scope(), "t", configuration(2, 3, 0)))
                 .isTrue();
@@ -340,7 +341,7 @@ class KeyValueTableTest {
 
     @Tag(Server.CLUSTER)
     @Case("KVT-15")
-    void iteration(Client client) {
+    void iteratesInKeyOrder(Client client) {
         KeyValueTable table = table(client);
         List<String> all = new ArrayList<>();
         for (String primary : List.of("key1", "key2", "key3", "key4", "k\u00ffy5", "k\u0000y6", "key7", "key8")) {
@@ -376,7 +377,7 @@ class KeyValueTableTest {
     }
 
     @Case("KVT-15")
-    void iterationWhileTheTableChanges(Client client) {
+    void iteratesDuringConcurrentRemovals(Client client) {
         KeyValueTable table = table(client);
         for (int i = 100; i < 160; i++) {
             put(table, key("k" + i), "v");
@@ -393,7 +394,7 @@ class KeyValueTableTest {
     }
 
     @Case("KVT-16")
-    void absentKeys(Client client) {
+    void returnsNullForMissingKeys(Client client) {
         KeyValueTable table = table(client);
         assertThat(get(table.exists(key("none")))).isFalse();
         assertThat(get(table.get(key("none")))).isNull();
@@ -404,15 +405,16 @@ class KeyValueTableTest {
     }
 
     @Case("KVT-17")
-    void withoutPartitions(Client client) {
+    void rejectsZeroPartitions(Client client) {
         client.createScope();
-        assertThatThrownBy(() -> unexpected(
-                        manager(client).createKeyValueTable(client.scope(), "t", configuration(0, PRIMARY, SECONDARY))))
+        assertThatThrownBy(() -> failOnReturn(manager(client)
+                        .createKeyValueTable(
+                                client.scope(), "t", configuration(0, PRIMARY_KEY_LENGTH, SECONDARY_KEY_LENGTH))))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Case("KVT-18")
-    void aSecondLife(Client client) {
+    void startsRecreatedTableEmpty(Client client) {
         KeyValueTable first = table(client);
         Version old = put(first, key("key1"), "old");
         assertThat(manager(client).deleteKeyValueTable(client.scope(), "t")).isTrue();
@@ -429,7 +431,7 @@ class KeyValueTableTest {
     @Case(
             value = {"KVT-06", "KVT-15"},
             durable = true)
-    void entriesSurviveAKill(Server server) {
+    void preservesEntriesAcrossCrash(Server server) {
         try (Client client = new Client(server)) {
             KeyValueTable table = table(client);
             List<Version> versions = new ArrayList<>();
@@ -449,14 +451,14 @@ class KeyValueTableTest {
     }
 
     @Case("LST-06")
-    void listing(Client client) {
+    void listsTables(Client client) {
         client.createScope();
         List<String> expected = new ArrayList<>();
         for (int i = 0; i < 12; i++) {
             expected.add("t" + i);
             assertThat(create(client, "t" + i)).isTrue();
         }
-        client.stream("a", 1);
+        client.createStream("a", 1);
         List<String> listed = new ArrayList<>();
         for (var tables = manager(client).listKeyValueTables(client.scope()); tables.hasNext(); ) {
             KeyValueTableInfo info = tables.next();
@@ -467,10 +469,10 @@ class KeyValueTableTest {
     }
 
     @Case("ADM-06")
-    void aScopeWithATableIsNotEmpty(Client client) {
+    void rejectsDeletingScopeWithTable(Client client) {
         KeyValueTable table = table(client);
         put(table, key("key1"), "v");
-        assertThatThrownBy(() -> unexpected(client.streams().deleteScope(client.scope())))
+        assertThatThrownBy(() -> failOnReturn(client.streams().deleteScope(client.scope())))
                 .isInstanceOf(IllegalStateException.class);
         assertValue(table, key("key1"), "v");
         assertThat(manager(client).deleteKeyValueTable(client.scope(), "t")).isTrue();
@@ -478,10 +480,10 @@ class KeyValueTableTest {
     }
 
     @Case({"ADM-08", "ADM-09"})
-    void recursiveDeletionOfAScopeWithTables(Client client) throws DeleteScopeFailedException {
+    void deletesScopeWithTablesRecursively(Client client) throws DeleteScopeFailedException {
         put(table(client), key("key1"), "old");
         create(client, "u");
-        client.stream("a", 1);
+        client.createStream("a", 1);
         assertThat(client.streams().deleteScopeRecursive(client.scope())).isTrue();
         assertThat(client.streams().checkScopeExists(client.scope())).isFalse();
         assertThat(get(table(client).get(key("key1")))).isNull();
@@ -489,7 +491,7 @@ class KeyValueTableTest {
 
     @Case("ADM-11")
     @SuppressWarnings("deprecation") // Tests the deprecated overload.
-    void forcedDeletionOfAScopeWithTables(Client client) throws DeleteScopeFailedException {
+    void forceDeletesScopeWithTables(Client client) throws DeleteScopeFailedException {
         table(client);
         create(client, "u");
         assertThat(client.streams().deleteScope(client.scope(), true)).isTrue();

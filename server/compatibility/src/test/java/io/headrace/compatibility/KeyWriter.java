@@ -15,11 +15,11 @@ import java.util.concurrent.atomic.AtomicLong;
 /** Writes {@code key#number} events with a sequence number per key. Only one thread may write. */
 final class KeyWriter {
     private static final int EVENT_LENGTH = 100;
-    private static final int IN_FLIGHT = 50_000;
+    private static final int MAX_IN_FLIGHT = 50_000;
 
     private final EventStreamWriter<String> writer;
     final int[] written;
-    private final Semaphore room = new Semaphore(IN_FLIGHT);
+    private final Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
     private final AtomicLong acknowledged = new AtomicLong();
     private final AtomicInteger failures = new AtomicInteger();
 
@@ -29,7 +29,7 @@ final class KeyWriter {
     }
 
     void write(int key) throws InterruptedException {
-        room.acquire();
+        permits.acquire();
         String event = key + "#" + written[key]++ + "#";
         var unused = writer.writeEvent("key-" + key, event + "x".repeat(EVENT_LENGTH - event.length()))
                 .whenComplete((done, failure) -> {
@@ -38,7 +38,7 @@ final class KeyWriter {
                     } else {
                         failures.incrementAndGet();
                     }
-                    room.release();
+                    permits.release();
                 });
     }
 
@@ -52,8 +52,8 @@ final class KeyWriter {
     /** Flushes and waits for all callbacks, because the client's flush returns before the last futures complete. */
     void flush() {
         writer.flush();
-        room.acquireUninterruptibly(IN_FLIGHT);
-        room.release(IN_FLIGHT);
+        permits.acquireUninterruptibly(MAX_IN_FLIGHT);
+        permits.release(MAX_IN_FLIGHT);
         assertThat(failures).hasValue(0);
     }
 

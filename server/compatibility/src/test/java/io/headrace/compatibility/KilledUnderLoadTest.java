@@ -22,33 +22,33 @@ class KilledUnderLoadTest {
     private static final int KILLS = 2;
     private static final int EVENTS_BEFORE_KILL = 3_000;
     private static final int EVENT_BYTES = 100_000;
-    private static final int UNACKNOWLEDGED = 100;
-    private static final int ACKNOWLEDGED_WITHIN_SECONDS = 300;
+    private static final int MAX_IN_FLIGHT = 100;
+    private static final int ACK_TIMEOUT_SECONDS = 300;
 
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
-    void eachEventIsThereOnce() throws Exception {
+    void storesEachEventExactlyOnce() throws Exception {
         assumeThat(Server.isHeadrace()).as("requires a durable server").isTrue();
         try (HeadraceProcess server = Server.startHeadrace("killed-under-load");
                 Client client = new Client(server)) {
-            client.stream("a", 2);
-            client.group("g", "a");
+            client.createStream("a", 2);
+            client.createGroup("g", "a");
             EventStreamWriter<String> writer = client.writer("a");
-            Deque<CompletableFuture<Void>> writing = new ArrayDeque<>();
+            Deque<CompletableFuture<Void>> inFlight = new ArrayDeque<>();
             int written = 0;
             for (int kill = 0; kill < KILLS; kill++) {
                 for (int i = 0; i < EVENTS_BEFORE_KILL; i++) {
-                    if (writing.size() == UNACKNOWLEDGED) {
-                        await(writing.remove());
+                    if (inFlight.size() == MAX_IN_FLIGHT) {
+                        await(inFlight.remove());
                     }
-                    writing.add(writer.writeEvent("key-" + written % KEYS, event(written)));
+                    inFlight.add(writer.writeEvent("key-" + written % KEYS, event(written)));
                     written++;
                 }
                 server.kill();
                 server.restart();
             }
-            for (CompletableFuture<Void> each : writing) {
-                await(each);
+            for (CompletableFuture<Void> write : inFlight) {
+                await(write);
             }
             EventStreamReader<String> reader = client.reader("r", "g");
             int[] next = IntStream.range(0, KEYS).toArray();
@@ -59,15 +59,15 @@ class KilledUnderLoadTest {
                 assertThat(event).isEqualTo(event(number));
                 next[number % KEYS] += KEYS;
             }
-            Client.nothing(reader);
+            Client.assertNothingToRead(reader);
         }
     }
 
     private static String event(int number) {
-        return Client.sized(number + "/", EVENT_BYTES);
+        return Client.sizedEvent(number + "/", EVENT_BYTES);
     }
 
     private static void await(CompletableFuture<Void> write) throws Exception {
-        write.get(ACKNOWLEDGED_WITHIN_SECONDS, TimeUnit.SECONDS);
+        write.get(ACK_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 }

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
-import static io.headrace.compatibility.Failures.assertStatus;
+import static io.headrace.compatibility.FailureAssertions.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,16 +26,16 @@ import org.junit.jupiter.api.Tag;
 class ListTest {
     @Tag(Server.CLUSTER)
     @Case({"LST-01", "LST-02"})
-    void streamsWithTheirInternalOnes(Client client) {
-        client.stream("a", 1);
+    void listsInternalStreams(Client client) {
+        client.createStream("a", 1);
         assertThat(names(client.streams().listStreams(client.scope()))).containsExactlyInAnyOrder("a", "_MARKa");
-        client.group("g", "a");
+        client.createGroup("g", "a");
         assertThat(names(client.streams().listStreams(client.scope())))
                 .containsExactlyInAnyOrder("a", "_MARKa", "_RGg", "_MARK_RGg");
     }
 
     @Case("LST-03")
-    void moreThanAThousandStreams(Client client) {
+    void listsMoreThanOneThousandStreams(Client client) {
         client.createScope();
         Set<String> expected = new HashSet<>();
         for (int from = 0; from < 520; from += 40) {
@@ -53,13 +53,13 @@ class ListTest {
     }
 
     @Case("LST-04")
-    void anAbsentScopeIsNotListed(Client client) {
+    void failsToListMissingScope(Client client) {
         Iterator<Stream> streams = client.streams().listStreams(client.scope());
         assertThatThrownBy(streams::hasNext).hasRootCauseInstanceOf(NoSuchScopeException.class);
     }
 
     @Case("LST-05")
-    void scopes(Client client) {
+    void listsScopes(Client client) {
         client.createScope();
         List<String> scopes = new ArrayList<>();
         client.streams().listScopes().forEachRemaining(scopes::add);
@@ -67,9 +67,9 @@ class ListTest {
     }
 
     @Case("LST-06")
-    void tables(Client client) {
+    void listsTables(Client client) {
         client.createScope();
-        KeyValueTableManager tables = client.own(KeyValueTableManager.create(client.config()));
+        KeyValueTableManager tables = client.register(KeyValueTableManager.create(client.config()));
         KeyValueTableConfiguration configuration = KeyValueTableConfiguration.builder()
                 .partitionCount(1)
                 .primaryKeyLength(8)
@@ -86,36 +86,36 @@ class ListTest {
 
     @Tag(Server.CLUSTER)
     @Case({"TAG-01", "TAG-02", "TAG-03"})
-    void streamsByTag(Client client) {
+    void listsStreamsByTag(Client client) {
         client.createScope();
         assertThat(client.streams().createStream(client.scope(), "a", tagged("t1", "t2")))
                 .isTrue();
         assertThat(client.streams().createStream(client.scope(), "b", tagged("t1")))
                 .isTrue();
-        assertThat(byTag(client, "t1")).containsExactlyInAnyOrder("a", "b");
-        assertThat(byTag(client, "t2")).containsExactly("a");
-        assertThat(byTag(client, "t3")).isEmpty();
+        assertThat(listByTag(client, "t1")).containsExactlyInAnyOrder("a", "b");
+        assertThat(listByTag(client, "t2")).containsExactly("a");
+        assertThat(listByTag(client, "t3")).isEmpty();
 
         assertThat(client.streams().updateStream(client.scope(), "a", tagged("t3")))
                 .isTrue();
         assertThat(client.streams().getStreamTags(client.scope(), "a")).containsExactly("t3");
-        assertThat(byTag(client, "t1")).containsExactly("b");
-        assertThat(byTag(client, "t2")).isEmpty();
-        assertThat(byTag(client, "t3")).containsExactly("a");
+        assertThat(listByTag(client, "t1")).containsExactly("b");
+        assertThat(listByTag(client, "t2")).isEmpty();
+        assertThat(listByTag(client, "t3")).containsExactly("a");
 
         assertThat(client.streams().sealStream(client.scope(), "b")).isTrue();
         assertThat(client.streams().deleteStream(client.scope(), "b")).isTrue();
-        assertThat(byTag(client, "t1")).isEmpty();
+        assertThat(listByTag(client, "t1")).isEmpty();
     }
 
     @Case("TAG-04")
-    void tagsOfAnAbsentStream(Client client) {
+    void failsToGetTagsOfMissingStream(Client client) {
         client.createScope();
         assertStatus(Status.Code.NOT_FOUND, () -> client.streams().getStreamTags(client.scope(), "a"));
     }
 
     @Case("TAG-05")
-    void manyStreamsWithOneTag(Client client) {
+    void listsManyStreamsWithSameTag(Client client) {
         client.createScope();
         List<CompletableFuture<Boolean>> creations = new ArrayList<>();
         Set<String> expected = new HashSet<>();
@@ -124,19 +124,19 @@ class ListTest {
             creations.add(client.controller().createStream(client.scope(), "s" + i, tagged("all")));
         }
         creations.forEach(created -> assertThat(created.join()).isTrue());
-        List<String> listed = byTag(client, "all");
+        List<String> listed = listByTag(client, "all");
         assertThat(listed).doesNotHaveDuplicates();
         assertThat(new HashSet<>(listed)).isEqualTo(expected);
     }
 
     @Case("TAG-06")
-    void tagsInAnAbsentScope(Client client) {
+    void failsToListByTagInMissingScope(Client client) {
         Iterator<Stream> streams = client.streams().listStreams(client.scope(), "t");
         assertThatThrownBy(streams::hasNext).hasRootCauseInstanceOf(NoSuchScopeException.class);
     }
 
     @Case("TAG-07")
-    void changedTagsDoNotScale(Client client) {
+    void doesNotScaleOnTagChange(Client client) {
         client.createScope();
         assertThat(client.streams().createStream(client.scope(), "a", tagged("t1")))
                 .isTrue();
@@ -147,13 +147,13 @@ class ListTest {
     }
 
     @Case("TAG-08")
-    void tagsGoWithTheirScope(Client client) throws Exception {
+    void deletesTagsWithScope(Client client) throws Exception {
         client.createScope();
         assertThat(client.streams().createStream(client.scope(), "a", tagged("t1")))
                 .isTrue();
         assertThat(client.streams().deleteScopeRecursive(client.scope())).isTrue();
         client.createScope();
-        assertThat(byTag(client, "t1")).isEmpty();
+        assertThat(listByTag(client, "t1")).isEmpty();
     }
 
     private static StreamConfiguration tagged(String... tags) {
@@ -163,7 +163,7 @@ class ListTest {
                 .build();
     }
 
-    private static List<String> byTag(Client client, String tag) {
+    private static List<String> listByTag(Client client, String tag) {
         return names(client.streams().listStreams(client.scope(), tag));
     }
 

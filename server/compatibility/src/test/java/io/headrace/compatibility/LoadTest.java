@@ -27,14 +27,14 @@ import org.junit.jupiter.api.Tag;
 @DisplayName("Load: high volume, large events and crashes")
 class LoadTest {
     @Case({"ORD-01", "WR-12", "HVY-01"})
-    void aMillionEventsWithAThousandKeys(Client client) throws Exception {
+    void preservesKeyOrderForOneMillionEvents(Client client) throws Exception {
         int keys = 1_000;
         int events = 1_000_000;
-        client.stream("a", 8);
-        client.group("g", "a");
-        KeyOrder order = new KeyOrder(keys);
-        Future<?> first = client.inBackground(() -> order.read(client.reader("r1", "g"), events));
-        Future<?> second = client.inBackground(() -> order.read(client.reader("r2", "g"), events));
+        client.createStream("a", 8);
+        client.createGroup("g", "a");
+        KeyOrderVerifier order = new KeyOrderVerifier(keys);
+        Future<?> first = client.runAsync(() -> order.read(client.reader("r1", "g"), events));
+        Future<?> second = client.runAsync(() -> order.read(client.reader("r2", "g"), events));
         KeyWriter writer = new KeyWriter(client.writer("a"), keys);
         for (int i = 0; i < events; i++) {
             writer.write(i % keys);
@@ -46,8 +46,8 @@ class LoadTest {
     }
 
     @Case({"WR-05", "HVY-02"})
-    void eventsFromOneByteToEightMebibytes(Client client) {
-        client.stream("a", 1);
+    void roundTripsEventsUpToMaxSize(Client client) {
+        client.createStream("a", 1);
         int mebibyte = 1 << 20;
         int largest = 8 * mebibyte;
         List<byte[]> events = new ArrayList<>();
@@ -82,7 +82,7 @@ class LoadTest {
                 "a", new ByteArraySerializer(), EventWriterConfig.builder().build())) {
             events.forEach(event -> writer.writeEvent("k", event).join());
         }
-        client.group("g", "a");
+        client.createGroup("g", "a");
         try (EventStreamReader<byte[]> reader = client.events()
                 .createReader(
                         "r",
@@ -97,15 +97,15 @@ class LoadTest {
 
     @Tag(Server.CLUSTER)
     @Case({"WR-02", "RGP-11", "HVY-03"})
-    void fourWritersAndThreeReaders(Client client) throws Exception {
+    void deliversEachEventOnceWithConcurrentClients(Client client) throws Exception {
         int keys = 40;
         int events = 100_000;
-        client.stream("a", 4);
-        client.group("g", "a");
-        KeyOrder order = new KeyOrder(keys);
+        client.createStream("a", 4);
+        client.createGroup("g", "a");
+        KeyOrderVerifier order = new KeyOrderVerifier(keys);
         List<Future<?>> readers = new ArrayList<>();
         for (String id : List.of("r1", "r2", "r3")) {
-            readers.add(client.inBackground(() -> order.read(client.reader(id, "g"), events)));
+            readers.add(client.runAsync(() -> order.read(client.reader(id, "g"), events)));
         }
         List<KeyWriter> writers = new ArrayList<>();
         List<Future<?>> writing = new ArrayList<>();
@@ -113,7 +113,7 @@ class LoadTest {
             int first = w * keys / 4;
             KeyWriter writer = new KeyWriter(client.writer("a"), keys);
             writers.add(writer);
-            writing.add(client.inBackground(() -> {
+            writing.add(client.runAsync(() -> {
                 for (int i = 0; i < events / 4; i++) {
                     writer.write(first + i % (keys / 4));
                 }
@@ -133,13 +133,13 @@ class LoadTest {
     @Case(
             value = {"WR-07", "HVY-04"},
             durable = true)
-    void killedFiveTimesWhileWriting(Server server) throws Exception {
+    void preservesEventsAcrossRepeatedCrashes(Server server) throws Exception {
         int keys = 50;
         try (Client client = new Client(server)) {
-            client.stream("a", 4);
+            client.createStream("a", 4);
             KeyWriter writer = new KeyWriter(client.writer("a"), keys);
             AtomicBoolean stop = new AtomicBoolean();
-            Future<?> writing = client.inBackground(() -> {
+            Future<?> writing = client.runAsync(() -> {
                 for (int i = 0; !stop.get(); i++) {
                     writer.write(i % keys);
                 }
@@ -153,24 +153,24 @@ class LoadTest {
             writer.awaitAcknowledged(writer.acknowledged() + 20_000, writing);
             stop.set(true);
             writing.get(2, TimeUnit.MINUTES);
-            client.group("g", "a");
-            KeyOrder order = new KeyOrder(keys);
+            client.createGroup("g", "a");
+            KeyOrderVerifier order = new KeyOrderVerifier(keys);
             order.read(client.reader("r", "g"), writer.acknowledged());
-            Client.nothing(client.reader("r2", "g"));
+            Client.assertNothingToRead(client.reader("r2", "g"));
             order.assertComplete(writer);
         }
     }
 
     @Case(value = "TXN-26", durable = true)
-    void transactionsOverTwoKills(Server server) throws Exception {
+    void preservesTransactionsAcrossCrashes(Server server) throws Exception {
         try (Client client = new Client(server)) {
-            client.stream("a", 3);
+            client.createStream("a", 3);
             Set<String> committed = ConcurrentHashMap.newKeySet();
             AtomicBoolean stop = new AtomicBoolean();
             List<Future<?>> writing = new ArrayList<>();
             for (String name : List.of("w1", "w2", "w3")) {
                 TransactionalEventStreamWriter<String> writer = client.transactions("a");
-                writing.add(client.inBackground(() -> {
+                writing.add(client.runAsync(() -> {
                     for (int i = 0; !stop.get(); i++) {
                         writeTransaction(writer.beginTxn(), name + "/" + i, i % 3 == 2, committed);
                     }
@@ -217,13 +217,13 @@ class LoadTest {
     }
 
     private static byte[] nextBytes(EventStreamReader<byte[]> reader) {
-        long deadline = System.nanoTime() + Client.PATIENCE.toNanos();
+        long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
         while (System.nanoTime() < deadline) {
             EventRead<byte[]> read = reader.readNextEvent(1000);
             if (read.getEvent() != null) {
                 return read.getEvent();
             }
         }
-        throw new AssertionError("no event received within " + Client.PATIENCE);
+        throw new AssertionError("no event received within " + Client.TIMEOUT);
     }
 }

@@ -20,7 +20,7 @@ final class LocalClusterProcess implements Server {
     private ChildProcess process;
 
     private LocalClusterProcess(String name, Path launcher, Path log, List<String> options) {
-        this.data = Directories.temporary(name);
+        this.data = ServerDirectories.createTemporary(name);
         this.log = log;
         this.command = new ArrayList<>(List.of(
                 launcher.toString(),
@@ -66,8 +66,8 @@ final class LocalClusterProcess implements Server {
     }
 
     @Override
-    public boolean alive() {
-        return process.alive();
+    public boolean isAlive() {
+        return process.isAlive();
     }
 
     @Override
@@ -83,11 +83,11 @@ final class LocalClusterProcess implements Server {
     @Override
     public void close() {
         process.kill();
-        Directories.remove(data);
+        ServerDirectories.remove(data);
     }
 
     @Override
-    public boolean durable() {
+    public boolean isDurable() {
         return true;
     }
 }

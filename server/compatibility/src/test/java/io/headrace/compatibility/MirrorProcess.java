@@ -20,10 +20,10 @@ final class MirrorProcess implements AutoCloseable {
                 command("", from, to, scope), Path.of("").toAbsolutePath(), LOG, line -> line.contains("and follows"));
     }
 
-    private static List<String> command(String what, Server from, Server to, String scope) {
+    private static List<String> command(String subcommand, Server from, Server to, String scope) {
         List<String> command = new ArrayList<>(List.of(Server.launcher().toString(), "mirror"));
-        if (!what.isEmpty()) {
-            command.addAll(List.of(what.split(" ")));
+        if (!subcommand.isEmpty()) {
+            command.addAll(List.of(subcommand.split(" ")));
         }
         command.addAll(List.of(
                 "--from", from.controller().toString(), "--to", to.controller().toString(), scope));
@@ -31,7 +31,7 @@ final class MirrorProcess implements AutoCloseable {
     }
 
     /** Waits until the initial copy is complete. */
-    void awaitAll() {
+    void awaitInitialCopy() {
         assertThat(process.awaitReady()).isNotEmpty();
     }
 
@@ -42,12 +42,13 @@ final class MirrorProcess implements AutoCloseable {
     }
 
     /** Runs a {@code headrace mirror} subcommand, such as {@code release}, and returns its output. */
-    static String run(String what, Server from, Server to, String scope) throws IOException, InterruptedException {
-        Process command = new ProcessBuilder(command(what, from, to, scope))
+    static String run(String subcommand, Server from, Server to, String scope)
+            throws IOException, InterruptedException {
+        Process command = new ProcessBuilder(command(subcommand, from, to, scope))
                 .redirectErrorStream(true)
                 .start();
-        String said = new String(command.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(command.waitFor()).as(said).isZero();
-        return said;
+        String output = new String(command.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(command.waitFor()).as(output).isZero();
+        return output;
     }
 }

@@ -22,113 +22,114 @@ import org.junit.jupiter.api.Test;
 class MixedGroupTest {
     private static final String STREAM = "a";
 
-    private final List<String> published = new ArrayList<>();
+    private final List<String> pravegaEvents = new ArrayList<>();
 
     /** Events received and acknowledged over the WebSocket. */
     private final List<String> acknowledged = new ArrayList<>();
 
     /** Polls the Pravega and WebSocket readers. The reactive reader runs in a separate process. */
-    private final class Reading {
+    private final class ReaderPoller {
         private final Client client;
         private final EventStreamReader<String> reader;
         private final GroupPeerProcess reactive;
 
-        Reading(Client client, EventStreamReader<String> reader, GroupPeerProcess reactive) {
+        ReaderPoller(Client client, EventStreamReader<String> reader, GroupPeerProcess reactive) {
             this.client = client;
             this.reader = reader;
             this.reactive = reactive;
         }
 
         int count() {
-            return published.size() + reactive.values().size() + acknowledged.size();
+            return pravegaEvents.size() + reactive.values().size() + acknowledged.size();
         }
 
-        void until(@Nullable SocketMember member, BooleanSupplier reached) {
+        void pollUntil(@Nullable WebSocketGroupMember member, BooleanSupplier condition) {
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
-            while (!reached.getAsBoolean()) {
+            while (!condition.getAsBoolean()) {
                 assertThat(System.nanoTime())
                         .as("waiting for the condition, %s events read", count())
                         .isLessThan(deadline);
-                readPublished();
+                pollPravegaReader();
                 if (member != null) {
                     acknowledgeAll(member);
                 }
             }
         }
 
-        private void acknowledgeAll(SocketMember member) {
-            for (SocketMember.Read event = member.poll(); event != null; event = member.poll()) {
+        private void acknowledgeAll(WebSocketGroupMember member) {
+            for (WebSocketGroupMember.ReceivedEvent event = member.poll(); event != null; event = member.poll()) {
                 acknowledged.add(event.value());
                 member.acknowledge(event);
             }
         }
 
         /** Drops the connection after receiving an event, without acknowledging it. */
-        void lose(SocketMember member) {
+        void dropConnection(WebSocketGroupMember member) {
             while (member.poll() == null) {
-                readPublished();
+                pollPravegaReader();
             }
             member.flush(client.scope() + "/" + STREAM);
             member.close();
         }
 
-        private void readPublished() {
+        private void pollPravegaReader() {
             String event = reader.readNextEvent(20).getEvent();
             if (event != null) {
-                published.add(event);
+                pravegaEvents.add(event);
             }
         }
     }
 
     @Test
-    void eachEventIsDealtWithOnce(Client client) throws Exception {
+    void processesEachEventExactlyOnce(Client client) throws Exception {
         assumeThat(Server.isHeadrace()).as("requires WebSocket support").isTrue();
-        client.stream(STREAM, 6);
-        ReaderGroup group = client.checkpointedGroup("g", STREAM);
+        client.createStream(STREAM, 6);
+        ReaderGroup group = client.createCheckpointedGroup("g", STREAM);
         GroupPeerProcess reactive = GroupPeerProcess.start(client, STREAM);
         reactive.run("read", "g", "reactive");
-        Reading reading = new Reading(client, client.reader("published", "g"), reactive);
-        SocketMember first = SocketMember.join(client, "g", "socket");
-        reading.until(first, () -> haveAll(group));
+        ReaderPoller poller = new ReaderPoller(client, client.reader("published", "g"), reactive);
+        WebSocketGroupMember first = WebSocketGroupMember.join(client, "g", "socket");
+        poller.pollUntil(first, () -> allReadersHaveSegments(group));
         EventStreamWriter<String> writer = client.writer(STREAM);
         ReactiveGroupTest.write(writer, 0, 200);
-        reading.until(first, () -> reading.count() == 200);
-        assertThat(published).isNotEmpty();
+        poller.pollUntil(first, () -> poller.count() == 200);
+        assertThat(pravegaEvents).isNotEmpty();
         assertThat(acknowledged).isNotEmpty();
         assertThat(reactive.values()).isNotEmpty();
 
         // Scale the stream while all readers are active.
-        Future<?> writing = client.inBackground(() -> ReactiveGroupTest.write(writer, 200, 200));
+        Future<?> writing = client.runAsync(() -> ReactiveGroupTest.write(writer, 200, 200));
         assertThat(SegmentIds.scale(client, STREAM, List.of(0L, 1L, 2L), 0.0, 0.1, 0.2, 0.3, 0.4, 0.5))
                 .isTrue();
-        reading.until(first, () -> reading.count() == 400);
+        poller.pollUntil(first, () -> poller.count() == 400);
         writing.get(60, TimeUnit.SECONDS);
-        reading.until(first, () -> shares(group).getOrDefault("socket", 0) > 0);
+        poller.pollUntil(first, () -> segmentDistribution(group).getOrDefault("socket", 0) > 0);
 
         // Drop the connection with unacknowledged events, then reconnect.
-        writing = client.inBackground(() -> ReactiveGroupTest.write(writer, 400, 200));
-        reading.lose(first);
-        SocketMember second = SocketMember.join(client, "g", "socket");
-        reading.until(second, () -> reading.count() == 600);
+        writing = client.runAsync(() -> ReactiveGroupTest.write(writer, 400, 200));
+        poller.dropConnection(first);
+        WebSocketGroupMember second = WebSocketGroupMember.join(client, "g", "socket");
+        poller.pollUntil(second, () -> poller.count() == 600);
         writing.get(60, TimeUnit.SECONDS);
-        ReactiveGroupTest.assertEach(600, published, reactive.values(), acknowledged);
+        ReactiveGroupTest.assertReadOnceInOrder(600, pravegaEvents, reactive.values(), acknowledged);
 
         // Drop the connection again, this time permanently.
-        reading.until(second, () -> shares(group).getOrDefault("socket", 0) > 0);
-        writing = client.inBackground(() -> ReactiveGroupTest.write(writer, 600, 100));
-        reading.lose(second);
-        reading.until(null, () -> reading.count() == 700);
+        poller.pollUntil(second, () -> segmentDistribution(group).getOrDefault("socket", 0) > 0);
+        writing = client.runAsync(() -> ReactiveGroupTest.write(writer, 600, 100));
+        poller.dropConnection(second);
+        poller.pollUntil(null, () -> poller.count() == 700);
         writing.get(60, TimeUnit.SECONDS);
-        ReactiveGroupTest.assertEach(700, published, reactive.values(), acknowledged);
+        ReactiveGroupTest.assertReadOnceInOrder(700, pravegaEvents, reactive.values(), acknowledged);
         assertThat(group.getOnlineReaders()).containsExactlyInAnyOrder("published", "reactive");
     }
 
     /** Returns whether all three readers own at least one segment. */
-    private static boolean haveAll(ReaderGroup group) {
-        return shares(group).size() == 3 && !shares(group).containsValue(0);
+    private static boolean allReadersHaveSegments(ReaderGroup group) {
+        return segmentDistribution(group).size() == 3
+                && !segmentDistribution(group).containsValue(0);
     }
 
-    private static Map<String, Integer> shares(ReaderGroup group) {
+    private static Map<String, Integer> segmentDistribution(ReaderGroup group) {
         return group.getReaderSegmentDistribution().getReaderSegmentDistribution();
     }
 }

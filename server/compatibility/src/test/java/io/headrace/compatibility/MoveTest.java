@@ -31,131 +31,135 @@ class MoveTest {
     private static final int KEYS = 8;
 
     /** Offset of the fourth event in a stream of one-character events. */
-    private static final long FOURTH = 27;
+    private static final long FOURTH_EVENT_OFFSET = 27;
 
     /** Uses a real Pravega server, which needs a separate network namespace. See the {@code move} profile. */
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     @EnabledIfSystemProperty(named = "compat.move", matches = "true")
-    void fromPravega() throws Exception {
-        move(Server.startReference("move-pravega"), 10);
+    void migratesFromPravega() throws Exception {
+        migrate(Server.startReference("move-pravega"), 10);
     }
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    void fromAnotherHeadrace() throws Exception {
-        move(Server.startHeadrace("move-source"), 2);
+    void migratesFromHeadrace() throws Exception {
+        migrate(Server.startHeadrace("move-source"), 2);
     }
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     @EnabledIfSystemProperty(named = "compat.move", matches = "true")
-    void fromASingleServerToACluster() throws Exception {
-        move(Server.startHeadrace("move-single"), Server.startLocalCluster("move-cluster"), 3);
+    void migratesFromStandaloneToCluster() throws Exception {
+        migrate(Server.startHeadrace("move-single"), Server.startLocalCluster("move-cluster"), 3);
     }
 
-    private static void move(Server source, int kills) throws Exception {
-        move(source, Server.startHeadrace("move-target"), kills);
+    private static void migrate(Server source, int kills) throws Exception {
+        migrate(source, Server.startHeadrace("move-target"), kills);
     }
 
-    private static void move(Server source, Server target, int kills) throws Exception {
+    private static void migrate(Server source, Server target, int kills) throws Exception {
         try (Server from = source;
                 Server to = target;
-                Client before = new Client(from);
-                Client after = new Client(to, before.scope())) {
-            before.stream("committed", 2);
-            before.stream("shortened", 1);
-            before.write("shortened", "0", "1", "2", "3", "4", "5");
-            before.group("early", "shortened");
-            EventStreamReader<String> early = before.reader("r", "early");
+                Client sourceClient = new Client(from);
+                Client targetClient = new Client(to, sourceClient.scope())) {
+            sourceClient.createStream("committed", 2);
+            sourceClient.createStream("shortened", 1);
+            sourceClient.write("shortened", "0", "1", "2", "3", "4", "5");
+            sourceClient.createGroup("early", "shortened");
+            EventStreamReader<String> early = sourceClient.reader("r", "early");
             assertThat(next(early, 3)).containsExactly("0", "1", "2");
             early.close();
-            before.stream("a", 2);
-            KeyWriter writer = new KeyWriter(before.writer("a"), KEYS);
-            KeyOrder order = new KeyOrder(KEYS);
-            ReaderGroup group = before.checkpointedGroup("g", "a");
-            EventStreamReader<String> reader = before.reader("r1", "g");
-            AtomicBoolean goesOn = new AtomicBoolean(true);
-            Future<?> writing = before.inBackground(() -> {
-                while (goesOn.get()) {
+            sourceClient.createStream("a", 2);
+            KeyWriter writer = new KeyWriter(sourceClient.writer("a"), KEYS);
+            KeyOrderVerifier order = new KeyOrderVerifier(KEYS);
+            ReaderGroup group = sourceClient.createCheckpointedGroup("g", "a");
+            EventStreamReader<String> reader = sourceClient.reader("r1", "g");
+            AtomicBoolean running = new AtomicBoolean(true);
+            Future<?> writing = sourceClient.runAsync(() -> {
+                while (running.get()) {
                     writer.writeRounds(20);
                     writer.flush();
                 }
             });
-            Future<?> reading = before.inBackground(() -> order.readWhile(reader, goesOn::get));
+            Future<?> reading = sourceClient.runAsync(() -> order.readWhile(reader, running::get));
 
             List<String> committed = new ArrayList<>();
             for (int kill = 0; kill < kills; kill++) {
-                try (MirrorProcess mirror = new MirrorProcess(from, to, before.scope())) {
+                try (MirrorProcess mirror = new MirrorProcess(from, to, sourceClient.scope())) {
                     if (kill % 2 == 0) {
-                        mirror.awaitAll();
+                        mirror.awaitInitialCopy();
                     }
-                    commit(before, committed);
+                    commit(sourceClient, committed);
                     if (kill % 3 == 0) {
-                        replaceSegments(before, "a", kill % 2 + 2);
-                        replaceSegments(before, "committed", kill % 2 + 2);
+                        replaceSegments(sourceClient, "a", kill % 2 + 2);
+                        replaceSegments(sourceClient, "committed", kill % 2 + 2);
                     }
                     writer.awaitAcknowledged(writer.acknowledged() + 500, writing);
                 }
             }
-            before.streams()
+            sourceClient
+                    .streams()
                     .truncateStream(
-                            before.scope(), "shortened", SegmentIds.cut(before, "shortened", Map.of(0L, FOURTH)));
-            StreamCut stored = requireNonNull(group.getStreamCuts().get(before.named("a")));
-            goesOn.set(false);
+                            sourceClient.scope(),
+                            "shortened",
+                            SegmentIds.cut(sourceClient, "shortened", Map.of(0L, FOURTH_EVENT_OFFSET)));
+            StreamCut savedCut = requireNonNull(group.getStreamCuts().get(sourceClient.scopedStream("a")));
+            running.set(false);
             writing.get(1, TimeUnit.MINUTES);
             reading.get(1, TimeUnit.MINUTES);
             reader.close();
-            Map<Long, String> behindStored = firstEvents(before, stored);
-            assertThat(MirrorProcess.run("release", from, to, before.scope())).contains("takes writers");
+            Map<Long, String> eventsAfterCut = firstEvents(sourceClient, savedCut);
+            assertThat(MirrorProcess.run("release", from, to, sourceClient.scope()))
+                    .contains("takes writers");
 
-            KeyWriter next = new KeyWriter(after.writer("a"), KEYS);
+            KeyWriter next = new KeyWriter(targetClient.writer("a"), KEYS);
             System.arraycopy(writer.written, 0, next.written, 0, KEYS);
             next.writeRounds(100);
             next.flush();
             long written = writer.acknowledged() + next.acknowledged();
-            order.read(after.reader("r2", "g"), written);
+            order.read(targetClient.reader("r2", "g"), written);
             order.assertComplete(next);
-            assertContains(after, "a", next, written);
-            assertThat(firstEvents(after, stored)).containsAllEntriesOf(behindStored);
-            commit(after, committed);
-            after.checkpointedGroup("transactions", "committed");
-            assertThat(next(after.reader("t", "transactions"), committed.size()))
+            assertContains(targetClient, "a", next, written);
+            assertThat(firstEvents(targetClient, savedCut)).containsAllEntriesOf(eventsAfterCut);
+            commit(targetClient, committed);
+            targetClient.createCheckpointedGroup("transactions", "committed");
+            assertThat(next(targetClient.reader("t", "transactions"), committed.size()))
                     .isEqualTo(committed);
-            assertThat(next(after.reader("r", "early"), 3)).containsExactly("3", "4", "5");
-            assertThat(after.readAll(3, "shortened")).containsExactly("3", "4", "5");
+            assertThat(next(targetClient.reader("r", "early"), 3)).containsExactly("3", "4", "5");
+            assertThat(targetClient.readAll(3, "shortened")).containsExactly("3", "4", "5");
         }
     }
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    void fromAServerThatIsLost() throws Exception {
+    void releasesTargetAfterSourceIsLost() throws Exception {
         try (HeadraceProcess from = Server.startHeadrace("lost-source");
                 HeadraceProcess to = Server.startHeadrace("lost-target");
-                Client after = new Client(to)) {
+                Client targetClient = new Client(to)) {
             int[] written;
-            try (Client before = new Client(from, after.scope())) {
-                before.stream("a", 2);
-                KeyWriter writer = new KeyWriter(before.writer("a"), KEYS);
+            try (Client sourceClient = new Client(from, targetClient.scope())) {
+                sourceClient.createStream("a", 2);
+                KeyWriter writer = new KeyWriter(sourceClient.writer("a"), KEYS);
                 writer.writeRounds(100);
                 writer.flush();
-                try (MirrorProcess mirror = new MirrorProcess(from, to, after.scope())) {
-                    mirror.awaitAll();
+                try (MirrorProcess mirror = new MirrorProcess(from, to, targetClient.scope())) {
+                    mirror.awaitInitialCopy();
                     writer.writeRounds(100);
                     writer.flush();
                 }
                 written = writer.written;
             }
             from.kill();
-            assertThat(MirrorProcess.run("release --source-lost", from, to, after.scope()))
+            assertThat(MirrorProcess.run("release --source-lost", from, to, targetClient.scope()))
                     .contains("takes writers");
-            EventStreamWriter<String> last = after.writer("a");
+            EventStreamWriter<String> last = targetClient.writer("a");
             for (int key = 0; key < KEYS; key++) {
                 last.writeEvent("key-" + key, "end").join();
             }
-            after.checkpointedGroup("g", "a");
-            KeyOrder order = new KeyOrder(KEYS);
-            EventStreamReader<String> reader = after.reader("r", "g");
+            targetClient.createCheckpointedGroup("g", "a");
+            KeyOrderVerifier order = new KeyOrderVerifier(KEYS);
+            EventStreamReader<String> reader = targetClient.reader("r", "g");
             for (int ends = 0; ends < KEYS; ) {
                 String event = next(reader);
                 if (event.equals("end")) {
@@ -172,8 +176,8 @@ class MoveTest {
 
     /** Asserts that the stream contains every event exactly once and in order. */
     private static void assertContains(Client client, String stream, KeyWriter writer, long count) {
-        KeyOrder all = new KeyOrder(KEYS);
-        client.checkpointedGroup("all", stream);
+        KeyOrderVerifier all = new KeyOrderVerifier(KEYS);
+        client.createCheckpointedGroup("all", stream);
         all.read(client.reader("r", "all"), count);
         all.assertComplete(writer);
     }
@@ -187,7 +191,7 @@ class MoveTest {
             committed.add(event);
         }
         transaction.commit();
-        long deadline = System.nanoTime() + Client.PATIENCE.toNanos();
+        long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
         while (transaction.checkStatus() != Transaction.Status.COMMITTED) {
             assertThat(System.nanoTime()).isLessThan(deadline);
         }
@@ -207,7 +211,7 @@ class MoveTest {
         Map<Long, String> events = new TreeMap<>();
         var batches = client.batches();
         List<SegmentRange> ranges = new ArrayList<>();
-        batches.getSegments(client.named("a"), cut, StreamCut.UNBOUNDED)
+        batches.getSegments(client.scopedStream("a"), cut, StreamCut.UNBOUNDED)
                 .getIterator()
                 .forEachRemaining(ranges::add);
         for (SegmentRange range : ranges) {

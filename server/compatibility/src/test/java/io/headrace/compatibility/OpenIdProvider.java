@@ -44,10 +44,10 @@ final class OpenIdProvider implements AutoCloseable {
             throw new IllegalStateException(e);
         }
         http.createContext("/keys", exchange -> {
-            byte[] answer = keySet().getBytes(StandardCharsets.US_ASCII);
+            byte[] response = keySet().getBytes(StandardCharsets.US_ASCII);
             exchange.getResponseHeaders().set("Content-Type", "application/json");
-            exchange.sendResponseHeaders(200, answer.length);
-            exchange.getResponseBody().write(answer);
+            exchange.sendResponseHeaders(200, response.length);
+            exchange.getResponseBody().write(response);
             exchange.close();
         });
         http.start();
@@ -66,13 +66,13 @@ final class OpenIdProvider implements AutoCloseable {
                         "kid",
                         keyId,
                         "n",
-                        number(key.getModulus()),
+                        encodeUnsigned(key.getModulus()),
                         "e",
-                        number(key.getPublicExponent())))
+                        encodeUnsigned(key.getPublicExponent())))
                 + "]}";
     }
 
-    private static String number(BigInteger value) {
+    private static String encodeUnsigned(BigInteger value) {
         byte[] bytes = value.toByteArray();
         int sign = bytes[0] == 0 ? 1 : 0;
         byte[] magnitude = new byte[bytes.length - sign];
@@ -81,25 +81,25 @@ final class OpenIdProvider implements AutoCloseable {
     }
 
     /** Returns the JWKS URL. */
-    String address() {
+    String jwksUrl() {
         return "http://127.0.0.1:" + http.getAddress().getPort() + "/keys";
     }
 
     /** Returns valid claims for a user. */
-    static Map<String, Object> claims(String name, String role, Duration life) {
+    static Map<String, Object> claims(String name, String role, Duration ttl) {
         Map<String, Object> claims = new LinkedHashMap<>();
         claims.put("iss", ISSUER);
         claims.put("aud", AUDIENCE);
         claims.put("sub", "1");
         claims.put("preferred_username", name);
         claims.put("role", role);
-        claims.put("exp", Instant.now().plus(life).getEpochSecond());
+        claims.put("exp", Instant.now().plus(ttl).getEpochSecond());
         return claims;
     }
 
     /** Returns a token signed by this provider. */
     String sign(Map<String, Object> claims) {
-        String text = head("RS256") + "." + body(claims);
+        String text = header("RS256") + "." + body(claims);
         try {
             Signature signature = Signature.getInstance("SHA256withRSA");
             signature.initSign(keys.getPrivate());
@@ -112,12 +112,12 @@ final class OpenIdProvider implements AutoCloseable {
 
     /** Returns an unsigned token with algorithm {@code none}. */
     String unsigned(Map<String, Object> claims) {
-        return head("none") + "." + body(claims) + ".";
+        return header("none") + "." + body(claims) + ".";
     }
 
     /** Returns a token signed with the public key as an HMAC secret (algorithm confusion). */
     String signedWithPublicKey(Map<String, Object> claims) {
-        String text = head("HS256") + "." + body(claims);
+        String text = header("HS256") + "." + body(claims);
         try {
             Mac mac = Mac.getInstance("HmacSHA256");
             mac.init(new SecretKeySpec(keys.getPublic().getEncoded(), "HmacSHA256"));
@@ -127,7 +127,7 @@ final class OpenIdProvider implements AutoCloseable {
         }
     }
 
-    private String head(String algorithm) {
+    private String header(String algorithm) {
         return base64(json(Map.of("alg", algorithm, "kid", keyId, "typ", "JWT")).getBytes(StandardCharsets.US_ASCII));
     }
 
@@ -141,14 +141,14 @@ final class OpenIdProvider implements AutoCloseable {
 
     private static String json(Map<String, ?> fields) {
         return fields.entrySet().stream()
-                .map(field -> text(field.getKey()) + ":"
+                .map(field -> quote(field.getKey()) + ":"
                         + (field.getValue() instanceof Number number
                                 ? number.toString()
-                                : text((String) field.getValue())))
+                                : quote((String) field.getValue())))
                 .collect(Collectors.joining(",", "{", "}"));
     }
 
-    private static String text(String text) {
+    private static String quote(String text) {
         return text.chars().mapToObj("\\u%04x"::formatted).collect(Collectors.joining("", "\"", "\""));
     }
 

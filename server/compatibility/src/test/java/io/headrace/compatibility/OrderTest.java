@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.compatibility.Client.assertNothingToRead;
 import static io.headrace.compatibility.Client.next;
-import static io.headrace.compatibility.Client.nothing;
 import static io.headrace.compatibility.SegmentIds.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -30,22 +30,22 @@ class OrderTest {
 
     @Tag(Server.CLUSTER)
     @Case("ORD-02")
-    void perKeyOverSplitsAndMerges(Client client) throws Exception {
-        client.stream("a", 2);
-        client.checkpointedGroup("g", "a");
+    void preservesKeyOrderAcrossSplitsAndMerges(Client client) throws Exception {
+        client.createStream("a", 2);
+        client.createCheckpointedGroup("g", "a");
         KeyWriter writer = new KeyWriter(client.writer("a"), KEYS);
         AtomicBoolean stop = new AtomicBoolean();
-        Future<?> writing = client.inBackground(() -> {
+        Future<?> writing = client.runAsync(() -> {
             while (!stop.get()) {
                 writer.writeRounds(1);
                 writer.flush();
             }
         });
-        KeyOrder order = new KeyOrder(KEYS);
+        KeyOrderVerifier order = new KeyOrderVerifier(KEYS);
         scaleWhileWriting(client, writer, writing, List.of(0L), Set.of(1L, id(2, 1), id(3, 1)), 0.0, 0.2, 0.5);
         EventStreamReader<String> reader = client.reader("r1", "g");
         EventStreamReader<String> second = client.reader("r2", "g");
-        Future<?> reading = client.inBackground(() -> order.readWhile(second, () -> !stop.get()));
+        Future<?> reading = client.runAsync(() -> order.readWhile(second, () -> !stop.get()));
         scaleWhileWriting(client, writer, writing, List.of(id(3, 1), 1L), Set.of(id(2, 1), id(4, 2)), 0.2, 1.0);
         scaleWhileWriting(
                 client, writer, writing, List.of(id(2, 1)), Set.of(id(4, 2), id(5, 3), id(6, 3)), 0.0, 0.1, 0.2);
@@ -58,17 +58,17 @@ class OrderTest {
     }
 
     @Case("ORD-03")
-    void aSegmentHandedOver(Client client) throws Exception {
-        client.stream("a", 2);
+    void preservesOrderAcrossSegmentHandover(Client client) throws Exception {
+        client.createStream("a", 2);
         KeyWriter writer = new KeyWriter(client.writer("a"), KEYS);
         writer.writeRounds(100);
         writer.flush();
-        ReaderGroup group = client.checkpointedGroup("g", "a");
-        KeyOrder order = new KeyOrder(KEYS);
+        ReaderGroup group = client.createCheckpointedGroup("g", "a");
+        KeyOrderVerifier order = new KeyOrderVerifier(KEYS);
         EventStreamReader<String> first = client.reader("r1", "g");
         order.read(first, 100);
         EventStreamReader<String> second = client.reader("r2", "g");
-        long deadline = System.nanoTime() + Client.PATIENCE.toNanos();
+        long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
         while (!group.getReaderSegmentDistribution()
                 .getReaderSegmentDistribution()
                 .equals(Map.of("r1", 1, "r2", 1))) {
@@ -80,15 +80,15 @@ class OrderTest {
         }
         writer.writeRounds(20);
         writer.flush();
-        Future<?> reading = client.inBackground(() -> order.read(second, writer.acknowledged()));
+        Future<?> reading = client.runAsync(() -> order.read(second, writer.acknowledged()));
         order.read(first, writer.acknowledged());
         reading.get(30, TimeUnit.SECONDS);
         order.assertComplete(writer);
     }
 
     @Case("ORD-04")
-    void transactionsInTheOrderOfTheirCommits(Client client) throws Exception {
-        client.stream("a", 1);
+    void readsTransactionsInCommitOrder(Client client) throws Exception {
+        client.createStream("a", 1);
         TransactionalEventStreamWriter<String> writer = client.transactions("a");
         List<String> expected = new ArrayList<>();
         commitFour(writer, 0, expected);
@@ -96,13 +96,13 @@ class OrderTest {
         commitFour(writer, 4, expected);
         SegmentIds.scaleQuickly(client, "a", List.of(id(1, 1), id(2, 1)), Set.of(id(3, 2)), 0.0, 1.0);
         commitFour(writer, 8, expected);
-        client.checkpointedGroup("g", "a");
+        client.createCheckpointedGroup("g", "a");
         assertThat(next(client.reader("r", "g"), expected.size())).isEqualTo(expected);
     }
 
     @Case("ORD-05")
-    void aMergedSegmentAfterAllItsPredecessors(Client client) {
-        client.stream("a", 3);
+    void readsMergedSegmentAfterAllPredecessors(Client client) {
+        client.createStream("a", 3);
         ScalingPolicy fewer = ScalingPolicy.byEventRate(1_000_000, 2, 1);
         assertThat(client.streams()
                         .updateStream(
@@ -121,23 +121,23 @@ class OrderTest {
         assertThat(SegmentIds.scale(client, "a", List.of(0L, 1L, 2L), 0.0, 1.0)).isTrue();
         client.write("a", "after");
 
-        ReaderGroup group = client.group("g", "a");
+        ReaderGroup group = client.createGroup("g", "a");
         EventStreamReader<String> first = client.reader("r1", "g");
         EventStreamReader<String> second = client.reader("r2", "g");
         List<String> read = new ArrayList<>(List.of(next(first), next(second)));
-        read.addAll(Client.readToTheEnd(first));
-        pass(client, group, "c1", List.of(first, second), read);
-        nothing(first);
-        read.addAll(Client.readToTheEnd(second));
+        read.addAll(Client.readToEnd(first));
+        completeCheckpoint(client, group, "c1", List.of(first, second), read);
+        assertNothingToRead(first);
+        read.addAll(Client.readToEnd(second));
         assertThat(read).hasSize(60).containsOnly("before");
-        pass(client, group, "c2", List.of(first, second), read);
+        completeCheckpoint(client, group, "c2", List.of(first, second), read);
         while (read.size() == 60) {
             readOnce(first, 100, read);
             readOnce(second, 100, read);
         }
         assertThat(read).hasSize(61).endsWith("after");
-        nothing(first);
-        nothing(second);
+        assertNothingToRead(first);
+        assertNothingToRead(second);
     }
 
     private static void readOnce(EventStreamReader<String> reader, long millis, List<String> read) {
@@ -148,7 +148,7 @@ class OrderTest {
     }
 
     /** Takes a checkpoint and polls all readers to complete it. */
-    private static void pass(
+    private static void completeCheckpoint(
             Client client, ReaderGroup group, String name, List<EventStreamReader<String>> readers, List<String> read) {
         CompletableFuture<?> checkpoint = group.initiateCheckpoint(name, client.executor());
         for (EventStreamReader<String> reader : readers) {

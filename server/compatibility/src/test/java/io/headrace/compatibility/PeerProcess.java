@@ -13,10 +13,11 @@ final class PeerProcess {
     private PeerProcess() {}
 
     /** Runs a command against the client's server and returns the output lines split into words. */
-    static List<String[]> run(Client client, String what, String stream, Object... more) {
-        List<String> arguments = new ArrayList<>(List.of(client.uri().toString(), what, client.scope() + "/" + stream));
-        Arrays.stream(more).map(String::valueOf).forEach(arguments::add);
-        Process process = PeerPrograms.start("Peer", arguments);
+    static List<String[]> run(Client client, String command, String stream, Object... extraArguments) {
+        List<String> arguments =
+                new ArrayList<>(List.of(client.uri().toString(), command, client.scope() + "/" + stream));
+        Arrays.stream(extraArguments).map(String::valueOf).forEach(arguments::add);
+        Process process = PeerLauncher.start("Peer", arguments);
         try {
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             if (process.waitFor() != 0) {

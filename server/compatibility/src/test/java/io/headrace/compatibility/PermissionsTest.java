@@ -2,7 +2,7 @@
 package io.headrace.compatibility;
 
 import static io.headrace.compatibility.Client.next;
-import static io.headrace.compatibility.Failures.assertStatus;
+import static io.headrace.compatibility.FailureAssertions.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -61,11 +61,11 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.DisplayName;
 
 @DisplayName("Permissions")
-class PermissionsTest extends SecuredCases {
+class PermissionsTest extends SecuredServerTestBase {
     @Case({"SEC-01"})
-    void whoHasAllRightsDoesEverything() throws Exception {
+    void allowsAllOperationsForAdmin() throws Exception {
         Client admin = client(SecuredServer.ADMIN);
-        admin.stream("t", 2);
+        admin.createStream("t", 2);
         admin.write("t", "a", "b");
         try (TransactionalEventStreamWriter<String> writer = admin.transactions("t")) {
             Transaction<String> transaction = writer.beginTxn();
@@ -76,12 +76,12 @@ class PermissionsTest extends SecuredCases {
     }
 
     @Case({"SEC-03", "SEC-16", "SEC-22", "SEC-26"})
-    void whoHasNoPermissionHearsThat() {
-        client(SecuredServer.ADMIN).stream("t", 1);
-        String guest = named("guest");
-        server.put(guest);
+    void deniesUserWithoutPermissions() {
+        client(SecuredServer.ADMIN).createStream("t", 1);
+        String guest = uniqueName("guest");
+        server.putUser(guest);
         Client client = client(guest);
-        assertStatus(Status.Code.PERMISSION_DENIED, () -> client.streams().createScope(named("x")));
+        assertStatus(Status.Code.PERMISSION_DENIED, () -> client.streams().createScope(uniqueName("x")));
         assertStatus(Status.Code.PERMISSION_DENIED, () -> client.streams().createStream(scope, "u", Client.fixed(1)));
         assertStatus(Status.Code.PERMISSION_DENIED, () -> client.streams().deleteStream(scope, "t"));
         assertStatus(Status.Code.PERMISSION_DENIED, () -> client.streams().checkScopeExists(scope));
@@ -94,20 +94,20 @@ class PermissionsTest extends SecuredCases {
         assertStatus(
                 Status.Code.PERMISSION_DENIED,
                 () -> client.streams().fetchStreamInfo(scope, "t").get());
-        KeyValueTableManager tables = client.own(KeyValueTableManager.create(client.config()));
-        KeyValueTableFactory opening = client.own(KeyValueTableFactory.withScope(scope, client.config()));
+        KeyValueTableManager tables = client.register(KeyValueTableManager.create(client.config()));
+        KeyValueTableFactory tableFactory = client.register(KeyValueTableFactory.withScope(scope, client.config()));
         for (ThrowingCallable call : List.<ThrowingCallable>of(
                 () -> client.writer("t"),
                 () -> client.groups()
                         .createReaderGroup(
                                 "g",
-                                ReaderGroupConfig.builder().stream(client.named("t"))
+                                ReaderGroupConfig.builder().stream(client.scopedStream("t"))
                                         .build()),
                 () -> client.reader("r", "g"),
                 () -> client.transactions("t").beginTxn(),
                 () -> client.bytes().createByteStreamWriter("t"),
                 () -> client.bytes().createByteStreamReader("t"),
-                () -> client.batches().getSegments(client.named("t"), StreamCut.UNBOUNDED, StreamCut.UNBOUNDED),
+                () -> client.batches().getSegments(client.scopedStream("t"), StreamCut.UNBOUNDED, StreamCut.UNBOUNDED),
                 () -> client.synchronizers()
                         .createRevisionedStreamClient(
                                 "t",
@@ -120,56 +120,56 @@ class PermissionsTest extends SecuredCases {
                                 .partitionCount(1)
                                 .primaryKeyLength(1)
                                 .build()),
-                () -> opening.forKeyValueTable(
+                () -> tableFactory.forKeyValueTable(
                         "k", KeyValueTableClientConfiguration.builder().build()))) {
             assertStatus(Status.Code.PERMISSION_DENIED, call);
         }
     }
 
     @Case({"LST-07", "SEC-23", "SEC-24", "SEC-37"})
-    void listsHaveWhatMayBeSeen() {
+    void filtersListingsByPermission() {
         Client admin = client(SecuredServer.ADMIN);
-        admin.stream("s1", 1);
-        admin.stream("s2", 1);
-        admin.stream("s3", 1);
-        String user = named("viewer");
-        server.put(user, "prn::/,READ", "prn::/scope:" + scope + ",READ", stream(scope, "s2") + ",READ");
+        admin.createStream("s1", 1);
+        admin.createStream("s2", 1);
+        admin.createStream("s3", 1);
+        String user = uniqueName("viewer");
+        server.putUser(user, "prn::/,READ", "prn::/scope:" + scope + ",READ", streamResource(scope, "s2") + ",READ");
         Client viewer = client(user);
         assertThat(viewer.streams().listScopes()).toIterable().containsExactly(scope);
         assertThat(viewer.streams().listStreams(scope)).toIterable().containsExactly(Stream.of(scope, "s2"));
-        String inside = named("inside");
-        server.put(inside, "prn::/scope:" + scope + "/*,READ");
+        String inside = uniqueName("inside");
+        server.putUser(inside, "prn::/scope:" + scope + "/*,READ");
         assertStatus(
                 Status.Code.PERMISSION_DENIED, () -> client(inside).streams().checkScopeExists(scope));
         assertThat(client(inside).streams().fetchStreamInfo(scope, "s1").join()).isNotNull();
     }
 
     @Case({"SEC-27"})
-    void aWriterNeedsItsStreamOnly() throws Exception {
-        client(SecuredServer.ADMIN).stream("t", 1);
-        String user = named("writer");
-        server.put(user, stream(scope, "t") + ",READ_UPDATE");
-        Client writing = client(user);
-        writing.write("t", "a");
-        try (TransactionalEventStreamWriter<String> writer = writing.transactions("t")) {
+    void allowsWritingWithOnlyStreamPermission() throws Exception {
+        client(SecuredServer.ADMIN).createStream("t", 1);
+        String user = uniqueName("writer");
+        server.putUser(user, streamResource(scope, "t") + ",READ_UPDATE");
+        Client writerClient = client(user);
+        writerClient.write("t", "a");
+        try (TransactionalEventStreamWriter<String> writer = writerClient.transactions("t")) {
             Transaction<String> transaction = writer.beginTxn();
             transaction.writeEvent("k", "b");
             transaction.commit();
         }
-        try (EventStreamWriter<String> writer = writing.writer("t")) {
+        try (EventStreamWriter<String> writer = writerClient.writer("t")) {
             writer.noteTime(1);
         }
         assertThat(client(SecuredServer.ADMIN).readAll(2, "t")).containsExactly("a", "b");
     }
 
     @Case({"SEC-27", "BAT-07"})
-    void bytesAndBatchesNeedTheirStreamOnly() throws Exception {
+    void allowsByteAndBatchClientsWithOnlyStreamPermission() throws Exception {
         Client admin = client(SecuredServer.ADMIN);
-        admin.stream("bytes", 1);
-        admin.stream("t", 1);
+        admin.createStream("bytes", 1);
+        admin.createStream("t", 1);
         admin.write("t", "a");
-        String user = named("least");
-        server.put(user, stream(scope, "bytes") + ",READ_UPDATE", stream(scope, "t") + ",READ");
+        String user = uniqueName("least");
+        server.putUser(user, streamResource(scope, "bytes") + ",READ_UPDATE", streamResource(scope, "t") + ",READ");
         Client client = client(user);
         try (ByteStreamWriter writer = client.bytes().createByteStreamWriter("bytes");
                 ByteStreamReader reader = client.bytes().createByteStreamReader("bytes")) {
@@ -178,7 +178,7 @@ class PermissionsTest extends SecuredCases {
             assertThat(reader.read()).isEqualTo(7);
         }
         BatchClientFactory batches = client.batches();
-        SegmentRange range = batches.getSegments(client.named("t"), StreamCut.UNBOUNDED, StreamCut.UNBOUNDED)
+        SegmentRange range = batches.getSegments(client.scopedStream("t"), StreamCut.UNBOUNDED, StreamCut.UNBOUNDED)
                 .getIterator()
                 .next();
         try (SegmentIterator<String> events = batches.readSegment(range, Client.STRINGS)) {
@@ -187,33 +187,35 @@ class PermissionsTest extends SecuredCases {
     }
 
     @Case({"SEC-04", "SEC-28", "SEC-29", "SEC-30", "SEC-31", "SEC-32"})
-    void aReaderReadsAndChangesNothing() throws Exception {
+    void deniesModificationsForReadOnlyUser() throws Exception {
         Client admin = client(SecuredServer.ADMIN);
-        admin.stream("t", 1);
-        admin.stream("secret", 1);
+        admin.createStream("t", 1);
+        admin.createStream("secret", 1);
         admin.write("t", "a", "b");
         admin.write("secret", "x");
-        String user = named("reader");
-        server.put(
+        String user = uniqueName("reader");
+        server.putUser(
                 user,
                 "prn::/scope:" + scope + ",READ",
-                stream(scope, "t") + ",READ",
+                streamResource(scope, "t") + ",READ",
                 "prn::/scope:" + scope + "/reader-group:*,READ");
-        Client reading = client(user);
-        assertThat(reading.readAll(2, "t")).containsExactly("a", "b");
+        Client readerClient = client(user);
+        assertThat(readerClient.readAll(2, "t")).containsExactly("a", "b");
 
-        assertStatus(Status.Code.PERMISSION_DENIED, () -> reading.readAll(1, "secret"));
+        assertStatus(Status.Code.PERMISSION_DENIED, () -> readerClient.readAll(1, "secret"));
         StreamCut tail = admin.streams().fetchStreamInfo(scope, "t").join().getTailStreamCut();
-        assertStatus(Status.Code.PERMISSION_DENIED, () -> reading.streams().truncateStream(scope, "t", tail));
-        assertStatus(Status.Code.PERMISSION_DENIED, () -> reading.controller()
-                .startScale(reading.named("t"), List.of(0L), Map.of(0.0, 0.5, 0.5, 1.0))
+        assertStatus(Status.Code.PERMISSION_DENIED, () -> readerClient.streams().truncateStream(scope, "t", tail));
+        assertStatus(Status.Code.PERMISSION_DENIED, () -> readerClient
+                .controller()
+                .startScale(readerClient.scopedStream("t"), List.of(0L), Map.of(0.0, 0.5, 0.5, 1.0))
                 .join());
-        assertStatus(Status.Code.PERMISSION_DENIED, () -> reading.streams().sealStream(scope, "t"));
-        assertStatus(Status.Code.PERMISSION_DENIED, () -> reading.streams().updateStream(scope, "t", Client.fixed(2)));
-        assertStatus(Status.Code.PERMISSION_DENIED, () -> reading.streams().deleteStream(scope, "t"));
-        assertRefusedByStore(() -> reading.write("t", "c"));
-        try (ByteStreamClientFactory bytes = ByteStreamClientFactory.withScope(scope, reading.config())) {
-            assertRefusedByStore(() -> {
+        assertStatus(Status.Code.PERMISSION_DENIED, () -> readerClient.streams().sealStream(scope, "t"));
+        assertStatus(
+                Status.Code.PERMISSION_DENIED, () -> readerClient.streams().updateStream(scope, "t", Client.fixed(2)));
+        assertStatus(Status.Code.PERMISSION_DENIED, () -> readerClient.streams().deleteStream(scope, "t"));
+        assertDeniedByStore(() -> readerClient.write("t", "c"));
+        try (ByteStreamClientFactory bytes = ByteStreamClientFactory.withScope(scope, readerClient.config())) {
+            assertDeniedByStore(() -> {
                 try (ByteStreamWriter writer = bytes.createByteStreamWriter("t")) {
                     writer.write(new byte[] {1});
                     writer.flush();
@@ -225,90 +227,90 @@ class PermissionsTest extends SecuredCases {
 
     /** To read watermarks, the client also sets up a writer on the mark stream. */
     @Case("SEC-28")
-    void aReaderKnowsTheWatermarks() {
+    void allowsReadOnlyUserToReadWatermarks() {
         Client admin = client(SecuredServer.ADMIN);
-        admin.stream("t", 1);
+        admin.createStream("t", 1);
         EventStreamWriter<String> writer = admin.writer("t");
         writer.writeEvent("k", "a").join();
         writer.noteTime(100);
-        String user = named("reader");
-        server.put(user, "prn::/scope:" + scope + "*,READ");
-        Client reading = client(user);
-        reading.group(
+        String user = uniqueName("reader");
+        server.putUser(user, "prn::/scope:" + scope + "*,READ");
+        Client readerClient = client(user);
+        readerClient.createGroup(
                 "g",
-                ReaderGroupConfig.builder().stream(admin.named("t"))
+                ReaderGroupConfig.builder().stream(admin.scopedStream("t"))
                         .disableAutomaticCheckpoints()
                         .groupRefreshTimeMillis(100)
                         .build());
-        EventStreamReader<String> reader = reading.reader("r", "g");
+        EventStreamReader<String> reader = readerClient.reader("r", "g");
         TimeWindow window;
         do {
             var unused = reader.readNextEvent(100);
-            window = reader.getCurrentTimeWindow(admin.named("t"));
+            window = reader.getCurrentTimeWindow(admin.scopedStream("t"));
         } while (window.getLowerTimeBound() == null && window.getUpperTimeBound() == null);
         assertThat(Arrays.asList(window.getLowerTimeBound(), window.getUpperTimeBound()))
                 .contains(100L);
     }
 
     /** Asserts immediate rejection. After 90 seconds of retries, the client would throw a different exception. */
-    private static void assertRefusedByStore(ThrowingCallable call) {
+    private static void assertDeniedByStore(ThrowingCallable call) {
         assertThatThrownBy(call).isInstanceOf(InvalidTokenException.class);
     }
 
     @Case("SEC-35")
-    void theFirstPermissionThatFitsCounts() {
-        String user = named("excepted");
-        server.put(user, stream(scope, "t") + ",READ", "prn::*,READ_UPDATE");
+    void appliesFirstMatchingPermission() {
+        String user = uniqueName("excepted");
+        server.putUser(user, streamResource(scope, "t") + ",READ", "prn::*,READ_UPDATE");
         Client client = client(user);
-        client.stream("t", 1);
-        client.stream("u", 1);
+        client.createStream("t", 1);
+        client.createStream("u", 1);
         client.write("u", "a");
-        assertRefusedByStore(() -> client.write("t", "a"));
+        assertDeniedByStore(() -> client.write("t", "a"));
     }
 
     @Case({"SEC-05", "SEC-08"})
-    void readingMayNeedMoreAndTokensHaveAnEnd() throws Exception {
+    void requiresUpdatePermissionForReadersWhenConfigured() throws Exception {
         try (SecuredServer strict = new SecuredServer("strict", "--readers-need", "read_update", "--token-life", "-1");
-                Client admin = new Client(strict.process(), scope, strict.as(SecuredServer.ADMIN))) {
-            admin.stream("t", 1);
+                Client admin = new Client(strict.process(), scope, strict.configFor(SecuredServer.ADMIN))) {
+            admin.createStream("t", 1);
             admin.write("t", "a");
             String permission = "prn::/scope:" + scope + "*,";
-            strict.put("reader", permission + "READ");
-            strict.put("updater", permission + "READ_UPDATE");
+            strict.putUser("reader", permission + "READ");
+            strict.putUser("updater", permission + "READ_UPDATE");
             ReaderGroupConfig config = ReaderGroupConfig.builder().stream(Stream.of(scope, "t"))
                     .disableAutomaticCheckpoints()
                     .build();
-            try (Client reading = new Client(strict.process(), scope, strict.as("reader"));
-                    Client updating = new Client(strict.process(), scope, strict.as("updater"))) {
-                assertStatus(Status.Code.PERMISSION_DENIED, () -> reading.group("refused", config));
-                updating.group("g", config);
-                assertThat(next(updating.reader("r", "g"))).isEqualTo("a");
+            try (Client readerClient = new Client(strict.process(), scope, strict.configFor("reader"));
+                    Client updaterClient = new Client(strict.process(), scope, strict.configFor("updater"))) {
+                assertStatus(Status.Code.PERMISSION_DENIED, () -> readerClient.createGroup("refused", config));
+                updaterClient.createGroup("g", config);
+                assertThat(next(updaterClient.reader("r", "g"))).isEqualTo("a");
             }
         }
     }
 
     @Case({"SEC-06"})
-    void aGroupMayBeInAnotherScope() {
-        client(SecuredServer.ADMIN).stream("t", 1);
+    void allowsGroupInDifferentScope() {
+        client(SecuredServer.ADMIN).createStream("t", 1);
         client(SecuredServer.ADMIN).write("t", "a");
-        String other = named("groups");
-        String user = named("reader");
-        server.put(user, "prn::/scope:" + other + "*,READ", stream(scope, "t") + ",READ");
+        String other = uniqueName("groups");
+        String user = uniqueName("reader");
+        server.putUser(user, "prn::/scope:" + other + "*,READ", streamResource(scope, "t") + ",READ");
         assertThat(client(SecuredServer.ADMIN).streams().createScope(other)).isTrue();
-        Client reading = new Client(server.process(), other, server.as(user));
-        clients.push(reading);
-        reading.group(
+        Client readerClient = new Client(server.process(), other, server.configFor(user));
+        clients.push(readerClient);
+        readerClient.createGroup(
                 "g",
                 ReaderGroupConfig.builder().stream(Stream.of(scope, "t"))
                         .disableAutomaticCheckpoints()
                         .build());
-        assertThat(next(reading.reader("r", "g"))).isEqualTo("a");
+        assertThat(next(readerClient.reader("r", "g"))).isEqualTo("a");
     }
 
     @Case({"SEC-33", "SEC-34"})
-    void tablesHaveRightsOfTheirOwn() throws Exception {
+    void separatesTableAndStreamPermissions() throws Exception {
         Client admin = client(SecuredServer.ADMIN);
-        admin.stream("k", 1);
+        admin.createStream("k", 1);
         try (KeyValueTableManager tables = KeyValueTableManager.create(admin.config())) {
             assertThat(tables.createKeyValueTable(
                             scope,
@@ -319,10 +321,10 @@ class PermissionsTest extends SecuredCases {
                                     .build()))
                     .isTrue();
         }
-        String user = named("tables");
-        server.put(user, "prn::/scope:" + scope + "/key-value-table:k,READ_UPDATE");
+        String user = uniqueName("tables");
+        server.putUser(user, "prn::/scope:" + scope + "/key-value-table:k,READ_UPDATE");
         TableKey key = new TableKey(ByteBuffer.wrap(new byte[] {1}));
-        try (KeyValueTableFactory factory = KeyValueTableFactory.withScope(scope, server.as(user));
+        try (KeyValueTableFactory factory = KeyValueTableFactory.withScope(scope, server.configFor(user));
                 KeyValueTable table = factory.forKeyValueTable(
                         "k", KeyValueTableClientConfiguration.builder().build())) {
             table.update(new Put(key, ByteBuffer.wrap(new byte[] {2}))).join();
@@ -330,41 +332,41 @@ class PermissionsTest extends SecuredCases {
             assertThat(table.iterator().all().entries().getNext().join().getItems())
                     .hasSize(1);
         }
-        String ofStream = named("streams");
-        server.put(ofStream, stream(scope, "k") + ",READ_UPDATE");
+        String streamUser = uniqueName("streams");
+        server.putUser(streamUser, streamResource(scope, "k") + ",READ_UPDATE");
         assertStatus(Status.Code.PERMISSION_DENIED, () -> {
-            try (KeyValueTableFactory factory = KeyValueTableFactory.withScope(scope, server.as(ofStream));
+            try (KeyValueTableFactory factory = KeyValueTableFactory.withScope(scope, server.configFor(streamUser));
                     KeyValueTable table = factory.forKeyValueTable(
                             "k", KeyValueTableClientConfiguration.builder().build())) {
                 table.get(key).join();
             }
         });
-        String token = client(ofStream)
+        String token = client(streamUser)
                 .controller()
                 .getOrRefreshDelegationTokenFor(scope, "k", AccessOperation.READ_WRITE)
                 .join();
         String segment = scope + "/k_kvtable/0.#epoch.0";
         try (StoreConnection store = new StoreConnection(admin, segment)) {
-            assertThat(store.ask(new WireCommands.ReadTable(1, segment, token, List.of())))
+            assertThat(store.sendAndReceive(new WireCommands.ReadTable(1, segment, token, List.of())))
                     .isInstanceOf(WireCommands.AuthTokenCheckFailed.class);
         }
     }
 
     @Case({"SEC-36", "SEC-38"})
-    void patternsOpenWhatTheyName() {
+    void grantsOnlyScopesMatchingPattern() {
         Client admin = client(SecuredServer.ADMIN);
-        String team = named("team");
+        String team = uniqueName("team");
         for (String name : List.of(team + "-a", team + "-b", team + ".b")) {
             assertThat(admin.streams().createScope(name)).isTrue();
         }
-        String prefix = named("prefix");
-        server.put(prefix, "prn::/scope:" + team + "-*,READ_UPDATE");
+        String prefix = uniqueName("prefix");
+        server.putUser(prefix, "prn::/scope:" + team + "-*,READ_UPDATE");
         Client client = client(prefix);
         assertThat(client.streams().createStream(team + "-a", "t", Client.fixed(1)))
                 .isTrue();
         assertStatus(Status.Code.PERMISSION_DENIED, () -> client.streams().checkScopeExists(team + ".b"));
-        String dotted = named("dotted");
-        server.put(dotted, "prn::/scope:" + team + ".b,READ");
+        String dotted = uniqueName("dotted");
+        server.putUser(dotted, "prn::/scope:" + team + ".b,READ");
         assertThat(client(dotted).streams().checkScopeExists(team + ".b")).isTrue();
         assertStatus(
                 Status.Code.PERMISSION_DENIED, () -> client(dotted).streams().checkScopeExists(team + "-b"));
@@ -372,23 +374,25 @@ class PermissionsTest extends SecuredCases {
 
     /** Uses tokens that outlive the test, so that the failures come from revocation rather than expiry. */
     @Case({"SEC-40", "SEC-52"})
-    void aPermissionThatIsWithdrawnEndsWhatRuns() {
-        try (SecuredServer lasting = new SecuredServer("lasting");
-                Client admin = new Client(lasting.process(), scope, lasting.as(SecuredServer.ADMIN));
-                Client leaving = new Client(lasting.process(), scope, lasting.as("leaving"))) {
-            admin.stream("t", 1);
-            lasting.put("leaving", "prn::/scope:" + scope + "*,READ_UPDATE");
-            leaving.group("g", "t");
-            EventStreamReader<String> reader = leaving.reader("r", "g");
+    void stopsActiveClientsWhenPermissionIsRevoked() {
+        try (SecuredServer longTtlServer = new SecuredServer("lasting");
+                Client admin =
+                        new Client(longTtlServer.process(), scope, longTtlServer.configFor(SecuredServer.ADMIN));
+                Client revokedClient = new Client(longTtlServer.process(), scope, longTtlServer.configFor("leaving"))) {
+            admin.createStream("t", 1);
+            longTtlServer.putUser("leaving", "prn::/scope:" + scope + "*,READ_UPDATE");
+            revokedClient.createGroup("g", "t");
+            EventStreamReader<String> reader = revokedClient.reader("r", "g");
             // By default the client retries for 90 seconds.
-            EventStreamWriter<String> writer = leaving.writer(
+            EventStreamWriter<String> writer = revokedClient.writer(
                     "t", EventWriterConfig.builder().maxBackoffMillis(500).build());
             writer.writeEvent("k", "a").join();
             assertThat(next(reader)).isEqualTo("a");
-            lasting.put("leaving");
+            longTtlServer.putUser("leaving");
 
             admin.write("t", "not for him");
-            assertThatThrownBy(() -> Failures.unexpected(next(reader))).isNotInstanceOf(AssertionError.class);
+            assertThatThrownBy(() -> FailureAssertions.failOnReturn(next(reader)))
+                    .isNotInstanceOf(AssertionError.class);
             // The segment store rechecks writers once per second.
             long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
             assertThatThrownBy(() -> {
@@ -397,14 +401,14 @@ class PermissionsTest extends SecuredCases {
                         }
                     })
                     .isNotInstanceOf(TimeoutException.class);
-            Failures.assertEnds(writer::flush);
-            Failures.assertEnds(writer::close);
+            FailureAssertions.assertTerminates(writer::flush);
+            FailureAssertions.assertTerminates(writer::close);
         }
     }
 
     /** The client stops at an empty page, so only the last page may be empty. */
     @Case("SEC-25")
-    void oneOfManyStreamsIsFound() {
+    void listsSingleVisibleStreamAmongMany() {
         Client admin = client(SecuredServer.ADMIN);
         admin.createScope();
         // Each stream has a mark stream, which is also listed.
@@ -415,9 +419,9 @@ class PermissionsTest extends SecuredCases {
             }
             batch.forEach(created -> assertThat(created.join()).isTrue());
         }
-        admin.stream("t", 1);
-        String user = named("one");
-        server.put(user, "prn::/scope:" + scope + ",READ", stream(scope, "t") + ",READ");
+        admin.createStream("t", 1);
+        String user = uniqueName("one");
+        server.putUser(user, "prn::/scope:" + scope + ",READ", streamResource(scope, "t") + ",READ");
         assertThat(client(user).streams().listStreams(scope)).toIterable().containsExactly(Stream.of(scope, "t"));
     }
 
@@ -425,22 +429,26 @@ class PermissionsTest extends SecuredCases {
      * Simulates clients up to 0.8 and the Rust and Python clients, which omit the access operation from token requests.
      */
     @Case("SEC-43")
-    void clientsNeedNotSayWhatTheyWillDo() {
-        client(SecuredServer.ADMIN).stream("t", 1);
-        String user = named("older");
-        server.put(user, "prn::/scope:" + scope + "*,READ_UPDATE");
-        Client older = client(user);
-        older.group("g", "t");
-        ControllerImplConfig config =
-                ControllerImplConfig.builder().clientConfig(older.config()).build();
-        Controller silent = older.own(new ControllerImpl(
-                NettyChannelBuilder.forAddress("127.0.0.1", older.uri().getPort())
-                        .intercept(new WithoutAccessOperation()),
+    void acceptsTokenRequestsWithoutAccessOperation() {
+        client(SecuredServer.ADMIN).createStream("t", 1);
+        String user = uniqueName("older");
+        server.putUser(user, "prn::/scope:" + scope + "*,READ_UPDATE");
+        Client legacyClient = client(user);
+        legacyClient.createGroup("g", "t");
+        ControllerImplConfig config = ControllerImplConfig.builder()
+                .clientConfig(legacyClient.config())
+                .build();
+        Controller legacyController = legacyClient.register(new ControllerImpl(
+                NettyChannelBuilder.forAddress("127.0.0.1", legacyClient.uri().getPort())
+                        .intercept(new LegacyClientInterceptor()),
                 config,
-                older.executor(),
+                legacyClient.executor(),
                 null));
-        ClientFactoryImpl factory = older.own(new ClientFactoryImpl(
-                scope, silent, older.config(), new SocketConnectionFactoryImpl(older.config(), older.executor())));
+        ClientFactoryImpl factory = legacyClient.register(new ClientFactoryImpl(
+                scope,
+                legacyController,
+                legacyClient.config(),
+                new SocketConnectionFactoryImpl(legacyClient.config(), legacyClient.executor())));
         try (EventStreamWriter<String> writer = factory.createEventWriter(
                         "t", Client.STRINGS, EventWriterConfig.builder().build());
                 EventStreamReader<String> reader = factory.createReader(
@@ -452,9 +460,9 @@ class PermissionsTest extends SecuredCases {
 
     /** The schema registry creates tables that belong to no stream, directly on the segment store. */
     @Case("SEC-41")
-    void theSchemaRegistryNeedsNoMoreThanItsOwnScope() {
-        String user = named("registry");
-        server.put(user, "prn::/,READ_UPDATE", "prn::/scope:_schemaregistry*,READ_UPDATE");
+    void runsSchemaRegistryWithScopePermissions() {
+        String user = uniqueName("registry");
+        server.putUser(user, "prn::/,READ_UPDATE", "prn::/scope:_schemaregistry*,READ_UPDATE");
         Client registry = client(user);
         SerializationFormat format = SerializationFormat.custom("text");
         GroupProperties group = new GroupProperties(format, Compatibility.allowAny(), false);

@@ -24,7 +24,7 @@ class QuotaTest {
     private static final int EVENT_BYTES = 100_000;
 
     /** Lower bound on the time to transfer {@link #EVENTS} events at 1 MB/s, allowing for the initial burst. */
-    private static final long AT_LEAST_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MIN_DURATION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static SecuredServer server;
 
@@ -32,44 +32,44 @@ class QuotaTest {
     static void start() {
         assumeThat(Server.isHeadrace()).isTrue();
         server = new SecuredServer("quotas");
-        server.limit("slow: in=1MB/s out=1MB/s\nlone: connections=1\n");
+        server.setQuotas("slow: in=1MB/s out=1MB/s\nlone: connections=1\n");
     }
 
     @AfterAll
-    static void end() {
+    static void stop() {
         if (server != null) {
             server.close();
         }
     }
 
     @Test
-    void whoIsTooFastWaitsAndLosesNothing() {
-        server.put("slow", "prn::*,READ_UPDATE");
+    void throttlesClientWithoutLosingEvents() {
+        server.putUser("slow", "prn::*,READ_UPDATE");
         List<String> events = IntStream.range(0, EVENTS)
-                .mapToObj(i -> Client.sized(i + ".", EVENT_BYTES))
+                .mapToObj(i -> Client.sizedEvent(i + ".", EVENT_BYTES))
                 .toList();
-        try (Client slow = new Client(server.process(), "slow", server.as("slow"))) {
-            slow.stream("t", 1);
+        try (Client slow = new Client(server.process(), "slow", server.configFor("slow"))) {
+            slow.createStream("t", 1);
             long begin = System.nanoTime();
             EventStreamWriter<String> writer = slow.writer("t");
             List<CompletableFuture<Void>> written =
                     events.stream().map(event -> writer.writeEvent("k", event)).toList();
             written.forEach(CompletableFuture::join);
-            assertThat(System.nanoTime() - begin).as("write duration").isGreaterThan(AT_LEAST_NANOS);
+            assertThat(System.nanoTime() - begin).as("write duration").isGreaterThan(MIN_DURATION_NANOS);
 
             begin = System.nanoTime();
             assertThat(slow.readAll(EVENTS, "t")).isEqualTo(events);
-            assertThat(System.nanoTime() - begin).as("read duration").isGreaterThan(AT_LEAST_NANOS);
+            assertThat(System.nanoTime() - begin).as("read duration").isGreaterThan(MIN_DURATION_NANOS);
         }
     }
 
     @Test
-    void whoHasTooManyConnectionsHearsWhatHeMayHave() {
-        server.put("lone", "prn::*,READ_UPDATE");
-        try (Client lone = new Client(server.process(), "lone", server.as("lone"))) {
-            Controller first = connection(lone);
+    void rejectsConnectionOverQuotaAndReportsLimit() {
+        server.putUser("lone", "prn::*,READ_UPDATE");
+        try (Client client = new Client(server.process(), "lone", server.configFor("lone"))) {
+            Controller first = connect(client);
             assertThat(first.createScope("lone").join()).isTrue();
-            Controller second = connection(lone);
+            Controller second = connect(client);
             assertThatThrownBy(() -> second.checkScopeExists("lone").join())
                     .hasStackTraceContaining("the quota of user:lone allows 1 connections at a time");
             assertThat(first.checkScopeExists("lone").join())
@@ -79,8 +79,8 @@ class QuotaTest {
     }
 
     /** Opens another controller connection with few retries. By default the client retries for 90 seconds. */
-    private static Controller connection(Client client) {
-        return client.own(new ControllerImpl(
+    private static Controller connect(Client client) {
+        return client.register(new ControllerImpl(
                 ControllerImplConfig.builder()
                         .clientConfig(client.config())
                         .retryAttempts(3)

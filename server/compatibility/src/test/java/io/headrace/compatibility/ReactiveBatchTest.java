@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
-import static io.headrace.compatibility.Client.sized;
+import static io.headrace.compatibility.Client.sizedEvent;
 import static io.headrace.compatibility.SegmentIds.cut;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,26 +22,26 @@ import org.junit.jupiter.api.Test;
 class ReactiveBatchTest {
 
     @Test
-    void eachReadsWhatTheOtherLists(Client client) {
-        client.stream("a", 1);
-        client.write("a", sized("0", 30), sized("1", 30), sized("2", 30));
+    void readsRangesListedByOtherClient(Client client) {
+        client.createStream("a", 1);
+        client.write("a", sizedEvent("0", 30), sizedEvent("1", 30), sizedEvent("2", 30));
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, 0.5, 1.0)).isTrue();
-        client.write("a", sized("3", 30), sized("4", 30));
+        client.write("a", sizedEvent("3", 30), sizedEvent("4", 30));
         assertThat(client.streams().truncateStream(client.scope(), "a", cut(client, "a", Map.of(0L, 30L))))
                 .isTrue();
-        String[] events = {sized("1", 30), sized("2", 30), sized("3", 30), sized("4", 30)};
+        String[] events = {sizedEvent("1", 30), sizedEvent("2", 30), sizedEvent("3", 30), sizedEvent("4", 30)};
 
-        List<SegmentRange> published = new ArrayList<>();
+        List<SegmentRange> pravega = new ArrayList<>();
         client.batches()
-                .getSegments(client.named("a"), StreamCut.UNBOUNDED, StreamCut.UNBOUNDED)
+                .getSegments(client.scopedStream("a"), StreamCut.UNBOUNDED, StreamCut.UNBOUNDED)
                 .getIterator()
-                .forEachRemaining(published::add);
+                .forEachRemaining(pravega::add);
         List<String[]> reactive = PeerProcess.run(client, "ranges", "a");
         assertThat(reactive.stream().map(words -> String.join(" ", words)))
                 .containsExactlyInAnyOrderElementsOf(
-                        published.stream().map(ReactiveBatchTest::line).toList());
+                        pravega.stream().map(ReactiveBatchTest::line).toList());
 
-        Object[] arguments = published.stream()
+        Object[] arguments = pravega.stream()
                 .flatMap(range -> List.of(range.getSegmentId(), range.getStartOffset(), range.getEndOffset()).stream())
                 .toArray();
         assertThat(PeerProcess.run(client, "read-range", "a", arguments).stream()
@@ -58,12 +58,12 @@ class ReactiveBatchTest {
         List<String> events = new ArrayList<>();
         BatchClientFactory batches = client.batches();
         for (String[] range : ranges) {
-            SegmentRange same = SegmentRangeImpl.builder()
+            SegmentRange pravegaRange = SegmentRangeImpl.builder()
                     .segment(new Segment(client.scope(), "a", Long.parseLong(range[0])))
                     .startOffset(Long.parseLong(range[1]))
                     .endOffset(Long.parseLong(range[2]))
                     .build();
-            try (SegmentIterator<String> segment = batches.readSegment(same, Client.STRINGS)) {
+            try (SegmentIterator<String> segment = batches.readSegment(pravegaRange, Client.STRINGS)) {
                 segment.forEachRemaining(events::add);
             }
         }

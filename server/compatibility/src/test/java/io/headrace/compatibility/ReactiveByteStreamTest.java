@@ -14,16 +14,16 @@ import org.junit.jupiter.api.Test;
 class ReactiveByteStreamTest {
 
     @Test
-    void eachReadsWhatTheOtherHasWritten(Client client) throws IOException {
-        client.stream("a", 1);
+    void readsBytesWrittenByOtherClient(Client client) throws IOException {
+        client.createStream("a", 1);
         int large = 3 << 20;
         PeerProcess.run(client, "bytes-write", "a", 0, 1000);
-        ByteStreamWriter writer = client.own(client.bytes().createByteStreamWriter("a"));
+        ByteStreamWriter writer = client.register(client.bytes().createByteStreamWriter("a"));
         writer.write(bytes(1000, 3000));
         writer.flush();
         PeerProcess.run(client, "bytes-write", "a", 3000, large);
         assertThat(writer.fetchTailOffset()).isEqualTo(large);
-        ByteStreamReader reader = client.own(client.bytes().createByteStreamReader("a"));
+        ByteStreamReader reader = client.register(client.bytes().createByteStreamReader("a"));
         assertThat(read(reader, large)).isEqualTo(bytes(0, large));
         writer.truncateDataBefore(500);
         assertThat(PeerProcess.run(client, "bytes-read", "a", 500).get(0))

@@ -30,29 +30,30 @@ class ReactiveClientTest {
     private static final int KEYS = 7;
 
     @Test
-    void eachReadsWhatTheOtherHasWritten(Client client) {
-        client.stream("a", 3);
+    void readsEventsWrittenByOtherClient(Client client) {
+        client.createStream("a", 3);
         write(client, 0, 100);
         PeerProcess.run(client, "write", "a", 100, 100);
         write(client, 200, 100);
         PeerProcess.run(client, "transaction", "a", 300, 100);
-        List<String> published = client.readAll(400, "a");
-        assertOrder(published, 400);
+        List<String> pravega = client.readAll(400, "a");
+        assertOrder(pravega, 400);
         List<String[]> reactive = PeerProcess.run(client, "read", "a");
         assertOrder(values(reactive), 400);
-        assertThat(values(reactive)).containsExactlyInAnyOrderElementsOf(published);
+        assertThat(values(reactive)).containsExactlyInAnyOrderElementsOf(pravega);
         // Both clients must route each key to the same segment.
         Map<String, List<String>> segments = reactive.stream()
                 .collect(Collectors.groupingBy(
                         line -> line[0].substring(0, 1),
                         Collectors.mapping(line -> line[1].substring(0, line[1].indexOf(':')), Collectors.toList())));
         assertThat(segments).hasSize(KEYS);
-        assertThat(segments.values()).allSatisfy(of -> assertThat(of).containsOnly(of.get(0)));
+        assertThat(segments.values())
+                .allSatisfy(keySegments -> assertThat(keySegments).containsOnly(keySegments.get(0)));
     }
 
     @Test
-    void largeEventsOfEither(Client client) {
-        client.stream("a", 1);
+    void exchangesLargeEvents(Client client) {
+        client.createStream("a", 1);
         int large = 9 << 20;
         PeerProcess.run(client, "write-sizes", "a", 0, 1, 8 << 20, large);
         EventStreamWriter<String> writer = client.writer(
@@ -64,30 +65,30 @@ class ReactiveClientTest {
     }
 
     @Test
-    void cutsMoveAsTextAndBytes(Client client) {
-        client.stream("a", 2);
+    void exchangesSerializedStreamCuts(Client client) {
+        client.createStream("a", 2);
         write(client, 0, 50);
         String[] tail = PeerProcess.run(client, "tail", "a").get(0);
-        StreamCut published =
+        StreamCut pravega =
                 client.streams().fetchStreamInfo(client.scope(), "a").join().getTailStreamCut();
-        assertThat(StreamCut.from(tail[0])).isEqualTo(published);
-        assertThat(StreamCut.fromBytes(buffer(tail[1]))).isEqualTo(published);
+        assertThat(StreamCut.from(tail[0])).isEqualTo(pravega);
+        assertThat(StreamCut.fromBytes(buffer(tail[1]))).isEqualTo(pravega);
         write(client, 50, 50);
-        assertThat(values(PeerProcess.run(client, "read-from", "a", published.asText())))
+        assertThat(values(PeerProcess.run(client, "read-from", "a", pravega.asText())))
                 .containsExactlyInAnyOrderElementsOf(events(50, 50));
-        client.group(
+        client.createGroup(
                 "g",
                 ReaderGroupConfig.builder().disableAutomaticCheckpoints().stream(
-                                client.named("a"), StreamCut.from(tail[0]))
+                                client.scopedStream("a"), StreamCut.from(tail[0]))
                         .build());
         assertThat(next(client.reader("r", "g"), 50)).containsExactlyInAnyOrderElementsOf(events(50, 50));
     }
 
     @Test
-    void pointersAndPositionsMoveAsBytes(Client client) {
-        client.stream("a", 1);
+    void exchangesSerializedPointersAndPositions(Client client) {
+        client.createStream("a", 1);
         write(client, 0, 20);
-        ReaderGroup group = client.group("g", "a");
+        ReaderGroup group = client.createGroup("g", "a");
         EventStreamReader<String> reader = client.reader("r", "g");
         List<String[]> lines = PeerProcess.run(client, "read", "a");
         for (String[] line : lines) {

@@ -36,47 +36,47 @@ class ReactiveGroupTest {
     private static final HexFormat HEX = HexFormat.of();
 
     @Test
-    void revisionsOfBoth(Client client) {
-        client.stream("a", 1);
-        RevisionedStreamClient<String> published = client.own(client.synchronizers()
+    void sharesRevisionedStream(Client client) {
+        client.createStream("a", 1);
+        RevisionedStreamClient<String> pravega = client.register(client.synchronizers()
                 .createRevisionedStreamClient(
                         "a", Client.STRINGS, SynchronizerConfig.builder().build()));
         GroupPeerProcess peer = GroupPeerProcess.start(client, "a");
-        Revision start = published.fetchOldestRevision();
-        assertThat(peer.ask("oldest")).isEqualTo(start.toString());
-        Revision first = published.writeConditionally(start, "p1");
-        assertThat(peer.ask("write-if", start, "r1")).isEqualTo("none");
-        Revision second = Revision.fromString(peer.ask("write-if", first, "r2"));
-        assertThat(published.fetchLatestRevision()).isEqualTo(second);
-        assertThat(published.writeConditionally(first, "p2")).isNull();
-        published.writeUnconditionally("p3");
-        Revision third = published.fetchLatestRevision();
+        Revision start = pravega.fetchOldestRevision();
+        assertThat(peer.query("oldest")).isEqualTo(start.toString());
+        Revision first = pravega.writeConditionally(start, "p1");
+        assertThat(peer.query("write-if", start, "r1")).isEqualTo("none");
+        Revision second = Revision.fromString(peer.query("write-if", first, "r2"));
+        assertThat(pravega.fetchLatestRevision()).isEqualTo(second);
+        assertThat(pravega.writeConditionally(first, "p2")).isNull();
+        pravega.writeUnconditionally("p3");
+        Revision third = pravega.fetchLatestRevision();
         List<String> entries = new ArrayList<>();
-        published.readFrom(start).forEachRemaining(entry -> entries.add(entry.getValue() + " " + entry.getKey()));
+        pravega.readFrom(start).forEachRemaining(entry -> entries.add(entry.getValue() + " " + entry.getKey()));
         assertThat(entries).containsExactly("p1 " + first, "r2 " + second, "p3 " + third);
         assertThat(peer.run("entries", start).stream().map(line -> line[1] + " " + line[2]))
                 .isEqualTo(entries);
-        assertThat(peer.ask("move-mark", "none", first)).isEqualTo("true");
-        assertThat(published.getMark()).isEqualTo(first);
-        assertThat(published.compareAndSetMark(first, second)).isTrue();
-        assertThat(peer.ask("mark")).isEqualTo(second.toString());
+        assertThat(peer.query("move-mark", "none", first)).isEqualTo("true");
+        assertThat(pravega.getMark()).isEqualTo(first);
+        assertThat(pravega.compareAndSetMark(first, second)).isTrue();
+        assertThat(peer.query("mark")).isEqualTo(second.toString());
         peer.run("compact-log", first);
-        assertThat(published.fetchOldestRevision()).isEqualTo(first);
+        assertThat(pravega.fetchOldestRevision()).isEqualTo(first);
     }
 
     @Test
-    void aMixedGroupSharesHandsOverAndOutlivesAMember(Client client) throws Exception {
-        client.stream("a", 4);
-        ReaderGroup group = client.checkpointedGroup("g", "a");
+    void rebalancesMixedGroupAndSurvivesReaderCrash(Client client) throws Exception {
+        client.createStream("a", 4);
+        ReaderGroup group = client.createCheckpointedGroup("g", "a");
         EventStreamReader<String> reader = client.reader("published", "g");
         List<String> read = new ArrayList<>();
         GroupPeerProcess peer = GroupPeerProcess.start(client, "a");
         peer.run("read", "g", "reactive");
-        Map<String, Integer> halves = Map.of("published", 2, "reactive", 2);
+        Map<String, Integer> balanced = Map.of("published", 2, "reactive", 2);
         readUntil(reader, read, () -> group.getReaderSegmentDistribution()
                 .getReaderSegmentDistribution()
-                .equals(halves));
-        assertThat(peer.ask("readers", "g")).isEqualTo("published,reactive");
+                .equals(balanced));
+        assertThat(peer.query("readers", "g")).isEqualTo("published,reactive");
         write(client, 0, 200);
         readUntil(reader, read, () -> read.size() + peer.values().size() >= 200);
         assertThat(read).isNotEmpty();
@@ -85,38 +85,38 @@ class ReactiveGroupTest {
                 .isTrue();
         write(client, 200, 200);
         readUntil(reader, read, () -> read.size() + peer.values().size() >= 400);
-        assertEach(400, read, peer.values());
-        readUntil(reader, read, () -> shareOf(group, "reactive") > 0);
+        assertReadOnceInOrder(400, read, peer.values());
+        readUntil(reader, read, () -> segmentCount(group, "reactive") > 0);
         // Kill the reactive reader mid-read. The other reader resumes after its last reported event.
         int before = peer.values().size();
         CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(client, 400, 200));
         readUntil(reader, read, () -> peer.values().size() > before);
         peer.kill();
         writing.get(60, TimeUnit.SECONDS);
-        List<GroupPeerProcess.Read> all = peer.events();
+        List<GroupPeerProcess.ReceivedEvent> all = peer.events();
         group.readerOffline(
                 "reactive", Position.fromBytes(buffer(all.get(all.size() - 1).position())));
         readUntil(reader, read, () -> read.size() + peer.values().size() >= 600);
-        assertEach(600, read, peer.values());
+        assertReadOnceInOrder(600, read, peer.values());
         assertThat(EventPointer.fromBytes(buffer(all.get(0).pointer())).toString())
                 .isNotEmpty();
     }
 
     /** Applications use the lag to decide when to start consumers. */
     @Test
-    void theLagIsTheSameWhoeverHasMadeTheGroup(Client client) {
-        client.stream("a", 1);
-        client.write("a", Client.sized("1", 30), Client.sized("2", 30));
+    void reportsSameLagRegardlessOfGroupCreator(Client client) {
+        client.createStream("a", 1);
+        client.write("a", Client.sizedEvent("1", 30), Client.sizedEvent("2", 30));
         GroupPeerProcess peer = GroupPeerProcess.start(client, "a");
         peer.run("create", "reactive");
-        client.group("published", "a");
+        client.createGroup("published", "a");
         assertLags(client, peer, 60);
         // Truncate the events before they are read.
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, 0.5, 1.0)).isTrue();
         StreamCut successors = SegmentIds.cut(client, "a", Map.of(SegmentIds.id(1, 1), 0L, SegmentIds.id(2, 1), 0L));
         assertThat(client.streams().truncateStream(client.scope(), "a", successors))
                 .isTrue();
-        client.write("a", Client.sized("3", 30));
+        client.write("a", Client.sizedEvent("3", 30));
         assertLags(client, peer, 30);
     }
 
@@ -125,13 +125,13 @@ class ReactiveGroupTest {
             assertThat(client.groups().getReaderGroup(name).getMetrics().unreadBytes())
                     .as(name)
                     .isEqualTo(bytes);
-            assertThat(peer.ask("unread", name)).as(name).isEqualTo(Long.toString(bytes));
+            assertThat(peer.query("unread", name)).as(name).isEqualTo(Long.toString(bytes));
         }
     }
 
     @Test
-    void aReactiveReaderTakesOverFromAPublishedOne(Client client) throws Exception {
-        client.stream("a", 2);
+    void resumesAtPravegaReaderPosition(Client client) throws Exception {
+        client.createStream("a", 2);
         GroupPeerProcess peer = GroupPeerProcess.start(client, "a");
         peer.run("create", "g");
         write(client, 0, 50);
@@ -147,7 +147,7 @@ class ReactiveGroupTest {
                 HEX.formatHex(bytes(last.getPosition().toBytes())));
         peer.run("read", "g", "reactive");
         peer.awaitValues(20);
-        assertEach(50, read, peer.values());
+        assertReadOnceInOrder(50, read, peer.values());
         // The peer leaves the group on close, and the next reader resumes at its position.
         write(client, 50, 20);
         peer.awaitValues(40);
@@ -157,9 +157,9 @@ class ReactiveGroupTest {
     }
 
     @Test
-    void checkpointsAndCutsOfEither(Client client) throws Exception {
-        client.stream("a", 2);
-        ReaderGroup group = client.group("g", "a");
+    void exchangesCheckpointsAndStreamCuts(Client client) throws Exception {
+        client.createStream("a", 2);
+        ReaderGroup group = client.createGroup("g", "a");
         EventStreamReader<String> reader = client.reader("published", "g");
         GroupPeerProcess peer = GroupPeerProcess.start(client, "a");
         write(client, 0, 40);
@@ -168,31 +168,31 @@ class ReactiveGroupTest {
         readUntil(reader, read, () -> read.size() + peer.values().size() >= 40);
         StreamCut tail =
                 client.streams().fetchStreamInfo(client.scope(), "a").join().getTailStreamCut();
-        CompletableFuture<Checkpoint> ofPublished = group.initiateCheckpoint("p", client.executor());
-        readUntil(reader, read, ofPublished::isDone);
-        Checkpoint first = ofPublished.get();
-        assertThat(first.asImpl().getPositions().get(client.named("a"))).isEqualTo(tail);
+        CompletableFuture<Checkpoint> pravegaCheckpoint = group.initiateCheckpoint("p", client.executor());
+        readUntil(reader, read, pravegaCheckpoint::isDone);
+        Checkpoint first = pravegaCheckpoint.get();
+        assertThat(first.asImpl().getPositions().get(client.scopedStream("a"))).isEqualTo(tail);
         String firstHex = HEX.formatHex(bytes(first.toBytes()));
         List<String[]> lines = peer.run("checkpoint-from", firstHex);
         assertThat(lines.get(0)[1]).isEqualTo("p");
         assertThat(StreamCut.from(lines.get(1)[1])).isEqualTo(tail);
         write(client, 40, 20);
         readUntil(reader, read, () -> read.size() + peer.values().size() >= 60);
-        CompletableFuture<List<String[]>> ofReactive =
+        CompletableFuture<List<String[]>> reactiveCheckpoint =
                 CompletableFuture.supplyAsync(() -> peer.run("checkpoint", "g", "r"));
-        readUntil(reader, read, ofReactive::isDone);
-        List<String[]> checkpoint = ofReactive.get();
-        StreamCut now =
+        readUntil(reader, read, reactiveCheckpoint::isDone);
+        List<String[]> checkpoint = reactiveCheckpoint.get();
+        StreamCut newTail =
                 client.streams().fetchStreamInfo(client.scope(), "a").join().getTailStreamCut();
-        assertThat(StreamCut.from(checkpoint.get(1)[1])).isEqualTo(now);
+        assertThat(StreamCut.from(checkpoint.get(1)[1])).isEqualTo(newTail);
         Checkpoint second = Checkpoint.fromBytes(buffer(checkpoint.get(0)[2]));
         assertThat(second.getName()).isEqualTo("r");
-        assertThat(second.asImpl().getPositions().get(client.named("a"))).isEqualTo(now);
+        assertThat(second.asImpl().getPositions().get(client.scopedStream("a"))).isEqualTo(newTail);
         CompletableFuture<List<String[]>> cuts = CompletableFuture.supplyAsync(() -> peer.run("cuts", "g"));
         readUntil(reader, read, cuts::isDone);
-        assertThat(StreamCut.from(cuts.get().get(0)[1])).isEqualTo(now);
+        assertThat(StreamCut.from(cuts.get().get(0)[1])).isEqualTo(newTail);
         write(client, 60, 10);
-        assertThat(Long.parseLong(peer.ask("unread", "g")))
+        assertThat(Long.parseLong(peer.query("unread", "g")))
                 .isEqualTo(group.getMetrics().unreadBytes())
                 .isPositive();
         // Each client resets the group to a checkpoint taken by the other.
@@ -200,15 +200,15 @@ class ReactiveGroupTest {
                 .disableAutomaticCheckpoints()
                 .startFromCheckpoint(second)
                 .build());
-        assertThat(peer.ending()).contains("ClosedException");
-        EventStreamReader<String> again = client.reader("again", "g");
-        assertThat(next(again, 10)).containsExactlyInAnyOrderElementsOf(events(60, 10));
+        assertThat(peer.awaitReaderTermination()).contains("ClosedException");
+        EventStreamReader<String> newReader = client.reader("again", "g");
+        assertThat(next(newReader, 10)).containsExactlyInAnyOrderElementsOf(events(60, 10));
         peer.run("reset", "g", firstHex);
-        assertReset(again);
+        assertReset(newReader);
         assertThat(next(client.reader("third", "g"), 30)).containsExactlyInAnyOrderElementsOf(events(40, 30));
     }
 
-    private static int shareOf(ReaderGroup group, String reader) {
+    private static int segmentCount(ReaderGroup group, String reader) {
         return group.getReaderSegmentDistribution()
                 .getReaderSegmentDistribution()
                 .getOrDefault(reader, 0);
@@ -226,9 +226,9 @@ class ReactiveGroupTest {
     }
 
     /** Polls the Pravega reader continuously, as an application would, until the condition holds. */
-    private static void readUntil(EventStreamReader<String> reader, List<String> read, BooleanSupplier reached) {
+    private static void readUntil(EventStreamReader<String> reader, List<String> read, BooleanSupplier condition) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
-        while (!reached.getAsBoolean()) {
+        while (!condition.getAsBoolean()) {
             assertThat(System.nanoTime())
                     .as("waiting for the condition, %s events read by the Pravega reader", read.size())
                     .isLessThan(deadline);
@@ -261,7 +261,7 @@ class ReactiveGroupTest {
 
     /** Asserts that each event was read exactly once and that each reader saw per-key order. */
     @SafeVarargs
-    static void assertEach(int count, List<String>... parts) {
+    static void assertReadOnceInOrder(int count, List<String>... parts) {
         List<String> all = new ArrayList<>();
         for (List<String> part : parts) {
             all.addAll(part);

@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
 class ReactiveTableTest {
 
     @Test
-    void aTableOfThePublishedClient(Client client) {
+    void sharesTableCreatedByPravegaClient(Client client) {
         client.createScope();
-        KeyValueTableManager manager = client.own(KeyValueTableManager.create(client.config()));
+        KeyValueTableManager manager = client.register(KeyValueTableManager.create(client.config()));
         KeyValueTableConfiguration settings = KeyValueTableConfiguration.builder()
                 .partitionCount(4)
                 .primaryKeyLength(4)
@@ -41,11 +41,11 @@ class ReactiveTableTest {
         for (String key : keys(100)) {
             table.update(new Put(key(key), bytes("v" + key))).join();
         }
-        assertBothSeeTheSame(client, table, keys(100));
+        assertClientsAgree(client, table, keys(100));
     }
 
     @Test
-    void aTableOfTheReactiveClient(Client client) {
+    void sharesTableCreatedByReactiveClient(Client client) {
         client.createScope();
         List<String[]> put = PeerProcess.run(client, "table-put", "t", keys(200).toArray());
         KeyValueTable table = open(client);
@@ -55,11 +55,11 @@ class ReactiveTableTest {
                         .toString()
                         .equals(put.get(i)[1])))
                 .isEmpty();
-        assertBothSeeTheSame(client, table, keys(200));
+        assertClientsAgree(client, table, keys(200));
 
-        Version mine = table.update(new Put(key("k20000"), bytes("mine"), Version.fromString(put.get(0)[1])))
+        Version pravegaVersion = table.update(new Put(key("k20000"), bytes("mine"), Version.fromString(put.get(0)[1])))
                 .join();
-        String changed = PeerProcess.run(client, "table-change", "t", "k20000", mine, "k20100", put.get(1)[1])
+        String changed = PeerProcess.run(client, "table-change", "t", "k20000", pravegaVersion, "k20100", put.get(1)[1])
                 .get(0)[0];
         assertThat(text(table.get(key("k20000")).join().getValue())).isEqualTo("changed");
         assertThat(table.get(key("k20100")).join()).isNull();
@@ -72,28 +72,28 @@ class ReactiveTableTest {
         return IntStream.range(first, first + 40).mapToObj(i -> "k" + i + "00").toList();
     }
 
-    private static void assertBothSeeTheSame(Client client, KeyValueTable table, List<String> keys) {
-        List<String> published = new ArrayList<>();
+    private static void assertClientsAgree(Client client, KeyValueTable table, List<String> keys) {
+        List<String> pravegaEntries = new ArrayList<>();
         AsyncIterator<IteratorItem<TableEntry>> entries = table.iterator().all().entries();
         for (IteratorItem<TableEntry> page = entries.getNext().join();
                 page != null;
                 page = entries.getNext().join()) {
             page.getItems()
-                    .forEach(entry -> published.add(String.join(
+                    .forEach(entry -> pravegaEntries.add(String.join(
                             " ",
                             text(entry.getKey().getPrimaryKey())
                                     + text(entry.getKey().getSecondaryKey()),
                             text(entry.getValue()),
                             entry.getVersion().toString())));
         }
-        assertThat(published).extracting(line -> line.substring(0, 6)).isEqualTo(keys);
+        assertThat(pravegaEntries).extracting(line -> line.substring(0, 6)).isEqualTo(keys);
         assertThat(PeerProcess.run(client, "table-read", "t").stream().map(words -> String.join(" ", words)))
-                .isEqualTo(published);
+                .isEqualTo(pravegaEntries);
     }
 
     private static KeyValueTable open(Client client) {
-        KeyValueTableFactory factory = client.own(KeyValueTableFactory.withScope(client.scope(), client.config()));
-        return client.own(factory.forKeyValueTable(
+        KeyValueTableFactory factory = client.register(KeyValueTableFactory.withScope(client.scope(), client.config()));
+        return client.register(factory.forKeyValueTable(
                 "t", KeyValueTableClientConfiguration.builder().build()));
     }
 

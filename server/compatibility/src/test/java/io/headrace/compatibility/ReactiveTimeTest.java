@@ -22,69 +22,69 @@ import org.junit.jupiter.api.Test;
  */
 @DisplayName("Reactive client interoperability: time windows")
 class ReactiveTimeTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int EVENTS = 60;
 
     /** An event's timestamp and the time window reported after reading it. */
-    private record Told(
+    private record WindowSample(
             long time, @Nullable Long lower, @Nullable Long upper) {}
 
     @Test
-    void windowsOfTimesThatThePublishedClientNotes(Client client) throws InterruptedException {
-        client.stream("a", 2);
+    void reportsWindowsForPravegaWriter(Client client) throws InterruptedException {
+        client.createStream("a", 2);
         EventStreamWriter<String> writer = client.writer("a");
         for (long time = 1; time <= EVENTS; time++) {
             writer.writeEvent("k" + time, Long.toString(time)).join();
             writer.noteTime(time);
             TimeUnit.MILLISECONDS.sleep(50);
         }
-        List<Told> told = PeerProcess.run(client, "read-windows", "a").stream()
-                .map(words -> new Told(Long.parseLong(words[0]), millis(words[1]), millis(words[2])))
+        List<WindowSample> samples = PeerProcess.run(client, "read-windows", "a").stream()
+                .map(words -> new WindowSample(Long.parseLong(words[0]), millis(words[1]), millis(words[2])))
                 .toList();
-        assertThat(told).hasSize(EVENTS);
-        assertHold(told);
-        assertThat(told).anyMatch(each -> each.lower != null && each.upper != null);
+        assertThat(samples).hasSize(EVENTS);
+        assertValidWindows(samples);
+        assertThat(samples).anyMatch(sample -> sample.lower != null && sample.upper != null);
     }
 
     @Test
-    void windowsOfTimesThatTheReactiveClientNotes(Client client) throws Exception {
-        client.stream("a", 2);
-        client.group(
+    void reportsWindowsForReactiveWriter(Client client) throws Exception {
+        client.createStream("a", 2);
+        client.createGroup(
                 "g",
                 ReaderGroupConfig.builder().automaticCheckpointIntervalMillis(1_000).groupRefreshTimeMillis(100).stream(
-                                client.named("a"))
+                                client.scopedStream("a"))
                         .build());
         EventStreamReader<String> reader = client.reader("r", "g");
-        Future<List<String[]>> writing = client.inBackground(() -> PeerProcess.run(client, "write-times", "a", EVENTS));
-        List<Told> told = new ArrayList<>();
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (told.size() < EVENTS) {
+        Future<List<String[]>> writing = client.runAsync(() -> PeerProcess.run(client, "write-times", "a", EVENTS));
+        List<WindowSample> samples = new ArrayList<>();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        while (samples.size() < EVENTS) {
             String event = reader.readNextEvent(100).getEvent();
             if (event != null) {
-                TimeWindow window = reader.getCurrentTimeWindow(client.named("a"));
+                TimeWindow window = reader.getCurrentTimeWindow(client.scopedStream("a"));
                 // The Pravega reader advances its window only when it reports its position to the group, so events may
                 // exceed the upper bound.
-                told.add(new Told(Long.parseLong(event), window.getLowerTimeBound(), null));
+                samples.add(new WindowSample(Long.parseLong(event), window.getLowerTimeBound(), null));
             }
-            assertThat(System.nanoTime()).as("observed windows: %s", told).isLessThan(deadline);
+            assertThat(System.nanoTime()).as("observed windows: %s", samples).isLessThan(deadline);
         }
-        writing.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-        assertHold(told);
-        assertThat(told).anyMatch(each -> each.lower != null);
+        writing.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        assertValidWindows(samples);
+        assertThat(samples).anyMatch(sample -> sample.lower != null);
     }
 
-    private static void assertHold(List<Told> told) {
+    private static void assertValidWindows(List<WindowSample> samples) {
         long lower = Long.MIN_VALUE;
         long newest = Long.MIN_VALUE;
-        for (Told each : told) {
-            assertThat(each.time).as("%s", each).isGreaterThanOrEqualTo(lower);
-            newest = Math.max(newest, each.time);
-            if (each.lower != null) {
-                assertThat(each.lower).as("%s", each).isGreaterThanOrEqualTo(lower);
-                lower = each.lower;
+        for (WindowSample sample : samples) {
+            assertThat(sample.time).as("%s", sample).isGreaterThanOrEqualTo(lower);
+            newest = Math.max(newest, sample.time);
+            if (sample.lower != null) {
+                assertThat(sample.lower).as("%s", sample).isGreaterThanOrEqualTo(lower);
+                lower = sample.lower;
             }
-            if (each.upper != null) {
-                assertThat(newest).as("%s", each).isLessThanOrEqualTo(each.upper);
+            if (sample.upper != null) {
+                assertThat(newest).as("%s", sample).isLessThanOrEqualTo(sample.upper);
             }
         }
     }

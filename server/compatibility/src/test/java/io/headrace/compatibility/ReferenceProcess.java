@@ -37,10 +37,10 @@ final class ReferenceProcess implements Server {
     private ReferenceProcess(String name, Path lib, Path log) {
         this.lib = lib;
         this.log = log;
-        this.directory = Directories.temporary("reference-" + name);
-        try (ServerSocket a = any();
-                ServerSocket b = any();
-                ServerSocket c = any()) {
+        this.directory = ServerDirectories.createTemporary("reference-" + name);
+        try (ServerSocket a = bindEphemeralPort();
+                ServerSocket b = bindEphemeralPort();
+                ServerSocket c = bindEphemeralPort()) {
             this.zooKeeperPort = a.getLocalPort();
             this.controllerPort = b.getLocalPort();
             this.storePort = c.getLocalPort();
@@ -66,8 +66,8 @@ final class ReferenceProcess implements Server {
     }
 
     @Override
-    public boolean alive() {
-        return process.alive();
+    public boolean isAlive() {
+        return process.isAlive();
     }
 
     @Override
@@ -83,11 +83,11 @@ final class ReferenceProcess implements Server {
     @Override
     public void close() {
         process.kill();
-        Directories.remove(directory);
+        ServerDirectories.remove(directory);
     }
 
     @Override
-    public boolean durable() {
+    public boolean isDurable() {
         return false;
     }
 
@@ -115,7 +115,7 @@ final class ReferenceProcess implements Server {
         return started;
     }
 
-    private static ServerSocket any() throws IOException {
+    private static ServerSocket bindEphemeralPort() throws IOException {
         return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
     }
 }

@@ -29,7 +29,7 @@ public final class ReportListener implements TestExecutionListener {
     private enum Outcome {
         PASS("pass"),
         NOT_RUN("not run"),
-        NOT_YET_REACHED("pending"),
+        PENDING("pending"),
         FAIL("**fail**");
 
         private final String text;
@@ -43,7 +43,7 @@ public final class ReportListener implements TestExecutionListener {
         }
     }
 
-    private static final String ON_A_CLUSTER = "\n## On a cluster\n";
+    private static final String CLUSTER_HEADING = "\n## On a cluster\n";
 
     private final Map<String, Outcome> outcomes = new ConcurrentHashMap<>();
 
@@ -63,7 +63,7 @@ public final class ReportListener implements TestExecutionListener {
 
     @Override
     public void executionSkipped(TestIdentifier test, String reason) {
-        record(test, reason.contains(CaseExtension.NOT_YET_REACHED) ? Outcome.NOT_YET_REACHED : Outcome.NOT_RUN);
+        record(test, reason.contains(CaseExtension.PENDING_PREFIX) ? Outcome.PENDING : Outcome.NOT_RUN);
     }
 
     @Override
@@ -80,12 +80,12 @@ public final class ReportListener implements TestExecutionListener {
                 Files.writeString(partial, render());
             } else {
                 String all = Files.exists(report) ? Files.readString(report) : "";
-                int border = all.contains(ON_A_CLUSTER) ? all.indexOf(ON_A_CLUSTER) : all.length();
+                int clusterSectionStart = all.contains(CLUSTER_HEADING) ? all.indexOf(CLUSTER_HEADING) : all.length();
                 Files.writeString(
                         report,
                         Server.isCluster()
-                                ? all.substring(0, border) + renderCluster()
-                                : render() + all.substring(border));
+                                ? all.substring(0, clusterSectionStart) + renderCluster()
+                                : render() + all.substring(clusterSectionStart));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -108,12 +108,12 @@ public final class ReportListener implements TestExecutionListener {
     }
 
     private String render() {
-        Map<String, String> titles = Cases.titles();
+        Map<String, String> titles = CaseCatalog.titles();
         Totals totals = new Totals();
         StringBuilder cases = new StringBuilder("| case | behaviour | outcome |\n|---|---|---|\n");
         titles.forEach((id, title) -> {
-            Outcome outcome = outcomes.getOrDefault(id, Outcome.NOT_YET_REACHED);
-            totals.add(Cases.subjectOf(id), outcome);
+            Outcome outcome = outcomes.getOrDefault(id, Outcome.PENDING);
+            totals.add(CaseCatalog.subjectOf(id), outcome);
             cases.append("| %s | %s | %s |\n".formatted(id, title, outcome.text));
         });
         StringBuilder unknown = new StringBuilder();
@@ -132,7 +132,7 @@ public final class ReportListener implements TestExecutionListener {
     }
 
     private String renderCluster() {
-        StringBuilder cases = new StringBuilder(ON_A_CLUSTER).append("""
+        StringBuilder cases = new StringBuilder(CLUSTER_HEADING).append("""
 
                 A subset of the tests from each subject also runs against a cluster started with \
                 `headrace cluster start`, which has authentication disabled. `SecuredClusterIT` and `docker/test` \
@@ -141,7 +141,7 @@ public final class ReportListener implements TestExecutionListener {
                 | case | behaviour | outcome |
                 |---|---|---|
                 """);
-        Cases.titles().forEach((id, title) -> {
+        CaseCatalog.titles().forEach((id, title) -> {
             Outcome outcome = outcomes.get(id);
             if (outcome != null) {
                 cases.append("| %s | %s | %s |\n".formatted(id, title, outcome.text));
@@ -170,7 +170,7 @@ public final class ReportListener implements TestExecutionListener {
                 line.append("--:|");
             }
             table.append('\n').append(line).append('\n');
-            Cases.subjects()
+            CaseCatalog.subjects()
                     .forEach((subject, title) ->
                             table.append(row(subject, title, bySubject.getOrDefault(subject, Map.of()))));
             return table.append(row("**all**", "", all)).toString();

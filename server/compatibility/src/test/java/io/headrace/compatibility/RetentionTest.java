@@ -2,8 +2,8 @@
 package io.headrace.compatibility;
 
 import static io.headrace.compatibility.Client.next;
-import static io.headrace.compatibility.Client.sized;
-import static io.headrace.compatibility.Failures.failure;
+import static io.headrace.compatibility.Client.sizedEvent;
+import static io.headrace.compatibility.FailureAssertions.awaitFailure;
 import static io.headrace.compatibility.SegmentIds.cut;
 import static io.headrace.compatibility.SegmentIds.id;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -41,181 +41,187 @@ import org.junit.jupiter.api.Test;
 /** Requires a server with a retention period of about one second. */
 @DisplayName("Retention")
 class RetentionTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
-    private static final Map<Long, Long> BEGINNING = Map.of(0L, 0L);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
+    private static final Map<Long, Long> INITIAL_HEAD = Map.of(0L, 0L);
 
     @BeforeAll
-    static void headraceOnly() {
+    static void assumeHeadrace() {
         assumeThat(Server.isHeadrace()).as("requires a short retention period").isTrue();
     }
 
     @Tag(Server.CLUSTER)
     @Case("RET-01")
-    void byTime(Client client) throws Exception {
-        stream(client, "a", RetentionPolicy.byTime(Duration.ofSeconds(1)));
-        client.write("a", sized("old", 30));
-        assertThat(awaitHead(client, "a", head -> !head.equals(BEGINNING))).isEqualTo(Map.of(0L, 30L));
-        client.group("g", "a");
+    void truncatesByTime(Client client) throws Exception {
+        createStream(client, "a", RetentionPolicy.byTime(Duration.ofSeconds(1)));
+        client.write("a", sizedEvent("old", 30));
+        assertThat(awaitHead(client, "a", head -> !head.equals(INITIAL_HEAD))).isEqualTo(Map.of(0L, 30L));
+        client.createGroup("g", "a");
         EventStreamReader<String> reader = client.reader("r", "g");
         String first = null;
         for (int i = 0; first == null; i++) {
-            client.write("a", sized("new " + i, 30));
+            client.write("a", sizedEvent("new " + i, 30));
             first = nextOrTruncated(reader);
         }
         assertThat(first).startsWith("new ");
     }
 
     @Case({"RET-02", "RET-08"})
-    void bySize(Client client) throws Exception {
-        stream(client, "a", RetentionPolicy.bySizeBytes(10));
-        client.group("plain", "a");
+    void truncatesBySize(Client client) throws Exception {
+        createStream(client, "a", RetentionPolicy.bySizeBytes(10));
+        client.createGroup("plain", "a");
         assertThat(writeUntilTruncated(client, "a")).isGreaterThan(1);
-        client.write("a", sized("last", 30));
-        assertThat(readTo(client, sized("last", 30))).doesNotContain(sized("0.", 30));
+        client.write("a", sizedEvent("last", 30));
+        assertThat(readTo(client, sizedEvent("last", 30))).doesNotContain(sizedEvent("0.", 30));
     }
 
     /** Headrace retains a subscriber's data from group creation. Pravega does so only from the first checkpoint. */
     @Test
-    void aGroupThatHasNotBegunToReadLosesNothing(Client client) throws Exception {
-        stream(client, "a", RetentionPolicy.bySizeBytes(10, 100_000));
-        ReaderGroup fast =
-                client.group("fast", group(client, StreamDataRetention.AUTOMATIC_RELEASE_AT_LAST_CHECKPOINT));
-        client.group("later", group(client, StreamDataRetention.AUTOMATIC_RELEASE_AT_LAST_CHECKPOINT));
-        client.group("by-hand", group(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
-        String[] events = {sized("1", 30), sized("2", 30), sized("3", 30)};
+    void retainsDataForSubscriberBeforeFirstRead(Client client) throws Exception {
+        createStream(client, "a", RetentionPolicy.bySizeBytes(10, 100_000));
+        ReaderGroup fast = client.createGroup(
+                "fast", groupConfig(client, StreamDataRetention.AUTOMATIC_RELEASE_AT_LAST_CHECKPOINT));
+        client.createGroup("later", groupConfig(client, StreamDataRetention.AUTOMATIC_RELEASE_AT_LAST_CHECKPOINT));
+        client.createGroup("by-hand", groupConfig(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
+        String[] events = {sizedEvent("1", 30), sizedEvent("2", 30), sizedEvent("3", 30)};
         client.write("a", events);
         EventStreamReader<String> reader = client.reader("r", "fast");
         assertThat(next(reader, 3)).containsExactly(events);
         client.checkpoint(fast, reader, "c");
-        letRetentionWork(client);
+        awaitRetentionPass(client);
         assertThat(next(client.reader("r", "later"), 3)).containsExactly(events);
         assertThat(next(client.reader("r", "by-hand"), 3)).containsExactly(events);
     }
 
     @Case("RET-03")
-    void atTheLastCheckpoint(Client client) throws Exception {
-        stream(client, "a", RetentionPolicy.bySizeBytes(10));
-        ReaderGroup group = client.group("g", group(client, StreamDataRetention.AUTOMATIC_RELEASE_AT_LAST_CHECKPOINT));
+    void truncatesAtLastCheckpoint(Client client) throws Exception {
+        createStream(client, "a", RetentionPolicy.bySizeBytes(10));
+        ReaderGroup group =
+                client.createGroup("g", groupConfig(client, StreamDataRetention.AUTOMATIC_RELEASE_AT_LAST_CHECKPOINT));
         EventStreamReader<String> reader = client.reader("r", "g");
-        client.write("a", sized("1", 30));
-        assertThat(next(reader)).isEqualTo(sized("1", 30));
+        client.write("a", sizedEvent("1", 30));
+        assertThat(next(reader)).isEqualTo(sizedEvent("1", 30));
         client.checkpoint(group, reader, "c");
-        client.write("a", sized("2", 30));
-        assertThat(next(reader)).isEqualTo(sized("2", 30));
-        assertThat(awaitHead(client, "a", head -> !head.equals(BEGINNING))).isEqualTo(Map.of(0L, 30L));
-        client.group("h", "a");
-        assertThat(next(client.reader("s", "h"))).isEqualTo(sized("2", 30));
+        client.write("a", sizedEvent("2", 30));
+        assertThat(next(reader)).isEqualTo(sizedEvent("2", 30));
+        assertThat(awaitHead(client, "a", head -> !head.equals(INITIAL_HEAD))).isEqualTo(Map.of(0L, 30L));
+        client.createGroup("h", "a");
+        assertThat(next(client.reader("s", "h"))).isEqualTo(sizedEvent("2", 30));
     }
 
     /** Without the subscriber, the policy would retain little more than the last event. */
     @Test
-    void atTheLastCheckpointOfAReactiveReader(Client client) throws Exception {
-        stream(client, "a", RetentionPolicy.bySizeBytes(10));
-        client.group("g", group(client, StreamDataRetention.AUTOMATIC_RELEASE_AT_LAST_CHECKPOINT));
+    void truncatesAtLastCheckpointOfReactiveReader(Client client) throws Exception {
+        createStream(client, "a", RetentionPolicy.bySizeBytes(10));
+        client.createGroup("g", groupConfig(client, StreamDataRetention.AUTOMATIC_RELEASE_AT_LAST_CHECKPOINT));
         GroupPeerProcess peer = GroupPeerProcess.start(client, "a");
         peer.run("read", "g", "r");
-        client.write("a", sized("1", 30));
+        client.write("a", sizedEvent("1", 30));
         peer.awaitValues(1);
         // The reader reaches the second checkpoint only after reporting the first to the server.
         peer.run("checkpoint", "g", "first");
         peer.run("checkpoint", "g", "second");
         for (String event : List.of("2", "3", "4")) {
-            client.write("a", sized(event, 30));
-            letRetentionWork(client);
+            client.write("a", sizedEvent(event, 30));
+            awaitRetentionPass(client);
         }
         assertThat(head(client, "a")).isEqualTo(Map.of(0L, 30L));
     }
 
     @Case({"RET-04", "RET-09"})
-    void atACutByHand(Client client) throws Exception {
-        stream(client, "a", RetentionPolicy.bySizeBytes(10));
-        ReaderGroup group = client.group("g", group(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
-        release(client, group, BEGINNING);
-        client.write("a", sized("1", 30), sized("2", 30));
+    void truncatesAtManuallyReleasedCut(Client client) throws Exception {
+        createStream(client, "a", RetentionPolicy.bySizeBytes(10));
+        ReaderGroup group =
+                client.createGroup("g", groupConfig(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
+        release(client, group, INITIAL_HEAD);
+        client.write("a", sizedEvent("1", 30), sizedEvent("2", 30));
         release(client, group, Map.of(0L, 30L));
         awaitHead(client, "a", head -> head.equals(Map.of(0L, 30L)));
-        client.group("h", "a");
-        assertThat(next(client.reader("s", "h"))).isEqualTo(sized("2", 30));
+        client.createGroup("h", "a");
+        assertThat(next(client.reader("s", "h"))).isEqualTo(sizedEvent("2", 30));
         assertThatThrownBy(() -> release(client, group, Map.of(0L, 0L))).isInstanceOf(IllegalArgumentException.class);
         release(client, group, Map.of(0L, 30L));
     }
 
     @Case({"RET-05", "RET-15"})
-    void aSlowSubscriberKeepsItsData(Client client) throws Exception {
-        stream(client, "a", RetentionPolicy.bySizeBytes(10, 100_000));
-        stream(client, "unlimited", RetentionPolicy.bySizeBytes(10));
+    void retainsDataForSlowSubscriber(Client client) throws Exception {
+        createStream(client, "a", RetentionPolicy.bySizeBytes(10, 100_000));
+        createStream(client, "unlimited", RetentionPolicy.bySizeBytes(10));
         for (String name : List.of("a", "unlimited")) {
-            ReaderGroup group = client.group(
-                    "of-" + name, group(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT, name));
-            group.updateRetentionStreamCut(Map.of(client.named(name), cut(client, name, Map.of(0L, 30L))));
-            client.write(name, sized("1", 30), sized("2", 30), sized("3", 30), sized("4", 30));
+            ReaderGroup group = client.createGroup(
+                    "of-" + name, groupConfig(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT, name));
+            group.updateRetentionStreamCut(Map.of(client.scopedStream(name), cut(client, name, Map.of(0L, 30L))));
+            client.write(name, sizedEvent("1", 30), sizedEvent("2", 30), sizedEvent("3", 30), sizedEvent("4", 30));
         }
-        letRetentionWork(client);
+        awaitRetentionPass(client);
         assertThat(head(client, "a")).isEqualTo(Map.of(0L, 30L));
         assertThat(head(client, "unlimited")).isEqualTo(Map.of(0L, 30L));
     }
 
     @Case("RET-06")
-    void butNotAboveTheMaximum(Client client) throws Exception {
-        stream(client, "a", RetentionPolicy.bySizeBytes(10, 100));
-        ReaderGroup group = client.group("g", group(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
+    void truncatesPastSubscriberAboveMaxSize(Client client) throws Exception {
+        createStream(client, "a", RetentionPolicy.bySizeBytes(10, 100));
+        ReaderGroup group =
+                client.createGroup("g", groupConfig(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
         release(client, group, Map.of(0L, 30L));
         for (int i = 0; offset(client) <= 30; i++) {
-            client.write("a", sized(i + ".", 30));
+            client.write("a", sizedEvent(i + ".", 30));
             TimeUnit.MILLISECONDS.sleep(50);
         }
     }
 
     @Case("RET-07")
-    void twoSubscribersInTwoEpochs(Client client) throws Exception {
-        stream(client, "a", RetentionPolicy.bySizeBytes(1));
-        ReaderGroup behind = client.group("g", group(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
-        release(client, behind, BEGINNING);
-        client.write("a", sized("1", 30), sized("2", 30));
+    void truncatesAtSlowestSubscriberAcrossEpochs(Client client) throws Exception {
+        createStream(client, "a", RetentionPolicy.bySizeBytes(1));
+        ReaderGroup behind =
+                client.createGroup("g", groupConfig(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
+        release(client, behind, INITIAL_HEAD);
+        client.write("a", sizedEvent("1", 30), sizedEvent("2", 30));
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, 0.5, 1.0)).isTrue();
-        client.write("a", sized("3", 30));
-        ReaderGroup ahead = client.group("h", group(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
+        client.write("a", sizedEvent("3", 30));
+        ReaderGroup ahead =
+                client.createGroup("h", groupConfig(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
         release(client, behind, Map.of(0L, 30L));
         Map<Long, Long> next = Map.of(id(1, 1), 0L, id(2, 1), 0L);
         release(client, ahead, next);
         awaitHead(client, "a", head -> head.equals(Map.of(0L, 30L)));
-        letRetentionWork(client);
+        awaitRetentionPass(client);
         assertThat(head(client, "a")).isEqualTo(Map.of(0L, 30L));
         release(client, behind, next);
         awaitHead(client, "a", head -> head.equals(next));
     }
 
     @Case("RET-10")
-    void aPlainGroupHasNoSay(Client client) {
-        client.stream("a", 1);
-        ReaderGroup group = client.group("g", "a");
+    void rejectsRetentionCutFromNonSubscriber(Client client) {
+        client.createStream("a", 1);
+        ReaderGroup group = client.createGroup("g", "a");
         assertThatThrownBy(() -> release(client, group, Map.of(0L, 0L)))
                 .isInstanceOf(UnsupportedOperationException.class);
     }
 
     @Case("RET-11")
-    void othersHaveNoSayEither(Client client) {
-        client.stream("a", 1);
-        client.write("a", sized("1", 30), sized("2", 30));
-        client.group("g", group(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
+    void rejectsUnknownSubscriberAndWrongGeneration(Client client) {
+        client.createStream("a", 1);
+        client.write("a", sizedEvent("1", 30), sizedEvent("2", 30));
+        client.createGroup("g", groupConfig(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
         ReaderGroupConfig config =
                 client.controller().getReaderGroupConfig(client.scope(), "g").join();
         UUID id = config.getReaderGroupId();
         long generation = config.getGeneration();
-        assertThat(refusal(client, "g", id, generation + 1)).contains("Invalid generation");
-        assertThat(refusal(client, "g", UUID.randomUUID(), generation)).contains("Subscriber does not exist");
-        assertThat(refusal(client, "nobody", id, generation)).contains("Subscriber does not exist");
-        assertThat(say(client, "g", id, generation).join()).isTrue();
+        assertThat(rejectionMessage(client, "g", id, generation + 1)).contains("Invalid generation");
+        assertThat(rejectionMessage(client, "g", UUID.randomUUID(), generation)).contains("Subscriber does not exist");
+        assertThat(rejectionMessage(client, "nobody", id, generation)).contains("Subscriber does not exist");
+        assertThat(updateSubscriberCut(client, "g", id, generation).join()).isTrue();
     }
 
-    private static String refusal(Client client, String group, UUID id, long generation) {
-        Throwable failure = failure(say(client, group, id, generation));
+    private static String rejectionMessage(Client client, String group, UUID id, long generation) {
+        Throwable failure = awaitFailure(updateSubscriberCut(client, group, id, generation));
         assertThat(failure).isInstanceOf(IllegalArgumentException.class);
         return String.valueOf(failure.getMessage());
     }
 
     /** Releases the first 30 bytes on behalf of a reader group. */
-    private static CompletableFuture<Boolean> say(Client client, String group, UUID id, long generation) {
+    private static CompletableFuture<Boolean> updateSubscriberCut(
+            Client client, String group, UUID id, long generation) {
         return client.controller()
                 .updateSubscriberStreamCut(
                         client.scope(),
@@ -227,45 +233,46 @@ class RetentionTest {
     }
 
     @Case("RET-12")
-    void aPolicyThatIsRemovedTruncatesNoMore(Client client) throws Exception {
-        stream(client, "a", RetentionPolicy.bySizeBytes(10));
+    void stopsTruncatingAfterPolicyRemoval(Client client) throws Exception {
+        createStream(client, "a", RetentionPolicy.bySizeBytes(10));
         writeUntilTruncated(client, "a");
         assertThat(client.streams().updateStream(client.scope(), "a", Client.fixed(1)))
                 .isTrue();
         Map<Long, Long> head = head(client, "a");
-        client.write("a", sized("more", 30), sized("still more", 30));
-        letRetentionWork(client);
+        client.write("a", sizedEvent("more", 30), sizedEvent("still more", 30));
+        awaitRetentionPass(client);
         assertThat(head(client, "a")).isEqualTo(head);
     }
 
     @Case("RET-13")
-    void overAScaling(Client client) throws Exception {
-        stream(client, "a", RetentionPolicy.bySizeBytes(10));
-        client.write("a", sized("1", 30));
+    void deletesSegmentsOfTruncatedEpoch(Client client) throws Exception {
+        createStream(client, "a", RetentionPolicy.bySizeBytes(10));
+        client.write("a", sizedEvent("1", 30));
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, 0.5, 1.0)).isTrue();
         for (int i = 0; head(client, "a").containsKey(0L); i++) {
-            client.write("a", sized(i + ".", 30));
+            client.write("a", sizedEvent(i + ".", 30));
             TimeUnit.MILLISECONDS.sleep(50);
         }
         assertThat(head(client, "a")).containsOnlyKeys(id(1, 1), id(2, 1));
-        awaitGone(client.segment("a", 0));
+        awaitDeleted(client.segment("a", 0));
         assertThat(SegmentIds.successors(client, "a", 0)).containsExactly(id(1, 1), id(2, 1));
-        client.write("a", sized("last", 30));
-        assertThat(readTo(client, sized("last", 30))).doesNotContain(sized("1", 30));
+        client.write("a", sizedEvent("last", 30));
+        assertThat(readTo(client, sizedEvent("last", 30))).doesNotContain(sizedEvent("1", 30));
     }
 
     /** Retention samples the stream after each step. A sample may be missed if the server stalls. */
     @Case("RET-14")
-    void samplesThatOverlapTheCut(Client client) throws Exception {
-        stream(client, "a", 2, RetentionPolicy.bySizeBytes(150));
-        ReaderGroup group = client.group("g", group(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
+    void skipsSamplesOverlappingSubscriberCut(Client client) throws Exception {
+        createStream(client, "a", 2, RetentionPolicy.bySizeBytes(150));
+        ReaderGroup group =
+                client.createGroup("g", groupConfig(client, StreamDataRetention.MANUAL_RELEASE_AT_USER_STREAMCUT));
         release(client, group, Map.of(0L, 0L, 1L, 0L));
         try (EventStreamWriter<String> writer = client.writer("a")) {
             int[][] events = {{1, 0}, {0, 1}, {1, 0}, {0, 1}, {2, 2}};
             for (int[] step : events) {
                 write(client, writer, 0, step[0]);
                 write(client, writer, 1, step[1]);
-                letRetentionWork(client);
+                awaitRetentionPass(client);
             }
         }
         assertThat(head(client, "a")).isEqualTo(Map.of(0L, 0L, 1L, 0L));
@@ -273,7 +280,7 @@ class RetentionTest {
         release(client, group, Map.of(0L, 30L, 1L, 90L));
         Map<Long, Long> head = awaitHead(client, "a", now -> !now.equals(Map.of(0L, 0L, 1L, 0L)));
         assertThat(head).isIn(Map.of(0L, 30L, 1L, 30L), Map.of(0L, 30L, 1L, 0L));
-        letRetentionWork(client);
+        awaitRetentionPass(client);
         assertThat(head(client, "a")).isEqualTo(head);
     }
 
@@ -287,15 +294,15 @@ class RetentionTest {
                 .findFirst()
                 .orElseThrow();
         for (int i = 0; i < count; i++) {
-            writer.writeEvent(key, sized("", 30)).join();
+            writer.writeEvent(key, sizedEvent("", 30)).join();
         }
     }
 
-    private static void stream(Client client, String name, RetentionPolicy policy) {
-        stream(client, name, 1, policy);
+    private static void createStream(Client client, String name, RetentionPolicy policy) {
+        createStream(client, name, 1, policy);
     }
 
-    private static void stream(Client client, String name, int segments, RetentionPolicy policy) {
+    private static void createStream(Client client, String name, int segments, RetentionPolicy policy) {
         client.createScope();
         StreamConfiguration configuration = StreamConfiguration.builder()
                 .scalingPolicy(ScalingPolicy.fixed(segments))
@@ -305,21 +312,21 @@ class RetentionTest {
                 .isTrue();
     }
 
-    private static ReaderGroupConfig group(Client client, StreamDataRetention type) {
-        return group(client, type, "a");
+    private static ReaderGroupConfig groupConfig(Client client, StreamDataRetention type) {
+        return groupConfig(client, type, "a");
     }
 
-    private static ReaderGroupConfig group(Client client, StreamDataRetention type, String stream) {
+    private static ReaderGroupConfig groupConfig(Client client, StreamDataRetention type, String stream) {
         return ReaderGroupConfig.builder()
                 .disableAutomaticCheckpoints()
                 .groupRefreshTimeMillis(1)
                 .retentionType(type)
-                .stream(client.named(stream))
+                .stream(client.scopedStream(stream))
                 .build();
     }
 
     private static void release(Client client, ReaderGroup group, Map<Long, Long> offsets) {
-        group.updateRetentionStreamCut(Map.of(client.named("a"), cut(client, "a", offsets)));
+        group.updateRetentionStreamCut(Map.of(client.scopedStream("a"), cut(client, "a", offsets)));
     }
 
     private static Map<Long, Long> head(Client client, String stream) {
@@ -340,7 +347,7 @@ class RetentionTest {
 
     private static Map<Long, Long> awaitHead(Client client, String stream, Predicate<Map<Long, Long>> condition)
             throws InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         Map<Long, Long> head = head(client, stream);
         while (!condition.test(head)) {
             assertThat(System.nanoTime())
@@ -354,7 +361,7 @@ class RetentionTest {
 
     /** Reads with a new group up to and including {@code last}, which must not be truncated. */
     private static List<String> readTo(Client client, String last) {
-        client.group("all", "a");
+        client.createGroup("all", "a");
         EventStreamReader<String> reader = client.reader("r", "all");
         List<String> events = new ArrayList<>();
         while (!events.contains(last)) {
@@ -380,7 +387,7 @@ class RetentionTest {
         Map<Long, Long> before = head(client, stream);
         int written = 0;
         while (head(client, stream).equals(before)) {
-            client.write(stream, sized(written++ + ".", 30));
+            client.write(stream, sizedEvent(written++ + ".", 30));
             TimeUnit.MILLISECONDS.sleep(50);
         }
         return written;
@@ -389,20 +396,20 @@ class RetentionTest {
     /**
      * Waits until a helper stream has been truncated twice, which guarantees a full retention pass over all streams.
      */
-    private static void letRetentionWork(Client client) throws InterruptedException {
+    private static void awaitRetentionPass(Client client) throws InterruptedException {
         if (!client.streams().checkStreamExists(client.scope(), "clock")) {
-            stream(client, "clock", RetentionPolicy.bySizeBytes(1));
+            createStream(client, "clock", RetentionPolicy.bySizeBytes(1));
         }
         writeUntilTruncated(client, "clock");
         writeUntilTruncated(client, "clock");
     }
 
-    private static void awaitGone(SegmentMetadataClient segment) throws InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+    private static void awaitDeleted(SegmentMetadataClient segment) throws InterruptedException {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (segment.getSegmentInfo().handle((info, error) -> error == null).join()) {
             assertThat(System.nanoTime()).as("waiting for segment deletion").isLessThan(deadline);
             TimeUnit.MILLISECONDS.sleep(50);
         }
-        assertThat(failure(segment.getSegmentInfo())).isInstanceOf(NoSuchSegmentException.class);
+        assertThat(awaitFailure(segment.getSegmentInfo())).isInstanceOf(NoSuchSegmentException.class);
     }
 }

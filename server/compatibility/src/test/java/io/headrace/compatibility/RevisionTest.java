@@ -36,11 +36,11 @@ class RevisionTest {
 
     @Tag(Server.CLUSTER)
     @Case("REV-01")
-    void concurrentUpdatesHaveOneOrder(Client client) throws Exception {
-        client.stream("a", 1);
+    void appliesConcurrentUpdatesInSameOrder(Client client) throws Exception {
+        client.createStream("a", 1);
         StateSynchronizer<Names> first = synchronizer(client);
-        StateSynchronizer<Names> second = synchronizer(client.twin());
-        Future<?> updating = client.inBackground(() -> {
+        StateSynchronizer<Names> second = synchronizer(client.newClientInSameScope());
+        Future<?> updating = client.runAsync(() -> {
             for (int i = 0; i < 30; i++) {
                 add(first, "first" + i);
             }
@@ -59,10 +59,10 @@ class RevisionTest {
     }
 
     @Case("REV-02")
-    void fetchingReadsAllThereWas(Client client) {
-        client.stream("a", 1);
+    void fetchesAllPriorUpdates(Client client) {
+        client.createStream("a", 1);
         StateSynchronizer<Names> writer = synchronizer(client);
-        StateSynchronizer<Names> reader = synchronizer(client.twin());
+        StateSynchronizer<Names> reader = synchronizer(client.newClientInSameScope());
         for (int i = 0; i < 50; i++) {
             writer.updateStateUnconditionally(new Change(true, "v" + i));
         }
@@ -74,10 +74,10 @@ class RevisionTest {
     }
 
     @Case("REV-03")
-    void aSetKeptByTwo(Client client) {
-        client.stream("a", 1);
+    void synchronizesSetBetweenClients(Client client) {
+        client.createStream("a", 1);
         StateSynchronizer<Names> first = synchronizer(client);
-        StateSynchronizer<Names> second = synchronizer(client.twin());
+        StateSynchronizer<Names> second = synchronizer(client.newClientInSameScope());
         add(first, "x");
         add(second, "y");
         remove(second, "x");
@@ -90,9 +90,9 @@ class RevisionTest {
     }
 
     @Case("REV-04")
-    void aConditionalWriteNeedsTheLatestRevision(Client client) {
-        client.stream("a", 1);
-        RevisionedStreamClient<String> stream = revisioned(client);
+    void requiresLatestRevisionForConditionalWrite(Client client) {
+        client.createStream("a", 1);
+        RevisionedStreamClient<String> stream = revisionedClient(client);
         Revision start = stream.fetchLatestRevision();
         Revision next = stream.writeConditionally(start, "1");
         assertThat(next).isEqualTo(stream.fetchLatestRevision()).isGreaterThan(start);
@@ -102,9 +102,9 @@ class RevisionTest {
     }
 
     @Case("REV-05")
-    void readingFromAndBetweenRevisions(Client client) {
-        client.stream("a", 1);
-        RevisionedStreamClient<String> stream = revisioned(client);
+    void readsFromAndBetweenRevisions(Client client) {
+        client.createStream("a", 1);
+        RevisionedStreamClient<String> stream = revisionedClient(client);
         List<Revision> revisions = new ArrayList<>(List.of(stream.fetchOldestRevision()));
         for (String value : List.of("1", "2", "3", "4")) {
             stream.writeUnconditionally(value);
@@ -119,9 +119,9 @@ class RevisionTest {
     }
 
     @Case("REV-06")
-    void theMark(Client client) {
-        client.stream("a", 1);
-        RevisionedStreamClient<String> stream = revisioned(client);
+    void comparesAndSetsMark(Client client) {
+        client.createStream("a", 1);
+        RevisionedStreamClient<String> stream = revisionedClient(client);
         assertThat(stream.getMark()).isNull();
         stream.writeUnconditionally("1");
         Revision first = stream.fetchLatestRevision();
@@ -130,16 +130,17 @@ class RevisionTest {
         assertThat(stream.compareAndSetMark(null, first)).isTrue();
         assertThat(stream.compareAndSetMark(null, second)).isFalse();
         assertThat(stream.getMark()).isEqualTo(first);
-        assertThat(revisioned(client.twin()).compareAndSetMark(first, second)).isTrue();
+        assertThat(revisionedClient(client.newClientInSameScope()).compareAndSetMark(first, second))
+                .isTrue();
         assertThat(stream.getMark()).isEqualTo(second);
         assertThat(stream.compareAndSetMark(second, null)).isTrue();
         assertThat(stream.getMark()).isNull();
     }
 
     @Case("REV-07")
-    void truncation(Client client) {
-        client.stream("a", 1);
-        RevisionedStreamClient<String> stream = revisioned(client);
+    void truncatesToRevision(Client client) {
+        client.createStream("a", 1);
+        RevisionedStreamClient<String> stream = revisionedClient(client);
         Revision start = stream.fetchOldestRevision();
         stream.writeUnconditionally("1");
         Revision kept = stream.fetchLatestRevision();
@@ -151,34 +152,35 @@ class RevisionTest {
     }
 
     @Case("REV-08")
-    void compactionServesASlowClient(Client client) {
-        client.stream("a", 1);
+    void catchesUpAfterCompaction(Client client) {
+        client.createStream("a", 1);
         StateSynchronizer<Names> fast = synchronizer(client);
-        StateSynchronizer<Names> slow = synchronizer(client.twin());
+        StateSynchronizer<Names> slow = synchronizer(client.newClientInSameScope());
         for (String value : List.of("x", "y", "z")) {
             add(fast, value);
-            fast.compact(state -> new Beginning(state.values()));
+            fast.compact(state -> new InitialState(state.values()));
         }
         remove(fast, "y");
-        assertThat(revisioned(client).fetchOldestRevision())
+        assertThat(revisionedClient(client).fetchOldestRevision())
                 .isGreaterThan(slow.getState().revision());
         slow.fetchUpdates();
         assertThat(slow.getState().values()).containsExactly("x", "z");
-        assertThat(synchronizer(client.twin()).getState().values()).containsExactly("x", "z");
+        assertThat(synchronizer(client.newClientInSameScope()).getState().values())
+                .containsExactly("x", "z");
     }
 
     @Case("REV-09")
-    void noClientOfAMissingOrSealedStream(Client client) {
+    void rejectsClientForMissingOrSealedStream(Client client) {
         client.createScope();
-        assertThatThrownBy(() -> revisioned(client)).isInstanceOf(InvalidStreamException.class);
-        client.stream("a", 1);
+        assertThatThrownBy(() -> revisionedClient(client)).isInstanceOf(InvalidStreamException.class);
+        client.createStream("a", 1);
         assertThat(client.streams().sealStream(client.scope(), "a")).isTrue();
-        assertThatThrownBy(() -> revisioned(client)).isInstanceOf(InvalidStreamException.class);
+        assertThatThrownBy(() -> revisionedClient(client)).isInstanceOf(InvalidStreamException.class);
     }
 
     @Case("WR-13")
-    void aConditionalAppendAtAStaleLength(Client client) throws Exception {
-        client.stream("a", 1);
+    void rejectsConditionalAppendAtWrongOffset(Client client) throws Exception {
+        client.createStream("a", 1);
         try (ConditionalOutputStream out = new ConditionalOutputStreamFactoryImpl(client.controller(), client.pool())
                 .createConditionalOutputStream(
                         new Segment(client.scope(), "a", 0),
@@ -192,8 +194,8 @@ class RevisionTest {
         assertThat(client.segment("a", 0).fetchCurrentSegmentLength().join()).isEqualTo(60);
     }
 
-    private static RevisionedStreamClient<String> revisioned(Client client) {
-        return client.own(client.synchronizers().createRevisionedStreamClient("a", Client.STRINGS, CONFIG));
+    private static RevisionedStreamClient<String> revisionedClient(Client client) {
+        return client.register(client.synchronizers().createRevisionedStreamClient("a", Client.STRINGS, CONFIG));
     }
 
     private static List<String> values(Iterator<Map.Entry<Revision, String>> entries) {
@@ -203,9 +205,9 @@ class RevisionTest {
     }
 
     private static StateSynchronizer<Names> synchronizer(Client client) {
-        StateSynchronizer<Names> synchronizer = client.own(client.synchronizers()
-                .createStateSynchronizer("a", new ChangeSerializer(), new BeginningSerializer(), CONFIG));
-        synchronizer.initialize(new Beginning(List.of()));
+        StateSynchronizer<Names> synchronizer = client.register(client.synchronizers()
+                .createStateSynchronizer("a", new ChangeSerializer(), new InitialStateSerializer(), CONFIG));
+        synchronizer.initialize(new InitialState(List.of()));
         return synchronizer;
     }
 
@@ -236,7 +238,7 @@ class RevisionTest {
         }
     }
 
-    private record Beginning(List<String> values) implements InitialUpdate<Names> {
+    private record InitialState(List<String> values) implements InitialUpdate<Names> {
         @Override
         public Names create(String stream, Revision revision) {
             return new Names(stream, revision, values);
@@ -269,16 +271,16 @@ class RevisionTest {
         }
     }
 
-    private static final class BeginningSerializer implements Serializer<Beginning> {
+    private static final class InitialStateSerializer implements Serializer<InitialState> {
         @Override
-        public ByteBuffer serialize(Beginning beginning) {
-            return Client.STRINGS.serialize(String.join(",", beginning.values()));
+        public ByteBuffer serialize(InitialState initialState) {
+            return Client.STRINGS.serialize(String.join(",", initialState.values()));
         }
 
         @Override
-        public Beginning deserialize(ByteBuffer bytes) {
+        public InitialState deserialize(ByteBuffer bytes) {
             String text = Client.STRINGS.deserialize(bytes);
-            return new Beginning(text.isEmpty() ? List.of() : List.of(text.split(",", -1)));
+            return new InitialState(text.isEmpty() ? List.of() : List.of(text.split(",", -1)));
         }
     }
 }

@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.compatibility.Client.assertNothingToRead;
 import static io.headrace.compatibility.Client.next;
-import static io.headrace.compatibility.Client.nothing;
-import static io.headrace.compatibility.Failures.failure;
+import static io.headrace.compatibility.FailureAssertions.awaitFailure;
 import static io.headrace.compatibility.SegmentIds.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -29,38 +29,38 @@ import org.junit.jupiter.api.Tag;
 class ScaleTest {
     @Tag(Server.CLUSTER)
     @Case({"SCL-01", "SCL-02"})
-    void aSplitIsReadOverACheckpoint(Client client) {
-        client.stream("a", 1);
+    void readsSuccessorsAfterCheckpoint(Client client) {
+        client.createStream("a", 1);
         client.write("a", "1");
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, 0.5, 1.0)).isTrue();
         assertThat(SegmentIds.current(client, "a")).containsExactly(id(1, 1), id(2, 1));
         client.write("a", "2");
-        ReaderGroup group = client.group("g", "a");
+        ReaderGroup group = client.createGroup("g", "a");
         EventStreamReader<String> reader = client.reader("r", "g");
         assertThat(next(reader)).isEqualTo("1");
-        assertThat(Client.readToTheEnd(reader)).isEmpty();
+        assertThat(Client.readToEnd(reader)).isEmpty();
         CompletableFuture<?> checkpoint = group.initiateCheckpoint("c", client.executor());
         assertThat(reader.readNextEvent(10_000).isCheckpoint()).isTrue();
         assertThat(next(reader)).isEqualTo("2");
         assertThat(checkpoint.orTimeout(30, TimeUnit.SECONDS).join()).isNotNull();
-        nothing(reader);
+        assertNothingToRead(reader);
     }
 
     @Case({"SCL-03", "SCL-04", "SCL-05"})
-    void refusals(Client client) {
-        client.stream("a", 2);
+    void rejectsInvalidScaleRequests(Client client) {
+        client.createStream("a", 2);
         assertThat(SegmentIds.startScale(client, "a", List.of(7L), 0.0, 0.5, 1.0)
                         .join())
                 .isFalse();
         assertThat(SegmentIds.startScale(client, "a", List.of(0L, 1L), 0.0, 1.0).join())
                 .isFalse();
-        assertThat(failure(SegmentIds.startScale(client, "a", List.of(0L), 0.0, 0.25)))
+        assertThat(awaitFailure(SegmentIds.startScale(client, "a", List.of(0L), 0.0, 0.25)))
                 .isInstanceOf(ControllerFailureException.class);
-        assertThat(failure(SegmentIds.startScale(client, "a", List.of(0L), 0.0, 0.5, 1.0)))
+        assertThat(awaitFailure(SegmentIds.startScale(client, "a", List.of(0L), 0.0, 0.5, 1.0)))
                 .isInstanceOf(ControllerFailureException.class);
         assertThat(SegmentIds.current(client, "a")).containsExactly(0L, 1L);
         // Compute the third segment's bounds as clients do. The server's bounds may differ in the last digit.
-        client.stream("b", 5);
+        client.createStream("b", 5);
         double width = 1.0 / 5;
         assertThat(SegmentIds.startScale(client, "b", List.of(2L), 2 * width, 2.5 * width, 3 * width)
                         .join())
@@ -69,7 +69,7 @@ class ScaleTest {
 
     @Case("SCL-06")
     void reportsSuccessorsAfterUnevenScaling(Client client) {
-        client.stream("a", 2);
+        client.createStream("a", 2);
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, 0.25, 0.5)).isTrue();
         assertThat(SegmentIds.scale(client, "a", List.of(1L, id(2, 1), id(3, 1)), 0.0, 0.6, 1.0))
                 .isTrue();
@@ -83,11 +83,11 @@ class ScaleTest {
     }
 
     @Case("SCL-07")
-    void aWriterGoesOn(Client client) throws Exception {
-        client.stream("a", 1);
+    void continuesWritingAcrossSplit(Client client) throws Exception {
+        client.createStream("a", 1);
         KeyWriter writer = new KeyWriter(client.writer("a"), 20);
         AtomicBoolean stop = new AtomicBoolean();
-        Future<?> writing = client.inBackground(() -> {
+        Future<?> writing = client.runAsync(() -> {
             while (!stop.get()) {
                 writer.writeRounds(1);
                 writer.flush();
@@ -99,15 +99,15 @@ class ScaleTest {
         writer.awaitAcknowledged(writer.acknowledged() + 200, writing);
         stop.set(true);
         writing.get(30, TimeUnit.SECONDS);
-        client.checkpointedGroup("g", "a");
-        KeyOrder order = new KeyOrder(20);
+        client.createCheckpointedGroup("g", "a");
+        KeyOrderVerifier order = new KeyOrderVerifier(20);
         order.read(client.reader("r", "g"), writer.acknowledged());
         order.assertComplete(writer);
     }
 
     @Case("SCL-08")
-    void anIdleWriterFindsTheNewSegments(Client client) {
-        client.stream("a", 1);
+    void routesIdleWriterToNewSegments(Client client) {
+        client.createStream("a", 1);
         EventStreamWriter<String> writer = client.writer("a");
         writer.writeEvent("k", "1").join();
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, 0.5, 1.0)).isTrue();
@@ -122,42 +122,46 @@ class ScaleTest {
     }
 
     @Case("SCL-09")
-    void oneOfTwoAtOnceWins(Client client) {
-        client.stream("a", 1);
+    void acceptsOnlyOneOfTwoConcurrentRequests(Client client) {
+        client.createStream("a", 1);
         CompletableFuture<Boolean> first = SegmentIds.startScale(client, "a", List.of(0L), 0.0, 0.5, 1.0);
         CompletableFuture<Boolean> second = SegmentIds.startScale(client, "a", List.of(0L), 0.0, 0.3, 0.6, 1.0);
-        boolean firstWins = wins(first);
-        assertThat(wins(second)).isNotEqualTo(firstWins);
+        boolean firstWins = isAccepted(first);
+        assertThat(isAccepted(second)).isNotEqualTo(firstWins);
         SegmentIds.awaitCurrent(
                 client, "a", firstWins ? Set.of(id(1, 1), id(2, 1)) : Set.of(id(1, 1), id(2, 1), id(3, 1)));
         client.write("a", "works");
     }
 
     @Case("SCL-10")
-    void theStateOfAScaling(Client client) {
-        client.stream("a", 1);
-        assertThat(client.controller().checkScaleStatus(client.named("a"), 0).join())
+    void reportsScaleStatus(Client client) {
+        client.createStream("a", 1);
+        assertThat(client.controller()
+                        .checkScaleStatus(client.scopedStream("a"), 0)
+                        .join())
                 .isFalse();
         SegmentIds.scaleQuickly(client, "a", List.of(0L), Set.of(id(1, 1), id(2, 1)), 0.0, 0.5, 1.0);
-        assertThat(client.controller().checkScaleStatus(client.named("a"), 0).join())
+        assertThat(client.controller()
+                        .checkScaleStatus(client.scopedStream("a"), 0)
+                        .join())
                 .isTrue();
-        assertThat(failure(client.controller().checkScaleStatus(client.named("a"), 5)))
+        assertThat(awaitFailure(client.controller().checkScaleStatus(client.scopedStream("a"), 5)))
                 .isInstanceOf(ControllerFailureException.class);
     }
 
     @Case({"SCL-11", "SCL-12"})
-    void twoLivesOfThreeEpochs(Client client) {
+    void readsAllEpochsOfRecreatedStream(Client client) {
         int first = 0;
-        for (int life = 1; life <= 2; life++) {
-            client.stream("a", 1);
+        for (int generation = 1; generation <= 2; generation++) {
+            client.createStream("a", 1);
             client.write("a", "1", "2");
             assertThat(SegmentIds.current(client, "a")).containsExactly(id(first, 0));
             scale(client, List.of(id(first, 0)), Set.of(id(first + 1, 1), id(first + 2, 1)), 0.0, 0.5, 1.0);
             client.write("a", "3", "4");
             scale(client, List.of(id(first + 1, 1), id(first + 2, 1)), Set.of(id(first + 3, 2)), 0.0, 1.0);
             client.write("a", "5", "6");
-            client.checkpointedGroup("g" + life, "a");
-            EventStreamReader<String> reader = client.reader("r", "g" + life);
+            client.createCheckpointedGroup("g" + generation, "a");
+            EventStreamReader<String> reader = client.reader("r", "g" + generation);
             assertThat(next(reader, 6)).containsExactly("1", "2", "3", "4", "5", "6");
             reader.close();
             assertThat(client.streams().sealStream(client.scope(), "a")).isTrue();
@@ -167,8 +171,8 @@ class ScaleTest {
     }
 
     @Case("SCL-13")
-    void tensOfScalings(Client client) {
-        client.stream("a", 1);
+    void keepsHistoryAcrossManyEpochs(Client client) {
+        client.createStream("a", 1);
         StreamCut begin =
                 client.streams().fetchStreamInfo(client.scope(), "a").join().getHeadStreamCut();
         long whole = 0;
@@ -194,23 +198,23 @@ class ScaleTest {
     }
 
     @Case("SCL-14")
-    void aSealedSegmentIsReadToItsEndFirst(Client client) {
-        client.stream("a", 1);
+    void readsSealedSegmentBeforeSuccessors(Client client) {
+        client.createStream("a", 1);
         client.write("a", "1", "2", "3", "4");
-        client.checkpointedGroup("g", "a");
+        client.createCheckpointedGroup("g", "a");
         EventStreamReader<String> reader = client.reader("r", "g");
         assertThat(next(reader, 2)).containsExactly("1", "2");
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, 0.5, 1.0)).isTrue();
         client.write("a", "5", "6");
         assertThat(next(reader, 4)).containsExactly("3", "4", "5", "6");
-        Client.noEvent(reader);
+        Client.assertNoEvent(reader);
     }
 
     private static void scale(Client client, List<Long> sealed, Set<Long> created, double... bounds) {
         SegmentIds.scaleQuickly(client, "a", sealed, created, bounds);
     }
 
-    private static boolean wins(CompletableFuture<Boolean> scale) {
+    private static boolean isAccepted(CompletableFuture<Boolean> scale) {
         return scale.handle((accepted, failure) -> failure == null && accepted)
                 .orTimeout(30, TimeUnit.SECONDS)
                 .join();

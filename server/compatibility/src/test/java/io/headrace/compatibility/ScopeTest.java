@@ -17,25 +17,25 @@ import org.junit.jupiter.api.Tag;
 @DisplayName("Scopes")
 class ScopeTest {
     @Case({"ADM-01", "ADM-02"})
-    void aScopeIsCreatedOnce(Client client) {
+    void returnsFalseForDuplicateCreate(Client client) {
         assertThat(client.streams().createScope(client.scope())).isTrue();
         assertThat(client.streams().createScope(client.scope())).isFalse();
     }
 
     @Case("ADM-03")
-    void illegalNamesAreRefused(Client client) {
+    void rejectsInvalidNames(Client client) {
         assertThatThrownBy(() -> client.streams().createScope("a_b")).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> client.streams().createScope("")).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Case("ADM-04")
-    void deletingAnAbsentScopeSaysFalse(Client client) {
+    void returnsFalseWhenDeletingMissingScope(Client client) {
         assertThat(client.streams().deleteScope(client.scope())).isFalse();
     }
 
     @Case("ADM-05")
-    void aScopeWithAStreamCannotBeDeleted(Client client) {
-        client.stream("a", 1);
+    void rejectsDeletingScopeWithStream(Client client) {
+        client.createStream("a", 1);
         assertThatThrownBy(() -> client.streams().deleteScope(client.scope()))
                 .isInstanceOf(IllegalStateException.class);
         assertThat(client.streams().checkScopeExists(client.scope())).isTrue();
@@ -43,30 +43,31 @@ class ScopeTest {
 
     /** The reference server fails this test. */
     @Case("ADM-05")
-    void afterARefusedDeletionTheScopeIsUsable(Client client) {
-        client.stream("a", 1);
+    void keepsScopeUsableAfterRejectedDelete(Client client) {
+        client.createStream("a", 1);
         assertThatThrownBy(() -> client.streams().deleteScope(client.scope()))
                 .isInstanceOf(IllegalStateException.class);
-        client.stream("b", 1);
+        client.createStream("b", 1);
         client.write("b", "1");
         assertThat(client.readAll(1, "b")).containsExactly("1");
     }
 
     @Case("ADM-06")
-    void aScopeWithAGroupCannotBeDeleted(Client client) {
-        Client other = client.other();
-        other.stream("a", 1);
+    void rejectsDeletingScopeWithReaderGroup(Client client) {
+        Client other = client.newClientInNewScope();
+        other.createStream("a", 1);
         client.createScope();
         client.groups()
                 .createReaderGroup(
                         "g",
-                        ReaderGroupConfig.builder().stream(other.named("a")).build());
+                        ReaderGroupConfig.builder().stream(other.scopedStream("a"))
+                                .build());
         assertThatThrownBy(() -> client.streams().deleteScope(client.scope()))
                 .isInstanceOf(IllegalStateException.class);
     }
 
     @Case({"ADM-06", "KVT-01"})
-    void aScopeWithATableCannotBeDeleted(Client client) {
+    void rejectsDeletingScopeWithTable(Client client) {
         client.createScope();
         createTable(client);
         assertThatThrownBy(() -> client.streams().deleteScope(client.scope()))
@@ -74,8 +75,8 @@ class ScopeTest {
     }
 
     @Case("ADM-07")
-    void anEmptiedScopeIsDeletedAndCreatedAgain(Client client) {
-        client.stream("a", 2);
+    void deletesAndRecreatesEmptyScope(Client client) {
+        client.createStream("a", 2);
         assertThat(client.streams().sealStream(client.scope(), "a")).isTrue();
         assertThat(client.streams().deleteStream(client.scope(), "a")).isTrue();
         assertThat(client.streams().deleteScope(client.scope())).isTrue();
@@ -85,38 +86,38 @@ class ScopeTest {
 
     @Tag(Server.CLUSTER)
     @Case({"ADM-08", "ADM-09"})
-    void recursiveDeletion(Client client) throws DeleteScopeFailedException {
-        client.stream("a", 2);
-        client.stream("b", 1);
+    void deletesScopeRecursively(Client client) throws DeleteScopeFailedException {
+        client.createStream("a", 2);
+        client.createStream("b", 1);
         client.write("a", "old");
-        client.group("g", "a");
+        client.createGroup("g", "a");
         assertThat(client.streams().deleteScopeRecursive(client.scope())).isTrue();
         assertThat(client.streams().checkScopeExists(client.scope())).isFalse();
 
-        client.stream("a", 1);
+        client.createStream("a", 1);
         client.write("a", "new");
         assertThat(client.readAll(1, "a")).containsExactly("new");
     }
 
     @Case({"ADM-08", "KVT-01"})
-    void recursiveDeletionTakesTablesToo(Client client) throws DeleteScopeFailedException {
-        client.stream("a", 1);
+    void deletesTablesOnRecursiveDelete(Client client) throws DeleteScopeFailedException {
+        client.createStream("a", 1);
         createTable(client);
         assertThat(client.streams().deleteScopeRecursive(client.scope())).isTrue();
         assertThat(client.streams().checkScopeExists(client.scope())).isFalse();
     }
 
     @Case("ADM-10")
-    void recursiveDeletionOfAnAbsentScope(Client client) throws DeleteScopeFailedException {
+    void acceptsRecursiveDeleteOfMissingScope(Client client) throws DeleteScopeFailedException {
         assertThat(client.streams().deleteScopeRecursive(client.scope())).isTrue();
     }
 
     @Case("ADM-11")
     @SuppressWarnings("deprecation") // Tests the deprecated overload.
-    void forcedDeletion(Client client) throws DeleteScopeFailedException {
-        client.stream("a", 1);
-        client.stream("b", 3);
-        client.group("g", "a");
+    void forceDeletesScope(Client client) throws DeleteScopeFailedException {
+        client.createStream("a", 1);
+        client.createStream("b", 3);
+        client.createGroup("g", "a");
         assertThat(client.streams().deleteScope(client.scope(), true)).isTrue();
         assertThat(client.streams().checkScopeExists(client.scope())).isFalse();
         client.createScope();
@@ -124,17 +125,17 @@ class ScopeTest {
     }
 
     @Case("ADM-21")
-    void creationDuringRecursiveDeletion(Client client) throws Exception {
+    void leavesNoStreamsWhenCreateRacesWithRecursiveDelete(Client client) throws Exception {
         for (int i = 0; i < 5; i++) {
-            client.stream("s" + i, 1);
+            client.createStream("s" + i, 1);
         }
         List<Future<Boolean>> creations = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             String name = "late" + i;
-            creations.add(client.inBackground(() -> {
+            creations.add(client.runAsync(() -> {
                 try {
                     return client.streams().createStream(client.scope(), name, Client.fixed(1));
-                } catch (IllegalArgumentException | IllegalStateException gone) {
+                } catch (IllegalArgumentException | IllegalStateException scopeDeleted) {
                     return false;
                 }
             }));
@@ -149,7 +150,7 @@ class ScopeTest {
     }
 
     private static void createTable(Client client) {
-        KeyValueTableManager tables = client.own(KeyValueTableManager.create(client.config()));
+        KeyValueTableManager tables = client.register(KeyValueTableManager.create(client.config()));
         assertThat(tables.createKeyValueTable(
                         client.scope(),
                         "t",

@@ -40,8 +40,8 @@ final class SecuredServer implements AutoCloseable {
     /** The user with all permissions. */
     static final String ADMIN = "root";
 
-    private final Path folder = Directories.temporary("security");
-    private final Path accounts = folder.resolve("accounts");
+    private final Path directory = ServerDirectories.createTemporary("security");
+    private final Path accounts = directory.resolve("accounts");
     private final Map<String, String> lines = new LinkedHashMap<>();
     private final Set<String> secrets = new HashSet<>();
     private final HeadraceProcess process;
@@ -49,20 +49,20 @@ final class SecuredServer implements AutoCloseable {
     private int changes;
 
     /**
-     * Starts the server with debug logging, so that {@link #assertKeepsSecrets} covers as much output as possible.
+     * Starts the server with debug logging, so that {@link #assertNoSecretsLeaked} covers as much output as possible.
      *
      * @param name the base name of the log file
      * @param options additional command-line options
      */
     SecuredServer(String name, String... options) {
-        lines.put(ADMIN, line(ADMIN, ADMIN, "prn::*,READ_UPDATE"));
-        write();
+        lines.put(ADMIN, accountLine(ADMIN, ADMIN, "prn::*,READ_UPDATE"));
+        writeAccounts();
         List<String> all =
                 new ArrayList<>(List.of("--security", "on", "--accounts", accounts.toString(), "--log-level", "debug"));
         all.addAll(List.of(options));
         process = Server.startHeadrace(name, all.toArray(new String[0]));
         http = HttpClient.newBuilder()
-                .sslContext(trusting(Path.of(process.trust())))
+                .sslContext(sslContext(Path.of(process.trustedCertificate())))
                 .build();
     }
 
@@ -70,20 +70,20 @@ final class SecuredServer implements AutoCloseable {
      * Creates or replaces a user whose password equals the username. Each permission has the form
      * {@code resource,LEVEL}.
      */
-    void put(String user, String... permissions) {
-        putWithPassword(user, user, permissions);
+    void putUser(String user, String... permissions) {
+        putUserWithPassword(user, user, permissions);
     }
 
     /** Creates or replaces a user and waits until the server has loaded the change. */
-    synchronized void putWithPassword(String user, String password, String... permissions) {
-        lines.put(user, line(user, password, String.join(";", permissions)));
+    synchronized void putUserWithPassword(String user, String password, String... permissions) {
+        lines.put(user, accountLine(user, password, String.join(";", permissions)));
         // The file is loaded atomically, so a marker account shows when the change has taken effect.
-        String last = "change-" + ++changes;
-        lines.put("change", line(last, last, ""));
-        write();
+        String marker = "change-" + ++changes;
+        lines.put("change", accountLine(marker, marker, ""));
+        writeAccounts();
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
         // Poll the account list instead of logging in, because each failed login costs a full-strength hash.
-        while (!ask("/v1/accounts", ADMIN).body().contains('"' + last + '"')) {
+        while (!sendGet("/v1/accounts", ADMIN).body().contains('"' + marker + '"')) {
             assertThat(System.nanoTime())
                     .as("waiting for account %s to be loaded", user)
                     .isLessThan(deadline);
@@ -91,34 +91,34 @@ final class SecuredServer implements AutoCloseable {
     }
 
     /** Adds a raw line to the accounts file. */
-    synchronized void putText(String text) {
+    synchronized void putRawLine(String text) {
         lines.put("text-" + ++changes, text);
     }
 
     /** Replaces all quotas and waits until they take effect. */
-    void limit(String quotas) {
+    void setQuotas(String quotas) {
         try {
-            Files.writeString(folder.resolve("quotas"), quotas);
+            Files.writeString(directory.resolve("quotas"), quotas);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         // The server reloads all files in one pass, so two successive account changes guarantee that it has read the
         // quota file.
-        put("first");
-        put("second");
+        putUser("first");
+        putUser("second");
     }
 
-    private void write() {
+    private void writeAccounts() {
         try {
-            Path next = Files.write(folder.resolve("next"), lines.values());
+            Path next = Files.write(directory.resolve("next"), lines.values());
             Files.move(next, accounts, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private String line(String user, String password, String permissions) {
-        secrets.add(basic(user, password));
+    private String accountLine(String user, String password, String permissions) {
+        secrets.add(basicToken(user, password));
         byte[] salt = new byte[32];
         try {
             byte[] hash = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
@@ -134,7 +134,7 @@ final class SecuredServer implements AutoCloseable {
     }
 
     /** Encodes credentials for Basic authentication. */
-    private static String basic(String user, String password) {
+    private static String basicToken(String user, String password) {
         return Base64.getEncoder().encodeToString((user + ":" + password).getBytes(StandardCharsets.UTF_8));
     }
 
@@ -142,14 +142,14 @@ final class SecuredServer implements AutoCloseable {
      * Sends a GET request and returns the status code. Uses the username as the password, or no credentials if
      * {@code user} is null.
      */
-    int get(String path, @Nullable String user) {
-        return ask(path, user).statusCode();
+    int getStatus(String path, @Nullable String user) {
+        return sendGet(path, user).statusCode();
     }
 
-    private HttpResponse<String> ask(String path, @Nullable String user) {
+    private HttpResponse<String> sendGet(String path, @Nullable String user) {
         HttpRequest.Builder request = HttpRequest.newBuilder(process.http().resolve(path));
         if (user != null) {
-            request.header("Authorization", "Basic " + basic(user, user));
+            request.header("Authorization", "Basic " + basicToken(user, user));
         }
         try {
             return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
@@ -162,18 +162,18 @@ final class SecuredServer implements AutoCloseable {
     }
 
     /** Asserts that no credentials or keys appear in the log or in the diagnostic endpoints. */
-    synchronized void assertKeepsSecrets() {
+    synchronized void assertNoSecretsLeaked() {
         Set<String> all = new HashSet<>(secrets);
         // Markers that appear at the start of every JWT and private key.
         all.addAll(List.of("eyJ", "PRIVATE KEY"));
         for (String file : List.of("signing-keys", "key.pem")) {
             all.addAll(longLines(process.data().resolve("security").resolve(file)));
         }
-        assertNoneIn(process.logged(), all);
+        assertNoneIn(process.readLog(), all);
         for (String path : List.of("/health", "/metrics", "/debug/process", "/debug/threads", "/debug/heap")) {
-            String answer = ask(path, ADMIN).body();
-            assertThat(answer).as(path).isNotEmpty();
-            assertNoneIn(answer, all);
+            String body = sendGet(path, ADMIN).body();
+            assertThat(body).as(path).isNotEmpty();
+            assertNoneIn(body, all);
         }
     }
 
@@ -196,7 +196,7 @@ final class SecuredServer implements AutoCloseable {
     }
 
     /** Returns an SSL context that trusts the given CA certificate. */
-    static SSLContext trusting(Path certificate) {
+    static SSLContext sslContext(Path certificate) {
         try (InputStream in = Files.newInputStream(certificate)) {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
@@ -230,13 +230,13 @@ final class SecuredServer implements AutoCloseable {
     }
 
     /** Returns a client configuration builder without credentials. */
-    ClientConfig.ClientConfigBuilder anonymous() {
-        return ClientConfig.builder().controllerURI(process.controller()).trustStore(process.trust());
+    ClientConfig.ClientConfigBuilder anonymousConfig() {
+        return ClientConfig.builder().controllerURI(process.controller()).trustStore(process.trustedCertificate());
     }
 
     /** Returns the client configuration for a user whose password equals the username. */
-    ClientConfig as(String user) {
-        return anonymous().credentials(new DefaultCredentials(user, user)).build();
+    ClientConfig configFor(String user) {
+        return anonymousConfig().credentials(new DefaultCredentials(user, user)).build();
     }
 
     HeadraceProcess process() {
@@ -246,6 +246,6 @@ final class SecuredServer implements AutoCloseable {
     @Override
     public void close() {
         process.close();
-        Directories.remove(folder);
+        ServerDirectories.remove(directory);
     }
 }

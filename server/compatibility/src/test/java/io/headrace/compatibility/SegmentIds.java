@@ -56,7 +56,7 @@ final class SegmentIds {
     static boolean scale(Client client, String stream, List<Long> sealed, double... bounds) {
         try {
             return client.controller()
-                    .scaleStream(client.named(stream), sealed, ranges(bounds), client.executor())
+                    .scaleStream(client.scopedStream(stream), sealed, ranges(bounds), client.executor())
                     .getFuture()
                     .get(60, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
@@ -75,12 +75,12 @@ final class SegmentIds {
 
     /** Sends a scale request. The future completes when the request is accepted or rejected. */
     static CompletableFuture<Boolean> startScale(Client client, String stream, List<Long> sealed, double... bounds) {
-        return client.controller().startScale(client.named(stream), sealed, ranges(bounds));
+        return client.controller().startScale(client.scopedStream(stream), sealed, ranges(bounds));
     }
 
     /** Waits until the stream's current segments equal {@code expected}. */
     static void awaitCurrent(Client client, String stream, Set<Long> expected) {
-        long deadline = System.nanoTime() + Client.PATIENCE.toNanos();
+        long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
         while (!current(client, stream).equals(expected)) {
             assertThat(System.nanoTime())
                     .as("current segments are %s, expected %s", current(client, stream), expected)
@@ -98,10 +98,10 @@ final class SegmentIds {
 
     /** Creates a stream cut from offsets keyed by segment ID. */
     static StreamCut cut(Client client, String stream, Map<Long, Long> offsets) {
-        Stream named = client.named(stream);
+        Stream scopedStream = client.scopedStream(stream);
         Map<Segment, Long> positions = new HashMap<>();
         offsets.forEach((id, offset) -> positions.put(new Segment(client.scope(), stream, id), offset));
         assertThat(positions).isNotEmpty();
-        return new StreamCutImpl(named, positions);
+        return new StreamCutImpl(scopedStream, positions);
     }
 }

@@ -19,7 +19,7 @@ interface Server extends AutoCloseable {
     /** Returns the controller URI, {@code tcp://127.0.0.1:port}, which is stable across restarts. */
     URI controller();
 
-    boolean alive();
+    boolean isAlive();
 
     /** Sends SIGKILL to the process and waits for it to exit. */
     void kill();
@@ -32,7 +32,7 @@ interface Server extends AutoCloseable {
     void close();
 
     /** Returns whether acknowledged data survives {@link #kill}. */
-    boolean durable();
+    boolean isDurable();
 
     /**
      * Returns the disk usage of a durable server in bytes. The value is approximate because files may be preallocated.
@@ -52,7 +52,7 @@ interface Server extends AutoCloseable {
             case "headrace" -> startHeadrace(name, "--retention-period", PERIOD, "--watermark-period", PERIOD);
             case CLUSTER -> startLocalCluster(name, "--retention-period", PERIOD, "--watermark-period", PERIOD);
             case "reference" -> startReference(name);
-            default -> new RunningServer(URI.create(kind()));
+            default -> new ExternalServer(URI.create(kind()));
         };
     }
 

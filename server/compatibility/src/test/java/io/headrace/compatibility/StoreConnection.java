@@ -21,12 +21,12 @@ final class StoreConnection implements AutoCloseable {
     StoreConnection(Client client, String segment) {
         connection = client.controller()
                 .getEndpointForSegment(segment)
-                .thenCompose(store ->
-                        TcpClientConnection.connect(store, client.config(), new Replies(), client.executor(), () -> {}))
+                .thenCompose(store -> TcpClientConnection.connect(
+                        store, client.config(), new ReplyCollector(), client.executor(), () -> {}))
                 .join();
     }
 
-    private final class Replies extends FailingReplyProcessor {
+    private final class ReplyCollector extends FailingReplyProcessor {
         @Override
         public void process(Reply reply) {
             replies.add(reply);
@@ -44,9 +44,9 @@ final class StoreConnection implements AutoCloseable {
     }
 
     /** Sends a request and returns the next reply. */
-    Reply ask(WireCommand request) throws Exception {
+    Reply sendAndReceive(WireCommand request) throws Exception {
         connection.send(request);
-        Reply reply = replies.poll(Client.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        Reply reply = replies.poll(Client.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         if (reply == null) {
             throw new AssertionError("timed out waiting for a reply to " + request);
         }

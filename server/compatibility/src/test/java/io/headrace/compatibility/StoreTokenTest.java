@@ -2,7 +2,7 @@
 package io.headrace.compatibility;
 
 import static io.headrace.compatibility.Client.next;
-import static io.headrace.compatibility.Failures.assertEnds;
+import static io.headrace.compatibility.FailureAssertions.assertTerminates;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -54,13 +54,13 @@ import org.junit.jupiter.api.DisplayName;
 /** Tests the delegation tokens that clients present to segment stores. */
 @DisplayName("Segment store tokens")
 class StoreTokenTest {
-    private static final long REQUEST = 7;
+    private static final long REQUEST_ID = 7;
 
     /** Shortens the backoff. By default the client retries for 90 seconds. */
-    private static final EventWriterConfig IMPATIENT =
+    private static final EventWriterConfig SHORT_BACKOFF =
             EventWriterConfig.builder().maxBackoffMillis(500).build();
 
-    private static Path folder;
+    private static Path directory;
     private static Path signingKeys;
     private static SecuredServer server;
     private static int number;
@@ -71,17 +71,17 @@ class StoreTokenTest {
     @BeforeAll
     static void start() throws IOException {
         assumeThat(Server.isHeadrace()).isTrue();
-        folder = Directories.temporary("keys");
-        signingKeys = Files.writeString(folder.resolve("signing-keys"), "a".repeat(64));
+        directory = ServerDirectories.createTemporary("keys");
+        signingKeys = Files.writeString(directory.resolve("signing-keys"), "a".repeat(64));
         server = new SecuredServer("tokens", "--token-life", "6s", "--signing-keys", signingKeys.toString());
     }
 
     @AfterAll
-    static void end() {
+    static void stop() {
         if (server != null) {
-            server.assertKeepsSecrets();
+            server.assertNoSecretsLeaked();
             server.close();
-            Directories.remove(folder);
+            ServerDirectories.remove(directory);
         }
     }
 
@@ -91,7 +91,7 @@ class StoreTokenTest {
     }
 
     private Client client(String user) {
-        Client client = new Client(server.process(), scope, server.as(user));
+        Client client = new Client(server.process(), scope, server.configFor(user));
         clients.push(client);
         return client;
     }
@@ -111,53 +111,53 @@ class StoreTokenTest {
     }
 
     /** Returns one instance of each mutating command. */
-    private static List<WireCommand> changes(String segment, String token) {
+    private static List<WireCommand> mutatingCommands(String segment, String token) {
         UUID id = new UUID(1, 2);
         String transaction = segment + "#transaction." + "0".repeat(32);
         return List.of(
-                new WireCommands.SetupAppend(REQUEST, id, segment, token),
-                new WireCommands.CreateSegment(REQUEST, segment, (byte) 0, 0, token, 0),
-                new WireCommands.CreateTransientSegment(REQUEST, id, segment, token),
-                new WireCommands.SealSegment(REQUEST, segment, token),
-                new WireCommands.TruncateSegment(REQUEST, segment, 1, token),
-                new WireCommands.DeleteSegment(REQUEST, segment, token),
-                new WireCommands.UpdateSegmentPolicy(REQUEST, segment, (byte) 0, 0, token),
-                new WireCommands.UpdateSegmentAttribute(REQUEST, segment, id, 1, 2, token),
-                new WireCommands.MergeSegments(REQUEST, segment, transaction, token),
-                new WireCommands.MergeSegmentsBatch(REQUEST, segment, List.of(transaction), token),
-                new WireCommands.CreateTableSegment(REQUEST, segment, false, 0, token, 0),
-                new WireCommands.DeleteTableSegment(REQUEST, segment, false, token),
+                new WireCommands.SetupAppend(REQUEST_ID, id, segment, token),
+                new WireCommands.CreateSegment(REQUEST_ID, segment, (byte) 0, 0, token, 0),
+                new WireCommands.CreateTransientSegment(REQUEST_ID, id, segment, token),
+                new WireCommands.SealSegment(REQUEST_ID, segment, token),
+                new WireCommands.TruncateSegment(REQUEST_ID, segment, 1, token),
+                new WireCommands.DeleteSegment(REQUEST_ID, segment, token),
+                new WireCommands.UpdateSegmentPolicy(REQUEST_ID, segment, (byte) 0, 0, token),
+                new WireCommands.UpdateSegmentAttribute(REQUEST_ID, segment, id, 1, 2, token),
+                new WireCommands.MergeSegments(REQUEST_ID, segment, transaction, token),
+                new WireCommands.MergeSegmentsBatch(REQUEST_ID, segment, List.of(transaction), token),
+                new WireCommands.CreateTableSegment(REQUEST_ID, segment, false, 0, token, 0),
+                new WireCommands.DeleteTableSegment(REQUEST_ID, segment, false, token),
                 new WireCommands.UpdateTableEntries(
-                        REQUEST, segment, token, new WireCommands.TableEntries(List.of()), 0),
-                new WireCommands.RemoveTableKeys(REQUEST, segment, token, List.of(), 0),
-                new WireCommands.FlushToStorage(0, token, REQUEST),
-                new WireCommands.ListStorageChunks(segment, token, REQUEST));
+                        REQUEST_ID, segment, token, new WireCommands.TableEntries(List.of()), 0),
+                new WireCommands.RemoveTableKeys(REQUEST_ID, segment, token, List.of(), 0),
+                new WireCommands.FlushToStorage(0, token, REQUEST_ID),
+                new WireCommands.ListStorageChunks(segment, token, REQUEST_ID));
     }
 
     /** Returns one instance of each read-only command. */
-    private static List<WireCommand> questions(String segment, String token) {
+    private static List<WireCommand> readOnlyCommands(String segment, String token) {
         WireCommands.TableIteratorArgs all = new WireCommands.TableIteratorArgs(
                 Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER);
         return List.of(
-                new WireCommands.ReadSegment(segment, 0, 100, token, REQUEST),
-                new WireCommands.GetStreamSegmentInfo(REQUEST, segment, token),
-                new WireCommands.GetSegmentAttribute(REQUEST, segment, new UUID(1, 2), token),
-                new WireCommands.GetTableSegmentInfo(REQUEST, segment, token),
-                new WireCommands.ReadTable(REQUEST, segment, token, List.of()),
-                new WireCommands.ReadTableKeys(REQUEST, segment, token, 1, all),
-                new WireCommands.ReadTableEntries(REQUEST, segment, token, 1, all),
-                new WireCommands.ReadTableEntriesDelta(REQUEST, segment, token, 0, 1));
+                new WireCommands.ReadSegment(segment, 0, 100, token, REQUEST_ID),
+                new WireCommands.GetStreamSegmentInfo(REQUEST_ID, segment, token),
+                new WireCommands.GetSegmentAttribute(REQUEST_ID, segment, new UUID(1, 2), token),
+                new WireCommands.GetTableSegmentInfo(REQUEST_ID, segment, token),
+                new WireCommands.ReadTable(REQUEST_ID, segment, token, List.of()),
+                new WireCommands.ReadTableKeys(REQUEST_ID, segment, token, 1, all),
+                new WireCommands.ReadTableEntries(REQUEST_ID, segment, token, 1, all),
+                new WireCommands.ReadTableEntriesDelta(REQUEST_ID, segment, token, 0, 1));
     }
 
-    private static void assertRefused(StoreConnection store, WireCommand command) throws Exception {
-        Reply reply = store.ask(command);
+    private static void assertDenied(StoreConnection store, WireCommand command) throws Exception {
+        Reply reply = store.sendAndReceive(command);
         assertThat(reply).as("%s", command).isInstanceOf(AuthTokenCheckFailed.class);
-        assertThat(reply.getRequestId()).as("%s", command).isEqualTo(REQUEST);
+        assertThat(reply.getRequestId()).as("%s", command).isEqualTo(REQUEST_ID);
     }
 
     /** Asserts that the segment is unchanged and the connection is still usable. */
-    private static void assertUntouched(StoreConnection store, String segment, String token) throws Exception {
-        assertThat(store.ask(new WireCommands.GetStreamSegmentInfo(REQUEST, segment, token)))
+    private static void assertUnchanged(StoreConnection store, String segment, String token) throws Exception {
+        assertThat(store.sendAndReceive(new WireCommands.GetStreamSegmentInfo(REQUEST_ID, segment, token)))
                 .isInstanceOfSatisfying(WireCommands.StreamSegmentInfo.class, info -> {
                     assertThat(info.exists()).isTrue();
                     assertThat(info.isSealed()).isFalse();
@@ -167,39 +167,40 @@ class StoreTokenTest {
     }
 
     @Case({"SEC-48", "SEC-49"})
-    void nothingIsDoneWithoutATokenThatCounts() throws Exception {
+    void deniesAllCommandsWithoutValidToken() throws Exception {
         Client admin = admin();
-        admin.stream("t", 1);
-        admin.stream("other", 1);
-        admin.write("t", Client.sized("a", 20));
+        admin.createStream("t", 1);
+        admin.createStream("other", 1);
+        admin.write("t", Client.sizedEvent("a", 20));
         String segment = segment("t");
-        String ofOther = token(admin, "other", AccessOperation.READ_WRITE);
-        String[] parts = ofOther.split("\\.", -1);
-        String none = Base64.getUrlEncoder()
+        String otherStreamToken = token(admin, "other", AccessOperation.READ_WRITE);
+        String[] parts = otherStreamToken.split("\\.", -1);
+        String unsignedHeader = Base64.getUrlEncoder()
                 .withoutPadding()
                 .encodeToString("{\"alg\":\"none\"}".getBytes(StandardCharsets.US_ASCII));
-        String good = token(admin, "t", AccessOperation.READ_WRITE);
+        String validToken = token(admin, "t", AccessOperation.READ_WRITE);
         try (StoreConnection store = new StoreConnection(admin, segment)) {
             for (String token : List.of(
                     "",
                     "garbage",
-                    ofOther,
-                    none + "." + good.split("\\.", -1)[1] + ".",
-                    parts[0] + "." + good.split("\\.", -1)[1] + "." + parts[2])) {
-                for (WireCommand command : changes(segment, token)) {
-                    assertRefused(store, command);
+                    otherStreamToken,
+                    unsignedHeader + "." + validToken.split("\\.", -1)[1] + ".",
+                    parts[0] + "." + validToken.split("\\.", -1)[1] + "." + parts[2])) {
+                for (WireCommand command : mutatingCommands(segment, token)) {
+                    assertDenied(store, command);
                 }
-                for (WireCommand command : questions(segment, token)) {
-                    assertRefused(store, command);
+                for (WireCommand command : readOnlyCommands(segment, token)) {
+                    assertDenied(store, command);
                 }
             }
-            assertThat(store.ask(new WireCommands.ReadSegment(segment, 0, 100, ofOther, REQUEST)))
-                    .isEqualTo(
-                            new AuthTokenCheckFailed(REQUEST, "", AuthTokenCheckFailed.ErrorCode.TOKEN_CHECK_FAILED));
-            assertUntouched(store, segment, token(admin, "t", AccessOperation.READ));
+            assertThat(store.sendAndReceive(
+                            new WireCommands.ReadSegment(segment, 0, 100, otherStreamToken, REQUEST_ID)))
+                    .isEqualTo(new AuthTokenCheckFailed(
+                            REQUEST_ID, "", AuthTokenCheckFailed.ErrorCode.TOKEN_CHECK_FAILED));
+            assertUnchanged(store, segment, token(admin, "t", AccessOperation.READ));
         }
 
-        Controller wrong = (Controller) Proxy.newProxyInstance(
+        Controller wrongTokenController = (Controller) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Controller.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("getOrRefreshDelegationTokenFor")) {
                         return CompletableFuture.completedFuture(token(admin, "other", AccessOperation.READ));
@@ -210,7 +211,7 @@ class StoreTokenTest {
                         throw e.getCause();
                     }
                 });
-        try (EventSegmentReader reader = new SegmentInputStreamFactoryImpl(wrong, admin.pool())
+        try (EventSegmentReader reader = new SegmentInputStreamFactoryImpl(wrongTokenController, admin.pool())
                 .createEventReaderForSegment(Segment.fromScopedName(segment), 1_000)) {
             assertThatThrownBy(() -> reader.read(30_000))
                     .satisfiesAnyOf(
@@ -220,62 +221,62 @@ class StoreTokenTest {
     }
 
     @Case("SEC-50")
-    void aTokenToReadChangesNothing() throws Exception {
+    void deniesMutationsWithReadToken() throws Exception {
         Client admin = admin();
-        admin.stream("t", 1);
-        admin.write("t", Client.sized("a", 20));
+        admin.createStream("t", 1);
+        admin.write("t", Client.sizedEvent("a", 20));
         String user = "reads-" + ++number;
-        server.put(user, "prn::/scope:" + scope + "/stream:t,READ");
+        server.putUser(user, "prn::/scope:" + scope + "/stream:t,READ");
         Client reader = client(user);
         String segment = segment("t");
         try (StoreConnection store = new StoreConnection(reader, segment)) {
             for (AccessOperation operation : List.of(AccessOperation.READ, AccessOperation.READ_WRITE)) {
                 String token = token(reader, "t", operation);
-                for (WireCommand command : changes(segment, token)) {
-                    assertRefused(store, command);
+                for (WireCommand command : mutatingCommands(segment, token)) {
+                    assertDenied(store, command);
                 }
-                assertUntouched(store, segment, token);
+                assertUnchanged(store, segment, token);
             }
         }
     }
 
     /** Appends carry no token and are authorized by the token in {@code SetupAppend}. */
     @Case("SEC-51")
-    void appendsNeedASetup() throws Exception {
+    void rejectsAppendsWithoutSetup() throws Exception {
         Client admin = admin();
-        admin.stream("t", 1);
-        admin.write("t", Client.sized("a", 20));
+        admin.createStream("t", 1);
+        admin.write("t", Client.sizedEvent("a", 20));
         String segment = segment("t");
         UUID writer = new UUID(3, 4);
         WireCommands.Event event = new WireCommands.Event(Unpooled.wrappedBuffer(new byte[] {1}));
         for (WireCommand append : List.of(
-                new WireCommands.ConditionalAppend(writer, 1, 20, event, REQUEST),
-                new WireCommands.AppendBlockEnd(writer, 0, event.getAsByteBuf(), 1, 1, REQUEST))) {
+                new WireCommands.ConditionalAppend(writer, 1, 20, event, REQUEST_ID),
+                new WireCommands.AppendBlockEnd(writer, 0, event.getAsByteBuf(), 1, 1, REQUEST_ID))) {
             try (StoreConnection store = new StoreConnection(admin, segment)) {
-                assertThat(store.ask(append)).isEqualTo(StoreConnection.CLOSED);
+                assertThat(store.sendAndReceive(append)).isEqualTo(StoreConnection.CLOSED);
             }
         }
         try (StoreConnection store = new StoreConnection(admin, segment)) {
-            assertRefused(store, new WireCommands.CreateTransientSegment(REQUEST, writer, segment, ""));
-            assertUntouched(store, segment, token(admin, "t", AccessOperation.READ));
+            assertDenied(store, new WireCommands.CreateTransientSegment(REQUEST_ID, writer, segment, ""));
+            assertUnchanged(store, segment, token(admin, "t", AccessOperation.READ));
         }
     }
 
     /** Runs for three token TTLs, with idle periods. The batch is too large for the client to fetch in one read. */
     @Case({"BAT-07", "SEC-07", "SEC-44"})
-    void tokensAreRenewedWithoutAnybodySeeingIt() throws Exception {
+    void renewsTokensTransparently() throws Exception {
         Client admin = admin();
         List<String> large = IntStream.range(0, 30)
-                .mapToObj(i -> Client.sized("e" + i, 200_000))
+                .mapToObj(i -> Client.sizedEvent("e" + i, 200_000))
                 .toList();
-        admin.stream("large", 1);
+        admin.createStream("large", 1);
         admin.write("large", large.toArray(new String[0]));
         SegmentRange range = admin.batches()
-                .getSegments(admin.named("large"), StreamCut.UNBOUNDED, StreamCut.UNBOUNDED)
+                .getSegments(admin.scopedStream("large"), StreamCut.UNBOUNDED, StreamCut.UNBOUNDED)
                 .getIterator()
                 .next();
-        admin.stream("t", 1);
-        admin.group("g", "t");
+        admin.createStream("t", 1);
+        admin.createGroup("g", "t");
         EventStreamReader<String> reader = admin.reader("r", "g");
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
         List<String> batch = new ArrayList<>();
@@ -296,10 +297,10 @@ class StoreTokenTest {
 
     /** The negative refresh threshold simulates a client whose clock is one minute behind the segment store's. */
     @Case("SEC-45")
-    void clocksMayDiffer() {
+    void toleratesClientClockSkew() {
         Client client = admin();
-        client.stream("t", 1);
-        client.group("g", "t");
+        client.createStream("t", 1);
+        client.createGroup("g", "t");
         System.setProperty("pravega.client.auth.token-refresh.threshold", "-60");
         try (EventStreamWriter<String> writer = client.writer("t");
                 EventStreamReader<String> reader = client.reader("r", "g")) {
@@ -315,16 +316,16 @@ class StoreTokenTest {
     }
 
     @Case("SEC-46")
-    void aNewSigningKeyLosesNothing() throws Exception {
+    void preservesWritesAcrossSigningKeyChange() throws Exception {
         Client client = admin();
-        client.stream("t", 1);
+        client.createStream("t", 1);
         try (EventStreamWriter<String> writer = client.writer("t")) {
             writer.writeEvent("k", "a").join();
             List<CompletableFuture<Void>> written = writeInFlight(server.process(), writer);
             Files.writeString(signingKeys, "b".repeat(64));
             server.process().restart();
-            for (CompletableFuture<Void> each : written) {
-                each.get(1, TimeUnit.MINUTES);
+            for (CompletableFuture<Void> write : written) {
+                write.get(1, TimeUnit.MINUTES);
             }
         }
         assertThat(client.readAll(3, "t")).containsExactly("a", "b", "c");
@@ -332,25 +333,25 @@ class StoreTokenTest {
 
     /** Updates the key file in the same way as {@code headrace user renew-key}. */
     @Case("SEC-46")
-    void aKeyIsRenewedWhileClientsGoOn() throws Exception {
+    void rotatesSigningKeyWithoutInterruptingClients() throws Exception {
         Client client = admin();
-        client.stream("t", 1);
-        client.group("g", "t");
+        client.createStream("t", 1);
+        client.createGroup("g", "t");
         String segment = segment("t");
         try (EventStreamWriter<String> writer = client.writer("t");
                 EventStreamReader<String> reader = client.reader("r", "g");
                 StoreConnection store = new StoreConnection(client, segment)) {
             String next = "c".repeat(64);
-            String former;
+            String previousToken;
             String token = token(client, "t", AccessOperation.READ);
             Files.writeString(signingKeys, next + "\n" + Files.readString(signingKeys));
             do {
                 writer.writeEvent("k", "a").join();
                 assertThat(next(reader)).isEqualTo("a");
-                former = token;
+                previousToken = token;
                 token = token(client, "t", AccessOperation.READ);
             } while (!isSignedWith(next, token));
-            assertThat(store.ask(new WireCommands.GetStreamSegmentInfo(REQUEST, segment, former)))
+            assertThat(store.sendAndReceive(new WireCommands.GetStreamSegmentInfo(REQUEST_ID, segment, previousToken)))
                     .isInstanceOf(WireCommands.StreamSegmentInfo.class);
             writer.writeEvent("k", "b").join();
             assertThat(next(reader)).isEqualTo("b");
@@ -376,25 +377,25 @@ class StoreTokenTest {
 
     /** Enabling security also enables TLS, so existing clients lack both tokens and encryption. */
     @Case("SEC-53")
-    void accessControlMayBeginUnderLoad() throws Exception {
+    void failsInFlightWritesWhenSecurityIsEnabled() throws Exception {
         try (HeadraceProcess open = Server.startHeadrace("becomes-secured");
                 Client before = new Client(open, scope)) {
-            before.stream("t", 1);
-            EventStreamWriter<String> writer = before.writer("t", IMPATIENT);
+            before.createStream("t", 1);
+            EventStreamWriter<String> writer = before.writer("t", SHORT_BACKOFF);
             writer.writeEvent("k", "a").join();
             List<CompletableFuture<Void>> written = writeInFlight(open, writer);
             open.restartWith("--security", "on");
-            for (CompletableFuture<Void> each : written) {
-                assertThatThrownBy(() -> each.get(2, TimeUnit.MINUTES)).isInstanceOf(ExecutionException.class);
+            for (CompletableFuture<Void> write : written) {
+                assertThatThrownBy(() -> write.get(2, TimeUnit.MINUTES)).isInstanceOf(ExecutionException.class);
             }
-            assertEnds(writer::flush);
-            assertEnds(writer::close);
+            assertTerminates(writer::flush);
+            assertTerminates(writer::close);
 
             String password = Files.readString(open.data().resolve("security").resolve("admin-password"))
                     .strip();
             ClientConfig config = ClientConfig.builder()
                     .controllerURI(open.controller())
-                    .trustStore(open.trust())
+                    .trustStore(open.trustedCertificate())
                     .credentials(new DefaultCredentials(password, "admin"))
                     .build();
             try (Client after = new Client(open, scope, config)) {

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
-import static io.headrace.compatibility.Failures.assertStatus;
+import static io.headrace.compatibility.FailureAssertions.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Tag;
 @DisplayName("Streams: creation and metadata")
 class StreamAdminTest {
     @Case("ADM-12")
-    void aStreamIsCreatedOnce(Client client) {
-        client.stream("a", 2);
+    void returnsFalseForDuplicateCreate(Client client) {
+        client.createStream("a", 2);
         assertThat(client.streams().createStream(client.scope(), "a", Client.fixed(2)))
                 .isFalse();
         assertThat(client.streams().createStream(client.scope(), "a", Client.fixed(5)))
@@ -32,13 +32,13 @@ class StreamAdminTest {
     }
 
     @Case("ADM-13")
-    void aStreamNeedsItsScope(Client client) {
+    void rejectsCreateInMissingScope(Client client) {
         assertThatThrownBy(() -> client.streams().createStream(client.scope(), "a", Client.fixed(1)))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Case("ADM-14")
-    void illegalNamesAreRefused(Client client) {
+    void rejectsInvalidNames(Client client) {
         client.createScope();
         for (String name : List.of("_x", "a b", "")) {
             assertThatThrownBy(() -> client.streams().createStream(client.scope(), name, Client.fixed(1)))
@@ -47,10 +47,10 @@ class StreamAdminTest {
     }
 
     @Case("ADM-15")
-    void existence(Client client) {
+    void checksScopeAndStreamExistence(Client client) {
         assertThat(client.streams().checkScopeExists(client.scope())).isFalse();
         assertThat(client.streams().checkStreamExists(client.scope(), "a")).isFalse();
-        client.stream("a", 1);
+        client.createStream("a", 1);
         assertThat(client.streams().checkScopeExists(client.scope())).isTrue();
         assertThat(client.streams().checkStreamExists(client.scope(), "a")).isTrue();
         assertThat(client.streams().checkStreamExists(client.scope(), "b")).isFalse();
@@ -58,7 +58,7 @@ class StreamAdminTest {
 
     @Tag(Server.CLUSTER)
     @Case("ADM-16")
-    void information(Client client) {
+    void returnsStreamInfo(Client client) {
         client.createScope();
         StreamConfiguration configuration = StreamConfiguration.builder()
                 .scalingPolicy(ScalingPolicy.byEventRate(100, 2, 3))
@@ -68,7 +68,7 @@ class StreamAdminTest {
                 .build();
         assertThat(client.streams().createStream(client.scope(), "a", configuration))
                 .isTrue();
-        client.write("a", Client.sized("", 40));
+        client.write("a", Client.sizedEvent("", 40));
         StreamInfo info = client.streams().fetchStreamInfo(client.scope(), "a").join();
         assertThat(info.getScope()).isEqualTo(client.scope());
         assertThat(info.getStreamName()).isEqualTo("a");
@@ -81,7 +81,7 @@ class StreamAdminTest {
     }
 
     @Case("ADM-17")
-    void informationOnAnAbsentStream(Client client) {
+    void failsToFetchInfoForMissingStream(Client client) {
         client.createScope();
         assertStatus(
                 Status.Code.NOT_FOUND,
@@ -89,8 +89,8 @@ class StreamAdminTest {
     }
 
     @Case("ADM-18")
-    void informationOnASealedStream(Client client) {
-        client.stream("a", 2);
+    void returnsInfoForSealedStream(Client client) {
+        client.createStream("a", 2);
         client.write("a", "1");
         assertThat(client.streams().sealStream(client.scope(), "a")).isTrue();
         StreamInfo info = client.streams().fetchStreamInfo(client.scope(), "a").join();
@@ -100,9 +100,9 @@ class StreamAdminTest {
     }
 
     @Case("ADM-19")
-    void segmentsCoverTheKeySpaceEvenly(Client client) {
+    void dividesKeySpaceEvenly(Client client) {
         for (int n : new int[] {1, 2, 3, 7, 16}) {
-            client.stream("s" + n, n);
+            client.createStream("s" + n, n);
             StreamSegments segments = client.controller()
                     .getCurrentSegments(client.scope(), "s" + n)
                     .join();
@@ -118,13 +118,12 @@ class StreamAdminTest {
     }
 
     @Case("ADM-20")
-    void streamsCreatedInParallel(Client client) throws Exception {
+    void createsStreamsConcurrently(Client client) throws Exception {
         client.createScope();
         List<Future<Boolean>> creations = new ArrayList<>();
         for (int i = 0; i < 24; i++) {
             String name = "p" + i;
-            creations.add(
-                    client.inBackground(() -> client.streams().createStream(client.scope(), name, Client.fixed(2))));
+            creations.add(client.runAsync(() -> client.streams().createStream(client.scope(), name, Client.fixed(2))));
         }
         for (Future<Boolean> creation : creations) {
             assertThat(creation.get()).isTrue();

@@ -61,14 +61,14 @@ import org.junit.jupiter.api.DisplayName;
 class TlsTest {
     private static final String HOST = "localhost";
 
-    private static Path folder;
+    private static Path directory;
     private static Path certificateFile;
     private static Path keyFile;
-    private static Authority authority;
-    private static Authority.Identity rsa;
-    private static Authority.Identity elliptic;
-    private static Authority.Identity other;
-    private static SSLContext trusting;
+    private static KeytoolCertificateAuthority ca;
+    private static KeytoolCertificateAuthority.Identity rsa;
+    private static KeytoolCertificateAuthority.Identity elliptic;
+    private static KeytoolCertificateAuthority.Identity other;
+    private static SSLContext sslContext;
     private static SecuredServer server;
     private static int number;
 
@@ -77,17 +77,17 @@ class TlsTest {
     @BeforeAll
     static void start() throws Exception {
         assumeThat(Server.isHeadrace()).isTrue();
-        folder = Directories.temporary("certificates");
-        certificateFile = folder.resolve("certificate.pem");
-        keyFile = folder.resolve("key.pem");
-        authority = new Authority(folder);
-        String here = "dns:" + HOST + ",ip:127.0.0.1";
+        directory = ServerDirectories.createTemporary("certificates");
+        certificateFile = directory.resolve("certificate.pem");
+        keyFile = directory.resolve("key.pem");
+        ca = new KeytoolCertificateAuthority(directory);
+        String localNames = "dns:" + HOST + ",ip:127.0.0.1";
         List<String> curve = List.of("-keyalg", "EC", "-groupname", "secp256r1");
-        rsa = authority.sign("rsa", List.of("-keyalg", "RSA", "-keysize", "2048"), here);
-        elliptic = authority.sign("elliptic", curve, here);
-        other = authority.sign("other", curve, "dns:other.test");
-        Path trust = Files.writeString(folder.resolve("authority.pem"), authority.pem());
-        trusting = SecuredServer.trusting(trust);
+        rsa = ca.sign("rsa", List.of("-keyalg", "RSA", "-keysize", "2048"), localNames);
+        elliptic = ca.sign("elliptic", curve, localNames);
+        other = ca.sign("other", curve, "dns:other.test");
+        Path trust = Files.writeString(directory.resolve("authority.pem"), ca.pem());
+        sslContext = SecuredServer.sslContext(trust);
         write(rsa);
         server = new SecuredServer(
                 "tls",
@@ -104,10 +104,10 @@ class TlsTest {
     }
 
     @AfterAll
-    static void end() {
+    static void stop() {
         if (server != null) {
             server.close();
-            Directories.remove(folder);
+            ServerDirectories.remove(directory);
         }
     }
 
@@ -116,14 +116,14 @@ class TlsTest {
         clients.forEach(Client::close);
     }
 
-    private static void write(Authority.Identity identity) {
+    private static void write(KeytoolCertificateAuthority.Identity identity) {
         replace(keyFile, identity.keyPem());
         replace(certificateFile, identity.certificatePem());
     }
 
     private static void replace(Path file, String text) {
         try {
-            Path next = Files.writeString(folder.resolve("next"), text);
+            Path next = Files.writeString(directory.resolve("next"), text);
             Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -131,14 +131,14 @@ class TlsTest {
     }
 
     /** Installs a server certificate and waits until new connections use it. */
-    private static void use(Authority.Identity identity) {
+    private static void install(KeytoolCertificateAuthority.Identity identity) {
         write(identity);
         for (int port : ports()) {
             eventually("new certificate on port " + port, () -> isPresented(port, identity));
         }
     }
 
-    private static boolean isPresented(int port, Authority.Identity identity) {
+    private static boolean isPresented(int port, KeytoolCertificateAuthority.Identity identity) {
         try {
             return connect(port).getPeerCertificates()[0].equals(identity.certificate());
         } catch (IOException e) {
@@ -147,7 +147,7 @@ class TlsTest {
     }
 
     private static SSLSession connect(int port, String... protocols) throws IOException {
-        try (SSLSocket socket = (SSLSocket) trusting.getSocketFactory().createSocket(HOST, port)) {
+        try (SSLSocket socket = (SSLSocket) sslContext.getSocketFactory().createSocket(HOST, port)) {
             if (protocols.length > 0) {
                 socket.setEnabledProtocols(protocols);
             }
@@ -169,46 +169,46 @@ class TlsTest {
     }
 
     private Client admin() {
-        return client(server.as(SecuredServer.ADMIN));
+        return client(server.configFor(SecuredServer.ADMIN));
     }
 
     private Client client(ClientConfig config) {
-        Client client = new Client(server.process(), named("tls"), config);
+        Client client = new Client(server.process(), uniqueName("tls"), config);
         clients.push(client);
         return client;
     }
 
-    private static String named(String kind) {
+    private static String uniqueName(String kind) {
         return kind + "-" + ++number;
     }
 
     /** Opens a controller connection with few retries. By default the client retries for 90 seconds. */
-    private static Controller impatient(Client client, String address) {
+    private static Controller failFastController(Client client, String address) {
         ControllerImplConfig config = ControllerImplConfig.builder()
-                .clientConfig(at(address))
+                .clientConfig(adminConfig(address))
                 .retryAttempts(3)
                 .maxBackoffMillis(100)
                 .build();
-        return client.own(new ControllerImpl(config, client.executor()));
+        return client.register(new ControllerImpl(config, client.executor()));
     }
 
-    private static ClientConfig at(String address) {
-        return server.anonymous()
+    private static ClientConfig adminConfig(String address) {
+        return server.anonymousConfig()
                 .controllerURI(URI.create(address))
                 .credentials(new DefaultCredentials(SecuredServer.ADMIN, SecuredServer.ADMIN))
                 .build();
     }
 
     @Case("SEC-54")
-    void certificatesOfBothKindsServeAllClients() throws Exception {
-        for (Authority.Identity identity : List.of(rsa, elliptic)) {
-            use(identity);
+    void supportsRsaAndEcCertificates() throws Exception {
+        for (KeytoolCertificateAuthority.Identity identity : List.of(rsa, elliptic)) {
+            install(identity);
             for (int port : ports()) {
                 assertThat(connect(port).getProtocol()).isEqualTo("TLSv1.3");
                 assertThat(connect(port, "TLSv1.2").getProtocol()).isEqualTo("TLSv1.2");
             }
             Client client = admin();
-            client.stream("t", 1);
+            client.createStream("t", 1);
             client.write("t", "a");
             Transaction<String> transaction = client.transactions("t").beginTxn();
             transaction.writeEvent("k", "b");
@@ -219,7 +219,7 @@ class TlsTest {
                             .getIterator())
                     .toIterable()
                     .hasSize(1);
-            client.stream("bytes", 1);
+            client.createStream("bytes", 1);
             ByteStreamClientFactory bytes = client.bytes();
             try (ByteStreamWriter writer = bytes.createByteStreamWriter("bytes");
                     ByteStreamReader reader = bytes.createByteStreamReader("bytes")) {
@@ -231,38 +231,38 @@ class TlsTest {
     }
 
     @Case({"SEC-55", "SEC-60"})
-    void aNewCertificateIsForNewConnections() {
-        use(rsa);
-        ClientConfig lenient = server.anonymous()
+    void appliesReloadedCertificateToNewConnections() {
+        install(rsa);
+        ClientConfig lenient = server.anonymousConfig()
                 .credentials(new DefaultCredentials(SecuredServer.ADMIN, SecuredServer.ADMIN))
                 .validateHostName(false)
                 .build();
         Client client = client(lenient);
-        client.stream("t", 1);
+        client.createStream("t", 1);
         EventStreamWriter<String> open = client.writer("t");
         open.writeEvent("k", "a").join();
 
-        int former = formerStayed();
+        int previousFailures = countReloadFailures();
         replace(keyFile, other.keyPem());
-        eventually("mismatched key and certificate are logged", () -> formerStayed() > former);
+        eventually("mismatched key and certificate are logged", () -> countReloadFailures() > previousFailures);
         assertThat(isPresented(controllerPort(), rsa)).isTrue();
 
         // Hostname verification is mandatory for the controller and optional for segment stores.
-        use(other);
+        install(other);
         open.writeEvent("k", "b").join();
         client.write("t", "c");
-        assertThatThrownBy(() -> impatient(client, "tls://" + HOST + ":" + controllerPort())
+        assertThatThrownBy(() -> failFastController(client, "tls://" + HOST + ":" + controllerPort())
                         .createScope("x")
                         .join())
                 .isInstanceOf(CompletionException.class)
                 .hasCauseInstanceOf(RetriesExhaustedException.class);
-        use(rsa);
+        install(rsa);
         assertThat(client.readAll(3, "t")).containsExactly("a", "b", "c");
     }
 
-    private static int formerStayed() {
+    private static int countReloadFailures() {
         return (int) server.process()
-                .logged()
+                .readLog()
                 .lines()
                 .filter(line -> line.contains("the former certificate stays in use"))
                 .count();
@@ -270,14 +270,16 @@ class TlsTest {
 
     /** The client verifies the certificate against the entire address list as if it were one hostname. */
     @Case("SEC-56")
-    void controllersNeedOneName() {
-        use(rsa);
+    void requiresSingleControllerHostname() {
+        install(rsa);
         Client client = admin();
         String one = HOST + ":" + controllerPort();
-        assertThat(impatient(client, "tls://" + one).createScope(named("x")).join())
+        assertThat(failFastController(client, "tls://" + one)
+                        .createScope(uniqueName("x"))
+                        .join())
                 .isTrue();
-        assertThatThrownBy(() -> impatient(client, "tls://" + one + "," + one)
-                        .createScope(named("x"))
+        assertThatThrownBy(() -> failFastController(client, "tls://" + one + "," + one)
+                        .createScope(uniqueName("x"))
                         .join())
                 .isInstanceOf(CompletionException.class)
                 .hasCauseInstanceOf(RetriesExhaustedException.class);
@@ -285,14 +287,14 @@ class TlsTest {
 
     /** Clients perform discovery in plaintext even when they use TLS afterwards. */
     @Case({"SEC-18", "SEC-57"})
-    void controllersAreFoundBeforeTlsAndWithoutCredentials() throws Exception {
-        use(rsa);
-        try (StreamManager streams = StreamManager.create(at("pravegas://" + HOST + ":" + controllerPort()))) {
-            assertThat(streams.createScope(named("x"))).isTrue();
+    void allowsDiscoveryWithoutTlsOrCredentials() throws Exception {
+        install(rsa);
+        try (StreamManager streams = StreamManager.create(adminConfig("pravegas://" + HOST + ":" + controllerPort()))) {
+            assertThat(streams.createScope(uniqueName("x"))).isTrue();
         }
         ManagedChannel encrypted = NettyChannelBuilder.forAddress(HOST, controllerPort())
                 .sslContext(GrpcSslContexts.forClient()
-                        .trustManager(new File(server.process().trust()))
+                        .trustManager(new File(server.process().trustedCertificate()))
                         .build())
                 .build();
         ManagedChannel plain = NettyChannelBuilder.forAddress(HOST, controllerPort())
@@ -341,14 +343,15 @@ class TlsTest {
     }
 
     @Case("SEC-59")
-    void aCertificateOfTheClientIsWelcomeAndNotNeeded() throws Exception {
-        use(rsa);
+    void acceptsOptionalClientCertificate() throws Exception {
+        install(rsa);
         Client client = admin();
-        client.stream("t", 1);
+        client.createStream("t", 1);
         client.write("t", "a");
-        Authority.Identity identity =
-                authority.sign(SecuredServer.ADMIN, List.of("-keyalg", "RSA", "-keysize", "2048"), "dns:" + HOST);
-        Path shown = Files.writeString(folder.resolve("client.pem"), identity.certificatePem() + identity.keyPem());
+        KeytoolCertificateAuthority.Identity identity =
+                ca.sign(SecuredServer.ADMIN, List.of("-keyalg", "RSA", "-keysize", "2048"), "dns:" + HOST);
+        Path clientCertificate =
+                Files.writeString(directory.resolve("client.pem"), identity.certificatePem() + identity.keyPem());
         Process command = new ProcessBuilder(
                         Server.launcher().toString(),
                         "stream",
@@ -357,9 +360,9 @@ class TlsTest {
                         "--controller",
                         "tls://" + HOST + ":" + controllerPort(),
                         "--trust",
-                        folder.resolve("authority.pem").toString(),
+                        directory.resolve("authority.pem").toString(),
                         "--certificate",
-                        shown.toString())
+                        clientCertificate.toString())
                 .redirectErrorStream(true)
                 .start();
         assertThat(new String(command.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
@@ -368,18 +371,18 @@ class TlsTest {
     }
 
     @Case("SEC-58")
-    void whoForgetsTlsHearsWhatToDo() throws Exception {
-        use(rsa);
+    void rejectsPlaintextWithTlsHint() throws Exception {
+        install(rsa);
         String address = HOST + ":" + controllerPort();
         long begin = System.nanoTime();
-        try (StreamManager streams = StreamManager.create(at("tcp://" + address))) {
+        try (StreamManager streams = StreamManager.create(adminConfig("tcp://" + address))) {
             assertThatThrownBy(() -> streams.createScope("x"))
                     .isInstanceOf(StatusRuntimeException.class)
                     .hasMessageContaining("connect to tls://");
         }
         // The client would retry for 90 seconds if it considered the error retryable.
         assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(60));
-        assertThat(server.process().logged()).contains("it came in plain text, and this port is encrypted");
+        assertThat(server.process().readLog()).contains("it came in plain text, and this port is encrypted");
 
         Process command = new ProcessBuilder(Server.launcher().toString(), "scope", "list", "--controller", address)
                 .redirectErrorStream(true)
@@ -398,11 +401,11 @@ class TlsTest {
     }
 
     @Case("SEC-61")
-    void keysAreNotLogged() {
-        use(elliptic);
-        server.assertKeepsSecrets();
-        for (Authority.Identity identity : List.of(rsa, elliptic, other)) {
-            assertThat(server.process().logged().lines())
+    void doesNotLogPrivateKeys() {
+        install(elliptic);
+        server.assertNoSecretsLeaked();
+        for (KeytoolCertificateAuthority.Identity identity : List.of(rsa, elliptic, other)) {
+            assertThat(server.process().readLog().lines())
                     .noneMatch(line ->
                             line.contains(identity.keyPem().lines().toList().get(2)));
         }

@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.compatibility.Client.assertNothingToRead;
 import static io.headrace.compatibility.Client.next;
-import static io.headrace.compatibility.Client.nothing;
-import static io.headrace.compatibility.Failures.assertStatus;
+import static io.headrace.compatibility.FailureAssertions.assertStatus;
 import static io.headrace.compatibility.SegmentIds.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -34,9 +34,9 @@ import org.junit.jupiter.api.Tag;
 class TransactionTest {
     @Tag(Server.CLUSTER)
     @Case({"TXN-01", "TXN-02", "TXN-03"})
-    void eventsAppearWithTheCommit(Client client) throws Exception {
-        client.stream("a", 1);
-        client.group("g", "a");
+    void exposesEventsOnlyAfterCommit(Client client) throws Exception {
+        client.createStream("a", 1);
+        client.createGroup("g", "a");
         EventStreamReader<String> reader = client.reader("r", "g");
         Transaction<String> transaction = client.transactions("a").beginTxn();
         assertThat(transaction.checkStatus()).isEqualTo(Transaction.Status.OPEN);
@@ -46,19 +46,19 @@ class TransactionTest {
         transaction.flush();
         client.write("a", "outside 2");
         assertThat(next(reader, 2)).containsExactly("outside 1", "outside 2");
-        nothing(reader);
+        assertNothingToRead(reader);
         transaction.commit();
         assertThat(transaction.checkStatus()).isIn(Transaction.Status.COMMITTING, Transaction.Status.COMMITTED);
         assertThat(next(reader, 2)).containsExactly("inside 1", "inside 2");
         awaitStatus(client, transaction.getTxnId(), Transaction.Status.COMMITTED);
         client.write("a", "after");
         assertThat(next(reader)).isEqualTo("after");
-        nothing(reader);
+        assertNothingToRead(reader);
     }
 
     @Case({"TXN-04", "TXN-05", "TXN-06"})
-    void nothingAfterTheCommit(Client client) throws Exception {
-        client.stream("a", 1);
+    void rejectsOperationsAfterCommit(Client client) throws Exception {
+        client.createStream("a", 1);
         Transaction<String> transaction = client.transactions("a").beginTxn();
         transaction.writeEvent("k", "1");
         transaction.commit();
@@ -69,8 +69,8 @@ class TransactionTest {
     }
 
     @Case({"TXN-07", "TXN-08"})
-    void nothingAfterTheAbort(Client client) throws Exception {
-        client.stream("a", 1);
+    void rejectsOperationsAfterAbort(Client client) throws Exception {
+        client.createStream("a", 1);
         Transaction<String> transaction = client.transactions("a").beginTxn();
         transaction.writeEvent("k", "1");
         transaction.abort();
@@ -84,10 +84,13 @@ class TransactionTest {
     }
 
     @Case({"TXN-09", "TXN-10"})
-    void abortedByAnother(Client client) throws Exception {
-        client.stream("a", 1);
+    void failsWriterWhenAbortedByOtherClient(Client client) throws Exception {
+        client.createStream("a", 1);
         Transaction<String> transaction = client.transactions("a").beginTxn();
-        client.twin().transactions("a").getTxn(transaction.getTxnId()).abort();
+        client.newClientInSameScope()
+                .transactions("a")
+                .getTxn(transaction.getTxnId())
+                .abort();
         awaitStatus(client, transaction.getTxnId(), Transaction.Status.ABORTED);
         assertThatThrownBy(() -> {
                     transaction.writeEvent("k", "1");
@@ -95,35 +98,36 @@ class TransactionTest {
                 })
                 .isInstanceOf(TxnFailedException.class);
         assertThatThrownBy(transaction::commit).isInstanceOf(TxnFailedException.class);
-        List<TransactionInfo> completed = client.streams().listCompletedTransactions(client.named("a"));
+        List<TransactionInfo> completed = client.streams().listCompletedTransactions(client.scopedStream("a"));
         assertThat(completed).hasSize(1);
         assertThat(completed.get(0).getTransactionId()).isEqualTo(transaction.getTxnId());
         assertThat(completed.get(0).getTransactionStatus()).isEqualTo(Transaction.Status.ABORTED);
     }
 
     @Case({"TXN-11", "TXN-27"})
-    void whatIsNotPingedIsAborted(Client client) throws Exception {
-        client.stream("a", 1);
+    void abortsTransactionWhenLeaseExpires(Client client) throws Exception {
+        client.createStream("a", 1);
         Transaction<String> pinged = client.transactions("a").beginTxn();
         pinged.writeEvent("k", "pinged");
-        TransactionalEventStreamWriter<String> leaving = client.twin().transactions("a");
-        Transaction<String> left = leaving.beginTxn();
-        left.writeEvent("k", "left");
-        left.flush();
-        leaving.close();
-        awaitStatus(client, left.getTxnId(), Transaction.Status.ABORTED);
+        TransactionalEventStreamWriter<String> abandoningWriter =
+                client.newClientInSameScope().transactions("a");
+        Transaction<String> abandoned = abandoningWriter.beginTxn();
+        abandoned.writeEvent("k", "left");
+        abandoned.flush();
+        abandoningWriter.close();
+        awaitStatus(client, abandoned.getTxnId(), Transaction.Status.ABORTED);
         assertThat(pinged.checkStatus()).isEqualTo(Transaction.Status.OPEN);
         pinged.commit();
         assertThat(client.readAll(1, "a")).containsExactly("pinged");
     }
 
     @Case({"TXN-12", "TXN-13"})
-    void leasesAreBounded(Client client) {
-        client.stream("a", 1);
+    void rejectsOutOfRangeLease(Client client) {
+        client.createStream("a", 1);
         assertThatThrownBy(() ->
                         EventWriterConfig.builder().transactionTimeoutTime(1000).build())
                 .isInstanceOf(IllegalArgumentException.class);
-        TransactionalEventStreamWriter<String> writer = client.own(client.events()
+        TransactionalEventStreamWriter<String> writer = client.register(client.events()
                 .createTransactionalEventWriter(
                         "a",
                         Client.STRINGS,
@@ -134,30 +138,31 @@ class TransactionTest {
     }
 
     @Case("TXN-14")
-    void anUnknownOne(Client client) {
-        client.stream("a", 1);
+    void failsForUnknownTransaction(Client client) {
+        client.createStream("a", 1);
         assertStatus(Status.Code.NOT_FOUND, () -> client.transactions("a").getTxn(new UUID(0, 12345)));
     }
 
     @Case("TXN-15")
-    void lookedUpAfterAFullScaling(Client client) throws Exception {
-        client.stream("a", 1);
+    void commitsAfterAllSegmentsAreReplaced(Client client) throws Exception {
+        client.createStream("a", 1);
         client.write("a", "old");
         UUID id = client.transactions("a").beginTxn().getTxnId();
         SegmentIds.scaleQuickly(client, "a", List.of(0L), Set.of(id(1, 1), id(2, 1)), 0.0, 0.5, 1.0);
-        Transaction<String> transaction = client.twin().transactions("a").getTxn(id);
+        Transaction<String> transaction =
+                client.newClientInSameScope().transactions("a").getTxn(id);
         transaction.writeEvent("k", "inside");
         transaction.commit();
         awaitStatus(client, id, Transaction.Status.COMMITTED);
         client.write("a", "later");
-        client.checkpointedGroup("g", "a");
+        client.createCheckpointedGroup("g", "a");
         assertThat(next(client.reader("r", "g"), 3)).containsExactly("old", "inside", "later");
     }
 
     @Tag(Server.CLUSTER)
     @Case({"TXN-16", "TXN-17", "TXN-18"})
-    void openOverScalings(Client client) throws Exception {
-        client.stream("a", 1);
+    void commitsTransactionOpenAcrossScaling(Client client) throws Exception {
+        client.createStream("a", 1);
         TransactionalEventStreamWriter<String> writer = client.transactions("a");
         Transaction<String> late = writer.beginTxn();
         late.writeEvent("k", "inside");
@@ -166,8 +171,8 @@ class TransactionTest {
         SegmentIds.scaleQuickly(
                 client, "a", List.of(id(1, 1), id(2, 1)), Set.of(id(3, 1), id(4, 2), id(5, 2)), 0.0, 0.4, 0.6);
         client.write("a", "outside 2");
-        Transaction<String> present = writer.beginTxn();
-        present.writeEvent("k", "present");
+        Transaction<String> current = writer.beginTxn();
+        current.writeEvent("k", "present");
 
         late.commit();
         awaitStatus(client, late.getTxnId(), Transaction.Status.COMMITTED);
@@ -175,35 +180,36 @@ class TransactionTest {
         assertThat(SegmentIds.successors(client, "a", id(4, 2))).containsExactly(id(0, 3));
         assertThat(SegmentIds.successors(client, "a", id(0, 3))).containsExactly(id(3, 4), id(4, 4), id(5, 4));
 
-        present.commit();
-        awaitStatus(client, present.getTxnId(), Transaction.Status.COMMITTED);
+        current.commit();
+        awaitStatus(client, current.getTxnId(), Transaction.Status.COMMITTED);
         assertThat(SegmentIds.current(client, "a")).containsExactly(id(3, 4), id(4, 4), id(5, 4));
         client.write("a", "outside 3");
-        client.checkpointedGroup("g", "a");
+        client.createCheckpointedGroup("g", "a");
         assertThat(next(client.reader("r", "g"), 5))
                 .containsExactly("outside 1", "outside 2", "inside", "present", "outside 3");
     }
 
     @Case({"TXN-19", "TXN-20"})
-    void overACarriedOverSegment(Client client) throws Exception {
-        client.stream("a", 2);
+    void commitsToSegmentFromEarlierEpoch(Client client) throws Exception {
+        client.createStream("a", 2);
         SegmentIds.scaleQuickly(client, "a", List.of(0L), Set.of(1L, id(2, 1), id(3, 1)), 0.0, 0.25, 0.5);
         Set<String> expected = new HashSet<>();
         Transaction<String> transaction = client.transactions("a").beginTxn();
         writeToAllSegments(transaction, "first", expected);
         transaction.flush();
-        Transaction<String> again = client.twin().transactions("a").getTxn(transaction.getTxnId());
-        writeToAllSegments(again, "again", expected);
-        again.commit();
+        Transaction<String> reopened =
+                client.newClientInSameScope().transactions("a").getTxn(transaction.getTxnId());
+        writeToAllSegments(reopened, "again", expected);
+        reopened.commit();
         awaitStatus(client, transaction.getTxnId(), Transaction.Status.COMMITTED);
         assertThat(SegmentIds.current(client, "a")).containsExactly(1L, id(2, 1), id(3, 1));
-        client.checkpointedGroup("g", "a");
+        client.createCheckpointedGroup("g", "a");
         assertThat(next(client.reader("r", "g"), expected.size())).containsExactlyInAnyOrderElementsOf(expected);
     }
 
     @Case({"TXN-21", "TXN-22", "TXN-23", "TXN-25"})
-    void sealingAbortsWhatIsOpen(Client client) throws Exception {
-        client.stream("a", 2);
+    void abortsOpenTransactionsOnSeal(Client client) throws Exception {
+        client.createStream("a", 2);
         TransactionalEventStreamWriter<String> writer = client.transactions("a");
         List<UUID> open = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
@@ -215,44 +221,44 @@ class TransactionTest {
         for (UUID id : open) {
             awaitStatus(client, id, Transaction.Status.ABORTED);
         }
-        assertThat(client.streams().listCompletedTransactions(client.named("a")))
+        assertThat(client.streams().listCompletedTransactions(client.scopedStream("a")))
                 .extracting(TransactionInfo::getTransactionId)
                 .containsExactlyInAnyOrderElementsOf(open);
         assertStatus(Status.Code.INVALID_ARGUMENT, writer::beginTxn);
         assertThat(client.streams().deleteStream(client.scope(), "a")).isTrue();
-        assertThat(client.streams().listCompletedTransactions(client.named("a")))
+        assertThat(client.streams().listCompletedTransactions(client.scopedStream("a")))
                 .isEmpty();
     }
 
     @Case({"TXN-24", "TXN-30"})
-    void manyCompletedOnes(Client client) {
-        client.stream("a", 1);
-        client.stream("b", 1);
-        List<UUID> ofA = create(client, "a", 510);
-        Set<UUID> all = new HashSet<>(ofA);
+    void listsMostRecentCompletedTransactions(Client client) {
+        client.createStream("a", 1);
+        client.createStream("b", 1);
+        List<UUID> streamAIds = create(client, "a", 510);
+        Set<UUID> all = new HashSet<>(streamAIds);
         all.addAll(create(client, "b", 20));
         assertThat(all).hasSize(530);
-        UUID firstOfAll = ofA.get(0);
-        abort(client, "a", List.of(firstOfAll));
-        abort(client, "a", ofA.subList(1, ofA.size()));
-        List<TransactionInfo> completed = client.streams().listCompletedTransactions(client.named("a"));
+        UUID oldest = streamAIds.get(0);
+        abort(client, "a", List.of(oldest));
+        abort(client, "a", streamAIds.subList(1, streamAIds.size()));
+        List<TransactionInfo> completed = client.streams().listCompletedTransactions(client.scopedStream("a"));
         assertThat(completed).hasSize(500).allMatch(info -> info.getTransactionStatus() == Transaction.Status.ABORTED);
         assertThat(completed)
                 .extracting(TransactionInfo::getTransactionId)
                 .doesNotHaveDuplicates()
-                .doesNotContain(firstOfAll)
-                .isSubsetOf(ofA);
+                .doesNotContain(oldest)
+                .isSubsetOf(streamAIds);
     }
 
     /** A transaction lasts at most one day, or less if configured. */
     @Case("TXN-28")
-    void noLeaseForEver() throws Exception {
+    void abortsTransactionAfterMaxLifetime() throws Exception {
         assumeThat(Server.isHeadrace())
                 .as("requires a configurable transaction lifetime")
                 .isTrue();
         try (HeadraceProcess server = Server.startHeadrace("transaction-life", "--transaction-life", "15s");
                 Client client = new Client(server)) {
-            client.stream("a", 1);
+            client.createStream("a", 1);
             Transaction<String> transaction = client.transactions("a").beginTxn();
             transaction.writeEvent("k", "never seen");
             transaction.flush();
@@ -266,8 +272,8 @@ class TransactionTest {
     }
 
     @Case("TXN-29")
-    void committedAfterItsParentsWereTruncated(Client client) throws Exception {
-        client.stream("a", 1);
+    void commitsAfterParentSegmentsAreTruncated(Client client) throws Exception {
+        client.createStream("a", 1);
         client.write("a", "gone");
         Transaction<String> transaction = client.transactions("a").beginTxn();
         transaction.writeEvent("k", "inside");
@@ -278,18 +284,18 @@ class TransactionTest {
                 .isTrue();
         transaction.commit();
         awaitStatus(client, transaction.getTxnId(), Transaction.Status.COMMITTED);
-        client.checkpointedGroup("g", "a");
+        client.createCheckpointedGroup("g", "a");
         EventStreamReader<String> reader = client.reader("r", "g");
         assertThat(next(reader)).isEqualTo("inside");
-        Client.noEvent(reader);
+        Client.assertNoEvent(reader);
     }
 
     /** Pings a transaction on stream {@code a} until a ping fails, and returns the cause. */
     private static Throwable awaitPingFailure(Client client, UUID transaction) throws InterruptedException {
-        long deadline = System.nanoTime() + Client.PATIENCE.toNanos();
+        long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
         while (true) {
             CompletableFuture<Transaction.PingStatus> ping =
-                    client.controller().pingTransaction(client.named("a"), transaction, 10_000);
+                    client.controller().pingTransaction(client.scopedStream("a"), transaction, 10_000);
             Throwable failure = ping.handle((status, error) -> error).join();
             if (failure != null) {
                 return failure instanceof CompletionException && failure.getCause() != null
@@ -315,7 +321,7 @@ class TransactionTest {
         List<CompletableFuture<UUID>> created = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             created.add(client.controller()
-                    .createTransaction(client.named(stream), 60_000)
+                    .createTransaction(client.scopedStream(stream), 60_000)
                     .thenApply(transaction -> transaction.getTxnId()));
         }
         return created.stream().map(CompletableFuture::join).toList();
@@ -323,7 +329,7 @@ class TransactionTest {
 
     private static void abort(Client client, String stream, List<UUID> ids) {
         ids.stream()
-                .map(id -> client.controller().abortTransaction(client.named(stream), id))
+                .map(id -> client.controller().abortTransaction(client.scopedStream(stream), id))
                 .toList()
                 .forEach(CompletableFuture::join);
         ids.forEach(id -> awaitStatus(client, id, Transaction.Status.ABORTED));
@@ -331,7 +337,7 @@ class TransactionTest {
 
     /** Waits until a transaction on stream {@code a} reaches the expected status. */
     private static void awaitStatus(Client client, UUID transaction, Transaction.Status expected) {
-        long deadline = System.nanoTime() + Client.PATIENCE.toNanos();
+        long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
         Transaction.Status status = status(client, transaction);
         while (status != expected) {
             assertThat(System.nanoTime())
@@ -345,7 +351,7 @@ class TransactionTest {
 
     private static Transaction.Status status(Client client, UUID transaction) {
         return client.controller()
-                .checkTransactionStatus(client.named("a"), transaction)
+                .checkTransactionStatus(client.scopedStream("a"), transaction)
                 .join();
     }
 }

@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.compatibility.Client.assertNothingToRead;
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.Client.nextRead;
-import static io.headrace.compatibility.Client.nothing;
-import static io.headrace.compatibility.Client.sized;
-import static io.headrace.compatibility.Failures.assertStatus;
-import static io.headrace.compatibility.Failures.failure;
+import static io.headrace.compatibility.Client.sizedEvent;
+import static io.headrace.compatibility.FailureAssertions.assertStatus;
+import static io.headrace.compatibility.FailureAssertions.awaitFailure;
 import static io.headrace.compatibility.SegmentIds.cut;
 import static io.headrace.compatibility.SegmentIds.id;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Tag;
 class TruncationTest {
     @Tag(Server.CLUSTER)
     @Case({"TRN-01", "TRN-13"})
-    void truncationAtTheStartOfAnEpoch(Client client) {
-        client.stream("a", 2);
+    void truncatesAtEpochStart(Client client) {
+        client.createStream("a", 2);
         client.write("a", "before");
         assertThat(SegmentIds.scale(client, "a", List.of(0L, 1L), 0.0, 0.3, 0.6, 1.0))
                 .isTrue();
@@ -46,37 +46,37 @@ class TruncationTest {
     }
 
     @Case("TRN-02")
-    void aTruncatedSegmentTellsItsReaderOnce(Client client) {
-        client.stream("a", 1);
-        client.write("a", sized("1", 30), sized("2", 30), sized("3", 30));
+    void reportsSegmentTruncationOnce(Client client) {
+        client.createStream("a", 1);
+        client.write("a", sizedEvent("1", 30), sizedEvent("2", 30), sizedEvent("3", 30));
         client.segment("a", 0).truncateSegment(60).join();
-        client.group("g", "a");
+        client.createGroup("g", "a");
         EventStreamReader<String> reader = client.reader("r", "g");
         assertTruncated(reader);
-        assertThat(next(reader)).isEqualTo(sized("3", 30));
-        nothing(reader);
+        assertThat(next(reader)).isEqualTo(sizedEvent("3", 30));
+        assertNothingToRead(reader);
     }
 
     @Case("TRN-03")
-    void fullTruncation(Client client) {
-        client.stream("a", 1);
-        client.write("a", sized("1", 30), sized("2", 30));
+    void acceptsWritesAfterFullTruncation(Client client) {
+        client.createStream("a", 1);
+        client.write("a", sizedEvent("1", 30), sizedEvent("2", 30));
         truncate(client, Map.of(0L, 60L));
         SegmentMetadataClient segment = client.segment("a", 0);
         assertThat(segment.getSegmentInfo().join().getStartingOffset()).isEqualTo(60);
         assertThat(segment.getSegmentInfo().join().getWriteOffset()).isEqualTo(60);
         assertThat(segment.fetchCurrentSegmentHeadOffset().join()).isEqualTo(60);
         assertThat(segment.fetchCurrentSegmentLength().join()).isEqualTo(60);
-        client.write("a", sized("3", 30));
-        assertThat(client.readAll(1, "a")).containsExactly(sized("3", 30));
+        client.write("a", sizedEvent("3", 30));
+        assertThat(client.readAll(1, "a")).containsExactly(sizedEvent("3", 30));
     }
 
     @Case({"TRN-04", "TRN-09"})
-    void truncationAtEachEvent(Client client) {
-        client.stream("a", 1);
+    void truncatesAtEachEventBoundary(Client client) {
+        client.createStream("a", 1);
         String[] events = new String[6];
         for (int i = 0; i < events.length; i++) {
-            events[i] = sized(i + ".", 30);
+            events[i] = sizedEvent(i + ".", 30);
         }
         client.write("a", events);
         for (int i = 1; i < events.length; i++) {
@@ -87,8 +87,8 @@ class TruncationTest {
     }
 
     @Case("TRN-05")
-    void eachSegmentAtItsOwnOffset(Client client) {
-        client.stream("a", 3);
+    void truncatesSegmentsAtDifferentOffsets(Client client) {
+        client.createStream("a", 3);
         Map<Segment, String> keys = keys(client, 3);
         EventStreamWriter<String> writer = client.writer("a");
         Map<Long, Long> offsets = new HashMap<>();
@@ -96,9 +96,9 @@ class TruncationTest {
         keys.forEach((segment, key) -> {
             int number = (int) segment.getSegmentId();
             for (int i = 0; i < 4; i++) {
-                writer.writeEvent(key, sized(number + "/" + i + " ", 30)).join();
+                writer.writeEvent(key, sizedEvent(number + "/" + i + " ", 30)).join();
                 if (i >= number) {
-                    kept.add(sized(number + "/" + i + " ", 30));
+                    kept.add(sizedEvent(number + "/" + i + " ", 30));
                 }
             }
             offsets.put(segment.getSegmentId(), 30L * number);
@@ -109,14 +109,14 @@ class TruncationTest {
 
     @Tag(Server.CLUSTER)
     @Case({"TRN-06", "TRN-14"})
-    void aReaderBehindTheHead(Client client) {
-        client.stream("a", 1);
+    void resumesLaggingReaderAtHead(Client client) {
+        client.createStream("a", 1);
         String[] events = new String[60];
         for (int i = 0; i < events.length; i++) {
-            events[i] = sized(i + ".", 100_000);
+            events[i] = sizedEvent(i + ".", 100_000);
         }
         client.write("a", events);
-        client.group("g", "a");
+        client.createGroup("g", "a");
         EventStreamReader<String> reader = client.reader("r", "g");
         assertThat(next(reader)).isEqualTo(events[0]);
         truncate(client, Map.of(0L, 50L * 100_000));
@@ -139,14 +139,14 @@ class TruncationTest {
             }
         }
         assertThat(truncations).isEqualTo(1);
-        nothing(reader);
+        assertNothingToRead(reader);
     }
 
     @Case("TRN-07")
-    void aPointerBeforeTheHead(Client client) {
-        client.stream("a", 1);
-        client.write("a", sized("1", 30), sized("2", 30));
-        client.group("g", "a");
+    void failsToFetchTruncatedEvent(Client client) {
+        client.createStream("a", 1);
+        client.write("a", sizedEvent("1", 30), sizedEvent("2", 30));
+        client.createGroup("g", "a");
         EventStreamReader<String> reader = client.reader("r", "g");
         EventPointer pointer = nextRead(reader).getEventPointer();
         truncate(client, Map.of(0L, 30L));
@@ -154,34 +154,34 @@ class TruncationTest {
     }
 
     @Case("TRN-08")
-    void aCutBehindTheHead(Client client) {
-        client.stream("a", 1);
-        client.write("a", sized("1", 30), sized("2", 30));
+    void rejectsCutBeforeHead(Client client) {
+        client.createStream("a", 1);
+        client.write("a", sizedEvent("1", 30), sizedEvent("2", 30));
         truncate(client, Map.of(0L, 60L));
         assertThatThrownBy(() -> truncate(client, Map.of(0L, 30L))).isInstanceOf(ControllerFailureException.class);
     }
 
     @Case("TRN-10")
-    void anAbsentStream(Client client) {
+    void rejectsMissingStream(Client client) {
         client.createScope();
         assertThatThrownBy(() -> truncate(client, Map.of(0L, 0L))).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Case("TRN-11")
-    void aSealedStream(Client client) {
-        client.stream("a", 1);
-        client.write("a", sized("1", 30));
+    void rejectsSealedStream(Client client) {
+        client.createStream("a", 1);
+        client.write("a", sizedEvent("1", 30));
         assertThat(client.streams().sealStream(client.scope(), "a")).isTrue();
         assertThatThrownBy(() -> truncate(client, Map.of(0L, 30L))).isInstanceOf(UnsupportedOperationException.class);
     }
 
     @Case("TRN-12")
-    void writesOverTruncationAndDeletion(Client client) {
-        client.stream("a", 2);
+    void acceptsWritesAfterTruncationButNotDeletion(Client client) {
+        client.createStream("a", 2);
         EventStreamWriter<String> writer = client.writer("a");
         List<CompletableFuture<Void>> writes = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
-            writes.add(writer.writeEvent("k" + i, sized(i + ".", 30)));
+            writes.add(writer.writeEvent("k" + i, sizedEvent(i + ".", 30)));
             if (i == 100) {
                 writer.flush();
                 truncate(client, tail(client));
@@ -191,20 +191,20 @@ class TruncationTest {
         assertThat(writes).noneMatch(CompletableFuture::isCompletedExceptionally);
         assertThat(client.streams().sealStream(client.scope(), "a")).isTrue();
         assertThat(client.streams().deleteStream(client.scope(), "a")).isTrue();
-        assertThat(failure(writer.writeEvent("k1", "late"))).isInstanceOf(NoSuchSegmentException.class);
-        assertStatus(Status.Code.NOT_FOUND, () -> Failures.unexpected(writer.writeEvent("k1", "later")));
+        assertThat(awaitFailure(writer.writeEvent("k1", "late"))).isInstanceOf(NoSuchSegmentException.class);
+        assertStatus(Status.Code.NOT_FOUND, () -> FailureAssertions.failOnReturn(writer.writeEvent("k1", "later")));
     }
 
     @Case("TRN-15")
-    void aRecreatedStream(Client client) {
-        client.stream("a", 2);
+    void truncatesRecreatedStream(Client client) {
+        client.createStream("a", 2);
         client.write("a", "old");
         assertThat(client.streams().sealStream(client.scope(), "a")).isTrue();
         assertThat(client.streams().deleteStream(client.scope(), "a")).isTrue();
-        client.stream("a", 1);
-        client.write("a", sized("1", 30), sized("2", 30));
+        client.createStream("a", 1);
+        client.write("a", sizedEvent("1", 30), sizedEvent("2", 30));
         truncate(client, Map.of(id(2, 0), 30L));
-        assertThat(client.readAll(1, "a")).containsExactly(sized("2", 30));
+        assertThat(client.readAll(1, "a")).containsExactly(sizedEvent("2", 30));
     }
 
     private static void truncate(Client client, Map<Long, Long> offsets) {

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Tag;
 class UpdateTest {
     @Tag(Server.CLUSTER)
     @Case({"UPD-01", "UPD-02", "UPD-03", "UPD-04"})
-    void asManySegmentsAsThePolicyWants(Client client) {
-        client.stream("a", 1);
+    void adjustsSegmentCountToPolicy(Client client) {
+        client.createStream("a", 1);
         update(client, ScalingPolicy.fixed(2));
         assertThat(SegmentIds.current(client, "a")).hasSize(2);
         update(client, ScalingPolicy.byEventRate(10, 2, 1));
@@ -33,29 +33,29 @@ class UpdateTest {
     }
 
     @Case("UPD-05")
-    void anEqualConfiguration(Client client) {
-        client.stream("a", 4);
+    void keepsSegmentsForUnchangedConfig(Client client) {
+        client.createStream("a", 4);
         update(client, ScalingPolicy.fixed(4));
         assertThat(SegmentIds.current(client, "a")).containsExactly(0L, 1L, 2L, 3L);
     }
 
     @Case("UPD-06")
-    void anAbsentStream(Client client) {
+    void rejectsMissingStream(Client client) {
         client.createScope();
         assertThatThrownBy(() -> update(client, ScalingPolicy.fixed(1))).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Case("UPD-07")
-    void aSealedStream(Client client) {
-        client.stream("a", 1);
+    void rejectsSealedStream(Client client) {
+        client.createStream("a", 1);
         assertThat(client.streams().sealStream(client.scope(), "a")).isTrue();
         assertThatThrownBy(() -> update(client, ScalingPolicy.fixed(2)))
                 .isInstanceOf(UnsupportedOperationException.class);
     }
 
     @Case("UPD-08")
-    void nothingIsLostOverAResplit(Client client) throws Exception {
-        client.stream("a", 2);
+    void preservesEventsWhenSegmentCountChanges(Client client) throws Exception {
+        client.createStream("a", 2);
         KeyWriter writer = new KeyWriter(client.writer("a"), 20);
         writer.writeRounds(10);
         update(client, ScalingPolicy.fixed(5));
@@ -63,17 +63,19 @@ class UpdateTest {
         update(client, ScalingPolicy.fixed(3));
         writer.writeRounds(10);
         writer.flush();
-        client.checkpointedGroup("g", "a");
-        KeyOrder order = new KeyOrder(20);
+        client.createCheckpointedGroup("g", "a");
+        KeyOrderVerifier order = new KeyOrderVerifier(20);
         order.read(client.reader("r", "g"), 600);
         order.assertComplete(writer);
     }
 
     @Case("UPD-09")
-    void theHeadStaysInEpochZero(Client client) {
-        client.stream("a", 2);
+    void keepsHeadInEpochZero(Client client) {
+        client.createStream("a", 2);
         update(client, ScalingPolicy.fixed(3));
-        assertThat(client.controller().getSegmentsAtTime(client.named("a"), 0).join())
+        assertThat(client.controller()
+                        .getSegmentsAtTime(client.scopedStream("a"), 0)
+                        .join())
                 .containsOnlyKeys(new Segment(client.scope(), "a", 0), new Segment(client.scope(), "a", 1));
         assertThat(SegmentIds.current(client, "a")).containsExactly(id(2, 1), id(3, 1), id(4, 1));
     }

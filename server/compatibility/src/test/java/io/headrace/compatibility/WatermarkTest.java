@@ -2,7 +2,7 @@
 package io.headrace.compatibility;
 
 import static io.headrace.compatibility.Client.next;
-import static io.headrace.compatibility.Client.sized;
+import static io.headrace.compatibility.Client.sizedEvent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -40,14 +40,14 @@ import org.junit.jupiter.api.Tag;
 
 @DisplayName("Watermarks")
 class WatermarkTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     @Case("WM-01")
-    void twoWritersAndScalings(Client client) throws Exception {
-        stream(client, 2, 10_000);
-        Marks marks = new Marks(client);
+    void emitsWatermarksForTwoWritersAcrossScaling(Client client) throws Exception {
+        createStream(client, 2, 10_000);
+        MarkStreamReader marks = new MarkStreamReader(client);
         EventStreamWriter<String> first = client.writer("a");
-        EventStreamWriter<String> second = client.twin().writer("a");
+        EventStreamWriter<String> second = client.newClientInSameScope().writer("a");
         long time = 0;
         for (int round = 0; round < 3; round++) {
             int before = marks.all().size();
@@ -59,26 +59,26 @@ class WatermarkTest {
             double middle = 0.3 + 0.1 * round;
             assertThat(SegmentIds.scale(client, "a", sealed, 0.0, middle, 1.0)).isTrue();
         }
-        marks.checkOrder();
+        marks.assertOrdered();
         readAboveLowerBounds(client, (int) time * 2);
     }
 
     @Tag(Server.CLUSTER)
     @Case("WM-02")
-    void windowsOfAReader(Client client) throws Exception {
-        stream(client, 1, 0);
-        Marks marks = new Marks(client);
-        client.write("a", sized("1", 30), sized("2", 30));
+    void reportsTimeWindowsToReader(Client client) throws Exception {
+        createStream(client, 1, 0);
+        MarkStreamReader marks = new MarkStreamReader(client);
+        client.write("a", sizedEvent("1", 30), sizedEvent("2", 30));
         for (long i = 1; i <= 3; i++) {
-            note(client, "w", 100 * i, Map.of(0L, 30 * i));
+            noteTime(client, "w", 100 * i, Map.of(0L, 30 * i));
             long count = i;
             marks.await(all -> all.size() == count);
         }
         EventStreamReader<String> reader = readerFrom(client, marks.all().get(0));
-        assertThat(next(reader)).isEqualTo(sized("2", 30));
+        assertThat(next(reader)).isEqualTo(sizedEvent("2", 30));
         assertThat(awaitLowerBound(client, reader, 200).getUpperTimeBound()).isEqualTo(300);
-        client.write("a", sized("3", 30));
-        assertThat(next(reader)).isEqualTo(sized("3", 30));
+        client.write("a", sizedEvent("3", 30));
+        assertThat(next(reader)).isEqualTo(sizedEvent("3", 30));
         assertThat(awaitLowerBound(client, reader, 300).getUpperTimeBound()).isNull();
     }
 
@@ -88,10 +88,10 @@ class WatermarkTest {
         mark.getStreamCut()
                 .forEach((segment, offset) ->
                         position.put(new Segment(client.scope(), "a", segment.getSegmentId()), offset));
-        client.group(
+        client.createGroup(
                 "g",
                 ReaderGroupConfig.builder().disableAutomaticCheckpoints().stream(
-                                client.named("a"), new StreamCutImpl(client.named("a"), position))
+                                client.scopedStream("a"), new StreamCutImpl(client.scopedStream("a"), position))
                         .build());
         return client.reader("r", "g");
     }
@@ -101,9 +101,9 @@ class WatermarkTest {
      * {@code time}.
      */
     private static TimeWindow awaitLowerBound(Client client, EventStreamReader<String> reader, long time) {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (true) {
-            TimeWindow window = reader.getCurrentTimeWindow(client.named("a"));
+            TimeWindow window = reader.getCurrentTimeWindow(client.scopedStream("a"));
             if (window.getLowerTimeBound() != null && window.getLowerTimeBound() >= time) {
                 assertThat(window.getLowerTimeBound()).isEqualTo(time);
                 return window;
@@ -116,9 +116,9 @@ class WatermarkTest {
     }
 
     @Case("WM-03")
-    void transactionsMakeMarks(Client client) throws Exception {
-        stream(client, 2, 10_000);
-        Marks marks = new Marks(client);
+    void emitsWatermarksForTransactions(Client client) throws Exception {
+        createStream(client, 2, 10_000);
+        MarkStreamReader marks = new MarkStreamReader(client);
         TransactionalEventStreamWriter<String> writer = client.transactions("a");
         long time = 0;
         while (time <= 10 || marks.all().size() < 3) {
@@ -134,55 +134,55 @@ class WatermarkTest {
             }
             TimeUnit.MILLISECONDS.sleep(100);
         }
-        marks.checkOrder();
+        marks.assertOrdered();
         readAboveLowerBounds(client, (int) time * 4);
     }
 
     @Case({"WM-04", "WM-09"})
-    void marksGoWithTheirStream(Client client) throws Exception {
-        stream(client, 1, 0);
-        note(client, "w", 100, Map.of(0L, 20L));
-        new Marks(client).await(marks -> marks.size() == 1);
+    void deletesWatermarksWithStream(Client client) throws Exception {
+        createStream(client, 1, 0);
+        noteTime(client, "w", 100, Map.of(0L, 20L));
+        new MarkStreamReader(client).await(marks -> marks.size() == 1);
         assertThat(client.streams().sealStream(client.scope(), "a")).isTrue();
         assertThat(client.streams().deleteStream(client.scope(), "a")).isTrue();
-        assertThatThrownBy(() -> new Marks(client)).isInstanceOf(InvalidStreamException.class);
-        stream(client, 1, 0);
-        Marks marks = new Marks(client);
+        assertThatThrownBy(() -> new MarkStreamReader(client)).isInstanceOf(InvalidStreamException.class);
+        createStream(client, 1, 0);
+        MarkStreamReader marks = new MarkStreamReader(client);
         assertThat(marks.all()).isEmpty();
-        note(client, "w", 50, Map.of(1L, 10L));
+        noteTime(client, "w", 50, Map.of(1L, 10L));
         assertThat(marks.await(all -> all.size() == 1)).containsExactly("50-50 {1=10}");
     }
 
     @Case({"WM-05", "WM-06"})
-    void aSilentWriterIsLeftOut(Client client) throws Exception {
-        Marks marks = held(client);
-        note(client, "one", 100, Map.of(0L, 20L));
-        note(client, "two", 102, Map.of(0L, 20L));
-        release(client, 2_000);
+    void excludesIdleWriter(Client client) throws Exception {
+        MarkStreamReader marks = createBlockedStream(client);
+        noteTime(client, "one", 100, Map.of(0L, 20L));
+        noteTime(client, "two", 102, Map.of(0L, 20L));
+        unblock(client, 2_000);
         assertThat(marks.await(all -> all.size() == 3))
                 .containsExactly("0-0 {0=1}", "100-102 {0=20}", "102-102 {0=20}");
-        note(client, "one", 101, Map.of(0L, 20L));
-        letMarksBeMade(client);
+        noteTime(client, "one", 101, Map.of(0L, 20L));
+        awaitWatermarkPass(client);
         assertThat(marks.all()).hasSize(3);
     }
 
     @Case("WM-07")
-    void aShortTimeOut(Client client) throws Exception {
-        Marks marks = held(client);
-        note(client, "one", 50, Map.of(0L, 1L));
-        note(client, "two", 80, Map.of(0L, 1L));
-        note(client, "three", 150, Map.of(0L, 1L));
-        release(client, 100);
+    void advancesWatermarksWithShortAggregationTimeout(Client client) throws Exception {
+        MarkStreamReader marks = createBlockedStream(client);
+        noteTime(client, "one", 50, Map.of(0L, 1L));
+        noteTime(client, "two", 80, Map.of(0L, 1L));
+        noteTime(client, "three", 150, Map.of(0L, 1L));
+        unblock(client, 100);
         assertThat(marks.await(all -> all.size() == 4))
                 .containsExactly("0-0 {0=1}", "50-150 {0=1}", "80-150 {0=1}", "150-150 {0=1}");
     }
 
     @Case("WM-08")
-    void marksNotedAtTheController(Client client) throws Exception {
-        Marks marks = held(client);
-        note(client, "one", 1, Map.of(0L, 10L));
-        note(client, "two", 2, Map.of(0L, 20L));
-        release(client, 0);
+    void emitsWatermarksForTimestampsSentToController(Client client) throws Exception {
+        MarkStreamReader marks = createBlockedStream(client);
+        noteTime(client, "one", 1, Map.of(0L, 10L));
+        noteTime(client, "two", 2, Map.of(0L, 20L));
+        unblock(client, 0);
         assertThat(marks.await(all -> all.size() == 3)).containsExactly("0-0 {0=1}", "1-2 {0=20}", "2-2 {0=20}");
         assertThat(marks.all().get(1).getStreamCut()).isEqualTo(Map.of(new SegmentWithRange(0, 0, 1), 20L));
         // The mark stream's revision mark points to the second most recent watermark.
@@ -190,12 +190,12 @@ class WatermarkTest {
     }
 
     @Case("WM-10")
-    void notesThatGoBack(Client client) throws Exception {
-        Marks marks = held(client);
-        note(client, "w", 100, Map.of(0L, 20L));
-        assertThatThrownBy(() -> note(client, "w", 50, Map.of(0L, 20L))).isInstanceOf(RuntimeException.class);
-        note(client, "w", 100, Map.of(0L, 20L));
-        assertThatThrownBy(() -> note(client, "w", 101, Map.of(0L, 19L))).isInstanceOf(RuntimeException.class);
+    void rejectsDecreasingTimestampOrPosition(Client client) throws Exception {
+        MarkStreamReader marks = createBlockedStream(client);
+        noteTime(client, "w", 100, Map.of(0L, 20L));
+        assertThatThrownBy(() -> noteTime(client, "w", 50, Map.of(0L, 20L))).isInstanceOf(RuntimeException.class);
+        noteTime(client, "w", 100, Map.of(0L, 20L));
+        assertThatThrownBy(() -> noteTime(client, "w", 101, Map.of(0L, 19L))).isInstanceOf(RuntimeException.class);
         assertThat(marks.all()).hasSize(1);
         EventStreamWriter<String> writer = client.writer("a");
         writer.noteTime(100);
@@ -203,9 +203,9 @@ class WatermarkTest {
     }
 
     @Case("WM-11")
-    void notesByTheClock(Client client) throws Exception {
-        stream(client, 1, 0);
-        Marks marks = new Marks(client);
+    void notesTimeAutomatically(Client client) throws Exception {
+        createStream(client, 1, 0);
+        MarkStreamReader marks = new MarkStreamReader(client);
         long before = System.currentTimeMillis();
         EventStreamWriter<String> writer = client.writer(
                 "a", EventWriterConfig.builder().automaticallyNoteTime(true).build());
@@ -216,37 +216,38 @@ class WatermarkTest {
     }
 
     @Case("WM-12")
-    void readersWithoutWindows(Client client) {
-        stream(client, 1, 0);
+    void readsWithTimeWindowsDisabled(Client client) {
+        createStream(client, 1, 0);
         assertThat(client.controller().sealStream(client.scope(), "_MARKa").join())
                 .isTrue();
         client.write("a", "1");
-        client.group("g", "a");
+        client.createGroup("g", "a");
         ReaderConfig config = ReaderConfig.builder().disableTimeWindows(true).build();
-        EventStreamReader<String> reader = client.own(client.events().createReader("r", "g", Client.STRINGS, config));
+        EventStreamReader<String> reader =
+                client.register(client.events().createReader("r", "g", Client.STRINGS, config));
         assertThat(next(reader)).isEqualTo("1");
-        TimeWindow window = reader.getCurrentTimeWindow(client.named("a"));
+        TimeWindow window = reader.getCurrentTimeWindow(client.scopedStream("a"));
         assertThat(window.getLowerTimeBound()).isNull();
         assertThat(window.getUpperTimeBound()).isNull();
     }
 
     @Case("WM-13")
-    void windowsNeverGoBack(Client client) throws Exception {
-        stream(client, 2, 10_000);
-        Marks marks = new Marks(client);
-        client.group(
+    void advancesTimeWindowsMonotonically(Client client) throws Exception {
+        createStream(client, 2, 10_000);
+        MarkStreamReader marks = new MarkStreamReader(client);
+        client.createGroup(
                 "g",
                 ReaderGroupConfig.builder().automaticCheckpointIntervalMillis(1_000).groupRefreshTimeMillis(100).stream(
-                                client.named("a"))
+                                client.scopedStream("a"))
                         .build());
         AtomicBoolean stop = new AtomicBoolean();
         List<Future<Integer>> readers = new ArrayList<>();
         for (String id : List.of("r1", "r2", "r3")) {
             EventStreamReader<String> reader = client.reader(id, "g");
-            readers.add(client.inBackground(() -> readWindows(client, reader, stop)));
+            readers.add(client.runAsync(() -> readWindows(client, reader, stop)));
         }
         EventStreamWriter<String> first = client.writer("a");
-        EventStreamWriter<String> second = client.twin().writer("a");
+        EventStreamWriter<String> second = client.newClientInSameScope().writer("a");
         long time = 0;
         double[][] bounds = {{0, 0.2, 0.4, 0.6, 0.8, 1}, {0, 0.5, 1}, {0, 0.1, 0.3, 0.7, 1}, {0, 0.3, 1}};
         for (double[] next : bounds) {
@@ -261,10 +262,10 @@ class WatermarkTest {
         stop.set(true);
         int seen = 0;
         for (Future<Integer> reader : readers) {
-            seen += reader.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            seen += reader.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
         assertThat(seen).as("time windows observed by readers").isGreaterThan(6);
-        marks.checkOrder();
+        marks.assertOrdered();
     }
 
     /**
@@ -279,7 +280,7 @@ class WatermarkTest {
             if (event != null) {
                 assertThat(Long.parseLong(event)).isGreaterThanOrEqualTo(lower);
             }
-            TimeWindow window = reader.getCurrentTimeWindow(client.named("a"));
+            TimeWindow window = reader.getCurrentTimeWindow(client.scopedStream("a"));
             if (window.getLowerTimeBound() != null) {
                 assertThat(window.getLowerTimeBound()).isGreaterThanOrEqualTo(lower);
                 seen += window.getLowerTimeBound() > lower ? 1 : 0;
@@ -300,24 +301,24 @@ class WatermarkTest {
                 .build();
     }
 
-    private static void stream(Client client, int segments, long timeout) {
+    private static void createStream(Client client, int segments, long timeout) {
         client.createScope();
         assertThat(client.streams().createStream(client.scope(), "a", configuration(segments, timeout)))
                 .isTrue();
     }
 
     /**
-     * Creates a stream with one watermark. An idle writer blocks further watermarks until {@link #release} is called.
+     * Creates a stream with one watermark. An idle writer blocks further watermarks until {@link #unblock} is called.
      */
-    private static Marks held(Client client) throws InterruptedException {
-        stream(client, 1, 600_000);
-        Marks marks = new Marks(client);
-        note(client, "held", 0, Map.of(0L, 1L));
+    private static MarkStreamReader createBlockedStream(Client client) throws InterruptedException {
+        createStream(client, 1, 600_000);
+        MarkStreamReader marks = new MarkStreamReader(client);
+        noteTime(client, "held", 0, Map.of(0L, 1L));
         marks.await(all -> all.size() == 1);
         return marks;
     }
 
-    private static void release(Client client, long timeout) {
+    private static void unblock(Client client, long timeout) {
         assertThat(client.streams().updateStream(client.scope(), "a", configuration(1, timeout)))
                 .isTrue();
     }
@@ -332,22 +333,22 @@ class WatermarkTest {
         return now;
     }
 
-    private static void note(Client client, String writer, long time, Map<Long, Long> offsets) {
+    private static void noteTime(Client client, String writer, long time, Map<Long, Long> offsets) {
         Map<Segment, Long> position = new TreeMap<>();
         offsets.forEach((id, offset) -> position.put(new Segment(client.scope(), "a", id), offset));
         client.controller()
-                .noteTimestampFromWriter(writer, client.named("a"), time, new WriterPosition(position))
+                .noteTimestampFromWriter(writer, client.scopedStream("a"), time, new WriterPosition(position))
                 .join();
     }
 
     /** Waits for two watermarks on a helper stream, which guarantees a full watermark pass over all streams. */
-    private static void letMarksBeMade(Client client) throws InterruptedException {
-        Client other = client.other();
-        stream(other, 1, 0);
-        Marks marks = new Marks(other);
+    private static void awaitWatermarkPass(Client client) throws InterruptedException {
+        Client other = client.newClientInNewScope();
+        createStream(other, 1, 0);
+        MarkStreamReader marks = new MarkStreamReader(other);
         for (int i = 1; i <= 2; i++) {
             int count = i;
-            note(other, "w", i, Map.of(0L, 1L));
+            noteTime(other, "w", i, Map.of(0L, 1L));
             marks.await(all -> all.size() == count);
         }
     }
@@ -357,13 +358,13 @@ class WatermarkTest {
      * a later event's timestamp.
      */
     private static void readAboveLowerBounds(Client client, int events) {
-        client.group(
+        client.createGroup(
                 "g",
                 ReaderGroupConfig.builder().automaticCheckpointIntervalMillis(1_000).groupRefreshTimeMillis(100).stream(
-                                client.named("a"))
+                                client.scopedStream("a"))
                         .build());
         EventStreamReader<String> reader = client.reader("r", "g");
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         long lower = Long.MIN_VALUE;
         for (int read = 0; read < events || lower == Long.MIN_VALUE; ) {
             String event = reader.readNextEvent(100).getEvent();
@@ -371,7 +372,7 @@ class WatermarkTest {
                 read++;
                 assertThat(Long.parseLong(event)).isGreaterThanOrEqualTo(lower);
             }
-            Long bound = reader.getCurrentTimeWindow(client.named("a")).getLowerTimeBound();
+            Long bound = reader.getCurrentTimeWindow(client.scopedStream("a")).getLowerTimeBound();
             if (bound != null) {
                 assertThat(bound).isGreaterThanOrEqualTo(lower);
                 lower = bound;
@@ -383,11 +384,11 @@ class WatermarkTest {
     }
 
     /** Reads the mark stream in the same way as event readers. */
-    private static final class Marks {
+    private static final class MarkStreamReader {
         private final RevisionedStreamClient<Watermark> stream;
 
-        Marks(Client client) {
-            stream = client.own(client.synchronizers()
+        MarkStreamReader(Client client) {
+            stream = client.register(client.synchronizers()
                     .createRevisionedStreamClient(
                             "_MARKa",
                             new WatermarkSerializer(),
@@ -405,23 +406,23 @@ class WatermarkTest {
         }
 
         List<String> await(Predicate<List<Watermark>> condition) throws InterruptedException {
-            long deadline = System.nanoTime() + PATIENCE.toNanos();
+            long deadline = System.nanoTime() + TIMEOUT.toNanos();
             List<Watermark> marks = all();
             while (!condition.test(marks)) {
                 assertThat(System.nanoTime())
-                        .as("waiting for watermarks, got %s", texts(marks))
+                        .as("waiting for watermarks, got %s", formatAll(marks))
                         .isLessThan(deadline);
                 TimeUnit.MILLISECONDS.sleep(50);
                 marks = all();
             }
-            return texts(marks);
+            return formatAll(marks);
         }
 
         void awaitFromMark(String... expected) throws InterruptedException {
-            long deadline = System.nanoTime() + PATIENCE.toNanos();
-            while (!texts(fromMark()).equals(List.of(expected))) {
+            long deadline = System.nanoTime() + TIMEOUT.toNanos();
+            while (!formatAll(fromMark()).equals(List.of(expected))) {
                 assertThat(System.nanoTime())
-                        .as("waiting for watermarks after the revision mark, got %s", texts(fromMark()))
+                        .as("waiting for watermarks after the revision mark, got %s", formatAll(fromMark()))
                         .isLessThan(deadline);
                 TimeUnit.MILLISECONDS.sleep(50);
             }
@@ -432,17 +433,17 @@ class WatermarkTest {
             return mark == null ? List.of() : from(mark);
         }
 
-        private static List<String> texts(List<Watermark> marks) {
-            return marks.stream().map(Marks::text).toList();
+        private static List<String> formatAll(List<Watermark> marks) {
+            return marks.stream().map(MarkStreamReader::format).toList();
         }
 
-        private static String text(Watermark mark) {
+        private static String format(Watermark mark) {
             Map<Long, Long> offsets = new TreeMap<>();
             mark.getStreamCut().forEach((segment, offset) -> offsets.put(segment.getSegmentId(), offset));
             return mark.getLowerTimeBound() + "-" + mark.getUpperTimeBound() + " " + offsets;
         }
 
-        void checkOrder() {
+        void assertOrdered() {
             long lower = Long.MIN_VALUE;
             for (Watermark mark : all()) {
                 assertThat(mark.getLowerTimeBound()).isGreaterThan(lower).isLessThanOrEqualTo(mark.getUpperTimeBound());

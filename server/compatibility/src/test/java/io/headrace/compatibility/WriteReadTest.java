@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.compatibility.Client.assertNothingToRead;
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.Client.nextRead;
-import static io.headrace.compatibility.Client.nothing;
-import static io.headrace.compatibility.Client.sized;
-import static io.headrace.compatibility.Failures.assertStatus;
+import static io.headrace.compatibility.Client.sizedEvent;
+import static io.headrace.compatibility.FailureAssertions.assertStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,25 +27,25 @@ import org.junit.jupiter.api.Tag;
 
 @DisplayName("Events: writing and reading")
 class WriteReadTest {
-    private static final int MAX = 8 * 1024 * 1024;
+    private static final int MAX_EVENT_BYTES = 8 * 1024 * 1024;
 
     @Tag(Server.CLUSTER)
     @Case("WR-01")
-    void oneEvent(Client client) {
-        client.stream("a", 1);
-        client.group("g", "a");
+    void writesAndReadsEvent(Client client) {
+        client.createStream("a", 1);
+        client.createGroup("g", "a");
         client.write("a", "hello");
         EventStreamReader<String> reader = client.reader("r", "g");
         assertThat(next(reader)).isEqualTo("hello");
-        nothing(reader);
+        assertNothingToRead(reader);
     }
 
     @Case("WR-03")
-    void withoutKeyEventsSpread(Client client) {
-        client.stream("a", 4);
+    void spreadsUnkeyedEventsAcrossSegments(Client client) {
+        client.createStream("a", 4);
         EventStreamWriter<String> writer = client.writer("a");
         for (int i = 0; i < 100; i++) {
-            CompletableFuture<Void> written = writer.writeEvent(sized("", 30));
+            CompletableFuture<Void> written = writer.writeEvent(sizedEvent("", 30));
             assertThat(written).isNotNull();
         }
         writer.flush();
@@ -60,8 +60,8 @@ class WriteReadTest {
     }
 
     @Case("WR-04")
-    void aBatchStaysTogether(Client client) {
-        client.stream("a", 3);
+    void keepsBatchContiguous(Client client) {
+        client.createStream("a", 3);
         EventStreamWriter<String> writer = client.writer("a");
         List<CompletableFuture<Void>> writes = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
@@ -83,24 +83,25 @@ class WriteReadTest {
     }
 
     @Case("WR-05")
-    void sizeLimits(Client client) {
-        client.stream("a", 1);
+    void enforcesEventAndBatchSizeLimits(Client client) {
+        client.createStream("a", 1);
         EventStreamWriter<String> writer = client.writer("a");
-        writer.writeEvent("k", "x".repeat(MAX)).join();
-        assertThatThrownBy(() -> Failures.unexpected(writer.writeEvent("k", "x".repeat(MAX + 1))))
+        writer.writeEvent("k", "x".repeat(MAX_EVENT_BYTES)).join();
+        assertThatThrownBy(
+                        () -> FailureAssertions.failOnReturn(writer.writeEvent("k", "x".repeat(MAX_EVENT_BYTES + 1))))
                 .isInstanceOf(IllegalArgumentException.class);
-        List<String> tooMuch = Collections.nCopies(3, "x".repeat(MAX - 8));
-        assertThatThrownBy(() -> Failures.unexpected(writer.writeEvents("k", tooMuch)))
+        List<String> oversizedBatch = Collections.nCopies(3, "x".repeat(MAX_EVENT_BYTES - 8));
+        assertThatThrownBy(() -> FailureAssertions.failOnReturn(writer.writeEvents("k", oversizedBatch)))
                 .isInstanceOf(IllegalArgumentException.class);
         writer.writeEvent("k", "after").join();
         List<String> read = client.readAll(2, "a");
-        assertThat(read.get(0)).hasSize(MAX).containsOnlyOnce("x".repeat(MAX));
+        assertThat(read.get(0)).hasSize(MAX_EVENT_BYTES).containsOnlyOnce("x".repeat(MAX_EVENT_BYTES));
         assertThat(read.get(1)).isEqualTo("after");
     }
 
     @Case("WR-06")
-    void flushWaits(Client client) {
-        client.stream("a", 2);
+    void waitsForPendingWritesOnFlush(Client client) {
+        client.createStream("a", 2);
         EventStreamWriter<String> writer = client.writer("a");
         List<CompletableFuture<Void>> writes = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
@@ -113,20 +114,20 @@ class WriteReadTest {
     /** Waits for the writes, because the client's flush can return just before the last futures complete. */
     private static void assertAcknowledged(List<CompletableFuture<Void>> writes) {
         assertThat(CompletableFuture.allOf(writes.toArray(CompletableFuture[]::new)))
-                .succeedsWithin(Client.PATIENCE);
+                .succeedsWithin(Client.TIMEOUT);
     }
 
     @Case("WR-08")
-    void aWriterNeedsItsStream(Client client) {
+    void rejectsWriterForMissingStream(Client client) {
         client.createScope();
         assertStatus(Status.Code.NOT_FOUND, () -> client.writer("absent"));
     }
 
     @Case("WR-09")
-    void fetchByPointer(Client client) throws NoSuchEventException {
-        client.stream("a", 1);
+    void fetchesEventByPointer(Client client) throws NoSuchEventException {
+        client.createStream("a", 1);
         client.write("a", "1", "2", "3");
-        client.group("g", "a");
+        client.createGroup("g", "a");
         EventStreamReader<String> reader = client.reader("r", "g");
         assertThat(next(reader)).isEqualTo("1");
         EventRead<String> second = nextRead(reader);
@@ -139,9 +140,9 @@ class WriteReadTest {
     }
 
     @Case("WR-10")
-    void anIdleSegmentIsReadOn(Client client) {
-        client.stream("a", 2);
-        client.group("g", "a");
+    void resumesReadingIdleSegment(Client client) {
+        client.createStream("a", 2);
+        client.createGroup("g", "a");
         EventStreamReader<String> reader = client.reader("r", "g");
         client.write("a", "1");
         assertThat(next(reader)).isEqualTo("1");
@@ -151,25 +152,25 @@ class WriteReadTest {
     }
 
     @Case("WR-11")
-    void positions(Client client) {
-        client.stream("a", 1);
+    void resumesAtPosition(Client client) {
+        client.createStream("a", 1);
         client.write("a", "1", "2", "3", "4");
-        ReaderGroup group = client.group("g", "a");
+        ReaderGroup group = client.createGroup("g", "a");
         EventStreamReader<String> reader = client.reader("r1", "g");
         Position first = nextRead(reader).getPosition();
         Position second = nextRead(reader).getPosition();
         assertThat(second).isNotEqualTo(first);
         assertThat(next(reader)).isEqualTo("3");
         group.readerOffline("r1", second);
-        EventStreamReader<String> again = client.reader("r2", "g");
-        assertThat(next(again, 2)).containsExactly("3", "4");
-        nothing(again);
+        EventStreamReader<String> newReader = client.reader("r2", "g");
+        assertThat(next(newReader, 2)).containsExactly("3", "4");
+        assertNothingToRead(newReader);
     }
 
     @Tag(Server.CLUSTER)
     @Case("WR-12")
-    void manyAppendsInFlight(Client client) {
-        client.stream("a", 1);
+    void preservesOrderOfPipelinedAppends(Client client) {
+        client.createStream("a", 1);
         EventStreamWriter<String> writer = client.writer("a");
         List<String> expected = new ArrayList<>();
         List<CompletableFuture<Void>> writes = new ArrayList<>();

@@ -25,15 +25,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class AuditLog implements AuditTrail {
     /** Maximum number of distinct events tracked for deduplication. Untracked events are always written. */
-    private static final int MOST_REPEATED = 1_000;
+    private static final int MAX_TRACKED_EVENTS = 1_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
 
     private final String server;
-    private final Lines lines = new Lines();
+    private final AuditQueue lines = new AuditQueue();
 
     /** Occurrences of each login and denial in the current minute. */
-    private final Map<AuditEvent, Integer> ofThisMinute = new ConcurrentHashMap<>();
+    private final Map<AuditEvent, Integer> occurrences = new ConcurrentHashMap<>();
 
     private final LongAdder dropped = new LongAdder();
 
@@ -59,29 +59,29 @@ public final class AuditLog implements AuditTrail {
         if (event.kind() == Kind.CHANGED) {
             return true;
         }
-        if (ofThisMinute.containsKey(event)) {
-            return event.kind() != Kind.LOGIN && ofThisMinute.merge(event, 1, Integer::sum) == 1;
+        if (occurrences.containsKey(event)) {
+            return event.kind() != Kind.LOGIN && occurrences.merge(event, 1, Integer::sum) == 1;
         }
-        return ofThisMinute.size() >= MOST_REPEATED || ofThisMinute.merge(event, 1, Integer::sum) == 1;
+        return occurrences.size() >= MAX_TRACKED_EVENTS || occurrences.merge(event, 1, Integer::sum) == 1;
     }
 
     private void put(AuditEvent event, int repeated) {
-        if (!lines.offer(line(event, repeated).encode())) {
+        if (!lines.offer(toJson(event, repeated).encode())) {
             countDropped();
         }
     }
 
-    private JsonObject line(AuditEvent event, int repeated) {
+    private JsonObject toJson(AuditEvent event, int repeated) {
         JsonObject json = new JsonObject()
                 .put("time", Instant.ofEpochMilli(System.currentTimeMillis()).toString())
                 .put("event", event.kind().name().toLowerCase(Locale.ROOT).replace('_', '-'));
         put(json, "principal", event.principal());
         put(json, "address", event.address());
-        put(json, "face", event.face());
+        put(json, "face", event.listener());
         put(json, "operation", event.operation());
         put(json, "resource", event.resource());
-        put(json, "needed", event.needed());
-        put(json, "present", event.present());
+        put(json, "needed", event.required());
+        put(json, "present", event.actual());
         put(json, "reason", event.reason());
         if (repeated > 0) {
             json.put("repeated", repeated);
@@ -96,23 +96,23 @@ public final class AuditLog implements AuditTrail {
     }
 
     /** Starts a new deduplication window and emits the repeat counts of the previous one. */
-    void endMinute() {
-        for (AuditEvent event : List.copyOf(ofThisMinute.keySet())) {
-            Integer count = ofThisMinute.remove(event);
+    void rollWindow() {
+        for (AuditEvent event : List.copyOf(occurrences.keySet())) {
+            Integer count = occurrences.remove(event);
             if (count != null && count > 1) {
                 put(event, count - 1);
             }
         }
     }
 
-    /** Removes and returns all queued events. They count against the capacity until {@link #written} is called. */
-    List<String> fetch() {
-        return lines.fetch();
+    /** Removes and returns all queued events. They count against the capacity until {@link #release} is called. */
+    List<String> drain() {
+        return lines.drain();
     }
 
     /** Releases the capacity held by the given events. */
-    void written(List<String> fetched) {
-        lines.written(fetched);
+    void release(List<String> drained) {
+        lines.release(drained);
     }
 
     /**
@@ -120,8 +120,8 @@ public final class AuditLog implements AuditTrail {
      * clients can still connect.
      */
     public void logUnwritten() {
-        endMinute();
-        fetch().forEach(line -> LOG.warn("Audit event not written before shutdown: {}", line));
+        rollWindow();
+        drain().forEach(line -> LOG.warn("Audit event not written before shutdown: {}", line));
     }
 
     /** Counts an event that was dropped because this queue or the stream's queue was full. */

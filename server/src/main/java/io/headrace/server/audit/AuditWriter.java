@@ -38,120 +38,122 @@ public final class AuditWriter implements AutoCloseable {
     public static final StreamName STREAM = new StreamName(Names.SYSTEM_SCOPE, "audit");
 
     private static final Logger LOG = LoggerFactory.getLogger(AuditWriter.class);
-    private static final long MOST_BYTES = 1L << 30;
-    private static final long PAUSE_MILLIS = 200;
+    private static final long MAX_STREAM_BYTES = 1L << 30;
+    private static final long FLUSH_INTERVAL_MILLIS = 200;
     private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long HOUR_NANOS = TimeUnit.HOURS.toNanos(1);
-    private static final long END_SECONDS = 2;
+    private static final long CLOSE_TIMEOUT_SECONDS = 2;
 
     private final AuditLog log;
     private final HeadraceClient client;
     private final Optional<Path> file;
-    private final Duration life;
-    private final Lines forStream = new Lines();
+    private final Duration retention;
+    private final AuditQueue streamQueue = new AuditQueue();
 
     // State of the file thread, which drains the audit log and writes the file.
-    private final ScheduledExecutorService fileThread = thread("audit");
-    private final Complaint ofFile = new Complaint();
-    private long droppedBefore;
-    private long minuteBegan = System.nanoTime();
+    private final ScheduledExecutorService fileThread = newExecutor("audit");
+    private final WarningLogger fileWarnings = new WarningLogger();
+    private long reportedDrops;
+    private long windowStartNanos = System.nanoTime();
 
     // State of the stream thread.
-    private final ScheduledExecutorService streamThread = thread("audit-stream");
-    private final Complaint ofStream = new Complaint();
-    private long shortened = System.nanoTime() - HOUR_NANOS;
+    private final ScheduledExecutorService streamThread = newExecutor("audit-stream");
+    private final WarningLogger streamWarnings = new WarningLogger();
+    private long lastTruncationNanos = System.nanoTime() - HOUR_NANOS;
 
     /** Null until the stream has been created. */
     private @Nullable EventWriter<String> stream;
 
     /** The events currently being written to the stream. */
-    private final List<String> fetched = new ArrayList<>();
+    private final List<String> inFlight = new ArrayList<>();
 
     /**
      * Creates and starts a writer.
      *
      * @param file an optional file that also receives the events
-     * @param life how long the stream retains events, up to a total of 1 GiB
+     * @param retention how long the stream retains events, up to a total of 1 GiB
      */
-    public AuditWriter(AuditLog log, HeadraceClient client, Optional<Path> file, Duration life) {
+    public AuditWriter(AuditLog log, HeadraceClient client, Optional<Path> file, Duration retention) {
         this.log = log;
         this.client = client;
         this.file = file;
-        this.life = life;
-        var unusedFile = fileThread.scheduleWithFixedDelay(this::take, 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
-        var unusedStream = streamThread.scheduleWithFixedDelay(this::write, 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+        this.retention = retention;
+        var unusedFile =
+                fileThread.scheduleWithFixedDelay(this::drainLog, 0, FLUSH_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        var unusedStream =
+                streamThread.scheduleWithFixedDelay(this::write, 0, FLUSH_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    private static ScheduledExecutorService thread(String name) {
+    private static ScheduledExecutorService newExecutor(String name) {
         return Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread made = new Thread(task, name);
-            made.setDaemon(true);
-            return made;
+            Thread thread = new Thread(task, name);
+            thread.setDaemon(true);
+            return thread;
         });
     }
 
     /** Drains the audit log, writes the events to the file, and queues them for the stream. */
-    private void take() {
-        if (System.nanoTime() - minuteBegan > MINUTE_NANOS) {
-            endMinute();
+    private void drainLog() {
+        if (System.nanoTime() - windowStartNanos > MINUTE_NANOS) {
+            rollWindow();
         }
-        List<String> lines = log.fetch();
+        List<String> lines = log.drain();
         if (lines.isEmpty()) {
             return;
         }
         for (String line : lines) {
-            if (!forStream.offer(line)) {
+            if (!streamQueue.offer(line)) {
                 log.countDropped();
             }
         }
         file.ifPresent(path -> writeToFile(path, lines));
-        log.written(lines);
+        log.release(lines);
     }
 
-    private void endMinute() {
-        minuteBegan = System.nanoTime();
-        log.endMinute();
-        sayWhatWasDropped();
+    private void rollWindow() {
+        windowStartNanos = System.nanoTime();
+        log.rollWindow();
+        logDroppedEvents();
     }
 
     private void write() {
         long now = System.nanoTime();
-        fetched.addAll(forStream.fetch());
+        inFlight.addAll(streamQueue.drain());
         try {
-            if (!fetched.isEmpty()) {
+            if (!inFlight.isEmpty()) {
                 writeToStream();
-                forStream.written(fetched);
-                fetched.clear();
+                streamQueue.release(inFlight);
+                inFlight.clear();
             }
-            if (stream != null && now - shortened > HOUR_NANOS) {
-                shortened = now;
-                shorten();
+            if (stream != null && now - lastTruncationNanos > HOUR_NANOS) {
+                lastTruncationNanos = now;
+                truncateExpired();
             }
-            ofStream.end();
+            streamWarnings.reset();
         } catch (RuntimeException e) {
             // Also reached when shutdown interrupts a write.
             stream = null;
-            ofStream.say("Failed to write audit events to stream " + STREAM + ", will retry: " + e.getMessage());
+            streamWarnings.warn("Failed to write audit events to stream " + STREAM + ", will retry: " + e.getMessage());
         }
     }
 
     private void writeToStream() {
-        EventWriter<String> present = stream;
-        if (present == null) {
+        EventWriter<String> writer = stream;
+        if (writer == null) {
             StreamConfiguration configuration =
-                    StreamConfiguration.fixed(1).withRetention(new RetentionPolicy.BySize(MOST_BYTES));
+                    StreamConfiguration.fixed(1).withRetention(new RetentionPolicy.BySize(MAX_STREAM_BYTES));
             var unused =
                     client.administration().createStream(STREAM, configuration).blockingGet();
-            present = client.writer(STREAM, Serializers.utf8());
-            stream = present;
+            writer = client.writer(STREAM, Serializers.utf8());
+            stream = writer;
         }
-        present.writeAll(Flowable.fromIterable(List.copyOf(fetched))).blockingAwait();
+        writer.writeAll(Flowable.fromIterable(List.copyOf(inFlight))).blockingAwait();
     }
 
     /** Truncates expired events. A retention policy can limit size or age, but not both. */
-    private void shorten() {
+    private void truncateExpired() {
         client.reader(STREAM, Serializers.utf8())
-                .from(ReadFrom.time(Instant.now().minus(life)))
+                .from(ReadFrom.time(Instant.now().minus(retention)))
                 .start()
                 .flatMapCompletable(client.administration()::truncate)
                 .blockingAwait();
@@ -164,37 +166,37 @@ public final class AuditWriter implements AutoCloseable {
                 SecretFiles.replace(path, new byte[0]);
             }
             Files.write(path, lines, StandardOpenOption.APPEND);
-            ofFile.end();
+            fileWarnings.reset();
         } catch (IOException e) {
-            ofFile.say("Failed to write audit events to " + path + "; the file is incomplete: " + e);
+            fileWarnings.warn("Failed to write audit events to " + path + "; the file is incomplete: " + e);
         }
     }
 
-    private void sayWhatWasDropped() {
+    private void logDroppedEvents() {
         long dropped = log.dropped();
-        if (dropped > droppedBefore) {
-            LOG.warn("Dropped {} audit events because the queue was full", dropped - droppedBefore);
-            droppedBefore = dropped;
+        if (dropped > reportedDrops) {
+            LOG.warn("Dropped {} audit events because the queue was full", dropped - reportedDrops);
+            reportedDrops = dropped;
         }
     }
 
     /** Flushes pending events and repeat counts, with a short timeout, and stops the writer. */
     @Override
     public void close() {
-        close(END_SECONDS);
+        close(CLOSE_TIMEOUT_SECONDS);
     }
 
     /** Like {@link #close()}, with a timeout that applies separately to the file and the stream. */
     void close(long seconds) {
-        end(fileThread, seconds, () -> {
-            endMinute();
-            take();
+        shutDown(fileThread, seconds, () -> {
+            rollWindow();
+            drainLog();
         });
-        end(streamThread, seconds, this::write);
+        shutDown(streamThread, seconds, this::write);
     }
 
-    private static void end(ScheduledExecutorService thread, long seconds, Runnable last) {
-        thread.execute(last);
+    private static void shutDown(ScheduledExecutorService thread, long seconds, Runnable finalTask) {
+        thread.execute(finalTask);
         thread.shutdown();
         try {
             if (!thread.awaitTermination(seconds, TimeUnit.SECONDS)) {
@@ -207,18 +209,18 @@ public final class AuditWriter implements AutoCloseable {
     }
 
     /** Logs a warning only once while the same problem persists. */
-    private static final class Complaint {
-        private String said = "";
+    private static final class WarningLogger {
+        private String lastMessage = "";
 
-        void say(String what) {
-            if (!what.equals(said)) {
-                said = what;
-                LOG.warn("{}", what);
+        void warn(String message) {
+            if (!message.equals(lastMessage)) {
+                lastMessage = message;
+                LOG.warn("{}", message);
             }
         }
 
-        void end() {
-            said = "";
+        void reset() {
+            lastMessage = "";
         }
     }
 }

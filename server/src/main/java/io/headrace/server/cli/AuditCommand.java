@@ -8,10 +8,10 @@ import io.headrace.client.ReadFrom;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.server.audit.AuditWriter;
+import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.ServerOptions;
-import io.headrace.server.cli.session.Session;
 import io.headrace.server.cli.text.CommandException;
-import io.headrace.server.cli.text.Output;
+import io.headrace.server.cli.text.OutputFormat;
 import io.headrace.server.cli.text.Units;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
@@ -39,7 +39,7 @@ final class AuditCommand {
                     String since,
             @Option(names = "--follow", description = "Keeps printing new audit events until Ctrl-C.") boolean follow)
             throws InterruptedException {
-        Instant begin = instant(since);
+        Instant begin = parseSince(since);
         connection.run(session -> {
             EventReader<String> reader = session.client().reader(AuditWriter.STREAM, Serializers.utf8());
             try {
@@ -49,7 +49,7 @@ final class AuditCommand {
                         .events()
                         .map(Event::value)
                         // Seeking by time is approximate and may return earlier events.
-                        .filter(line -> !time(line).isBefore(begin))
+                        .filter(line -> !timestampOf(line).isBefore(begin))
                         .blockingForEach(line -> print(session, line));
             } catch (NotFoundException e) {
                 throw CommandException.failed(
@@ -58,25 +58,27 @@ final class AuditCommand {
         });
     }
 
-    private static Instant instant(String text) {
+    private static Instant parseSince(String text) {
         try {
             return Instant.parse(text);
         } catch (DateTimeParseException e) {
-            return Instant.now().minus(Units.duration(text));
+            return Instant.now().minus(Units.parseDuration(text));
         }
     }
 
-    private static Instant time(String line) {
+    private static Instant timestampOf(String line) {
         return Instant.parse(new JsonObject(line).getString("time"));
     }
 
-    private static void print(Session session, String line) {
-        session.console().out().println(session.printer().output() == Output.JSON ? line : text(new JsonObject(line)));
+    private static void print(CommandSession session, String line) {
+        session.console()
+                .out()
+                .println(session.printer().output() == OutputFormat.JSON ? line : format(new JsonObject(line)));
         session.console().checkOpen();
     }
 
-    private static String text(JsonObject event) {
-        String what =
+    private static String format(JsonObject event) {
+        String description =
                 switch (event.getString("event")) {
                     case "login" -> "logged in";
                     case "login-refused" -> "login failed: " + event.getString("reason");
@@ -93,6 +95,6 @@ final class AuditCommand {
                 event.getString("time"),
                 event.getString("principal", "-"),
                 event.getString("address", "-"),
-                what + (repeated == 0 ? "" : " (" + repeated + " more times within a minute)"));
+                description + (repeated == 0 ? "" : " (" + repeated + " more times within a minute)"));
     }
 }

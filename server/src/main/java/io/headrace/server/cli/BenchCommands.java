@@ -9,12 +9,12 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
+import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.ServerOptions;
-import io.headrace.server.cli.session.Session;
 import io.headrace.server.cli.text.CommandException;
-import io.headrace.server.cli.text.Output;
-import io.headrace.server.cli.text.Progress;
-import io.headrace.server.settings.Variables;
+import io.headrace.server.cli.text.OutputFormat;
+import io.headrace.server.cli.text.ProgressBar;
+import io.headrace.server.settings.EnvVariables;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.disposables.Disposable;
@@ -33,11 +33,11 @@ import picocli.CommandLine.Option;
         addMethodSubcommands = false)
 final class BenchCommands {
     private static final int END_TO_END_RATE = 1_000;
-    private static final long NAP_MILLIS = 20;
-    private static final long LOST_SECONDS = 60;
+    private static final long POLL_MILLIS = 20;
+    private static final long READ_TIMEOUT_SECONDS = 60;
 
     /** Timeout for deleting the temporary stream after Ctrl-C. */
-    private static final long LAST_SECONDS = 5;
+    private static final long CLEANUP_TIMEOUT_SECONDS = 5;
 
     private BenchCommands() {}
 
@@ -48,12 +48,12 @@ final class BenchCommands {
 
     @Command(name = "write", description = "Measures write throughput and the latency until each event is durable.")
     static void write(@Mixin ServerOptions connection, @Mixin BenchOptions options) throws InterruptedException {
-        connection.run(session -> onStream(session, options, stream -> {
-            Meter meter = meter(session, options.duration());
+        connection.run(session -> withStream(session, options, stream -> {
+            BenchMeter meter = createMeter(session, options.duration());
             EventWriter<byte[]> writer = session.client().writer(stream, Serializers.bytes());
-            new BenchLoad(writer, options).run(options.rate(0), options.duration(), meter::count, meter);
-            meter.end();
-            BenchResult.print(session.printer(), session.console(), "write", stream, meter);
+            new BenchLoadGenerator(writer, options).run(options.rate(0), options.duration(), meter::count, meter);
+            meter.stop();
+            BenchResultPrinter.print(session.printer(), session.console(), "write", stream, meter);
         }));
     }
 
@@ -71,23 +71,23 @@ final class BenchCommands {
                             description = "Number of events to write to the temporary stream. Default: 200000.")
                     int events)
             throws InterruptedException {
-        connection.run(session -> onStream(session, options, stream -> {
+        connection.run(session -> withStream(session, options, stream -> {
             if (options.stream == null) {
                 fill(session, options, stream, events);
             }
             EventReader<byte[]> reader = session.client().reader(stream, Serializers.bytes());
             StreamCut end = reader.from(ReadFrom.latest()).start().blockingGet();
-            Meter meter = meter(session, Duration.ZERO);
+            BenchMeter meter = createMeter(session, Duration.ZERO);
             reader.until(end).events().blockingForEach(event -> {
                 meter.count(event.value().length);
                 meter.tick();
             });
-            meter.end();
-            BenchResult.print(session.printer(), session.console(), "read", stream, meter);
+            meter.stop();
+            BenchResultPrinter.print(session.printer(), session.console(), "read", stream, meter);
         }));
     }
 
-    private static void fill(Session session, BenchOptions options, StreamName stream, int events) {
+    private static void fill(CommandSession session, BenchOptions options, StreamName stream, int events) {
         byte[] payload = options.payload();
         session.client()
                 .writer(stream, Serializers.bytes())
@@ -99,10 +99,10 @@ final class BenchCommands {
             name = "end-to-end",
             description = "Writes events at a fixed rate and measures the latency until a reader receives them.")
     static void endToEnd(@Mixin ServerOptions connection, @Mixin BenchOptions options) throws InterruptedException {
-        connection.run(session -> onStream(session, options, stream -> {
+        connection.run(session -> withStream(session, options, stream -> {
             EventReader<byte[]> all = session.client().reader(stream, Serializers.bytes());
             StreamCut now = all.from(ReadFrom.latest()).start().blockingGet();
-            Meter meter = meter(session, options.duration());
+            BenchMeter meter = createMeter(session, options.duration());
             Disposable reading = all.from(ReadFrom.cut(now))
                     .events()
                     .map(Event::value)
@@ -111,42 +111,43 @@ final class BenchCommands {
                                     event.length, ByteBuffer.wrap(event).getLong()),
                             cause -> session.console().note("read failed: " + cause.getMessage()));
             EventWriter<byte[]> writer = session.client().writer(stream, Serializers.bytes());
-            long written = new BenchLoad(writer, options)
+            long written = new BenchLoadGenerator(writer, options)
                     .run(options.rate(END_TO_END_RATE), options.duration(), (size, since) -> {}, meter);
             awaitRead(meter, written);
             reading.dispose();
-            meter.end();
-            BenchResult.print(session.printer(), session.console(), "end-to-end", stream, meter);
+            meter.stop();
+            BenchResultPrinter.print(session.printer(), session.console(), "end-to-end", stream, meter);
         }));
     }
 
-    private static void awaitRead(Meter meter, long written) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LOST_SECONDS);
+    private static void awaitRead(BenchMeter meter, long written) throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(READ_TIMEOUT_SECONDS);
         while (meter.events() < written) {
             if (System.nanoTime() > deadline) {
                 throw CommandException.failed("only " + meter.events() + " of " + written
                         + " events were read within a minute; check whether the stream is being truncated");
             }
-            TimeUnit.MILLISECONDS.sleep(NAP_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             meter.tick();
         }
     }
 
-    private static Meter meter(Session session, Duration time) {
-        boolean looks = session.printer().output() == Output.TABLE
-                && session.console().environment().containsKey(Variables.PROGRESS);
-        return new Meter(new Progress(session.console(), time.toSeconds(), looks));
+    private static BenchMeter createMeter(CommandSession session, Duration time) {
+        boolean showProgress = session.printer().output() == OutputFormat.TABLE
+                && session.console().environment().containsKey(EnvVariables.PROGRESS);
+        return new BenchMeter(new ProgressBar(session.console(), time.toSeconds(), showProgress));
     }
 
     /** Runs a benchmark on the stream given by {@code --stream}, or on a temporary stream. */
-    private static void onStream(Session session, BenchOptions options, Measurement measurement)
+    private static void withStream(CommandSession session, BenchOptions options, Measurement measurement)
             throws InterruptedException {
         if (options.stream != null) {
             measurement.run(options.stream);
             return;
         }
         StreamName stream = new StreamName("bench", "bench-" + Long.toString(System.nanoTime(), Character.MAX_RADIX));
-        boolean madeScope = session.administration().createScope(stream.scope()).blockingGet();
+        boolean createdScope =
+                session.administration().createScope(stream.scope()).blockingGet();
         session.administration()
                 .createStream(stream, StreamConfiguration.fixed(options.segments))
                 .ignoreElement()
@@ -156,7 +157,7 @@ final class BenchCommands {
                 .sealStream(stream)
                 .andThen(session.administration().deleteStream(stream).ignoreElement())
                 .andThen(
-                        madeScope
+                        createdScope
                                 ? session.administration()
                                         .deleteScope(stream.scope())
                                         .ignoreElement()
@@ -164,7 +165,7 @@ final class BenchCommands {
                 .onErrorComplete()
                 .cache();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
-            var unused = deletion.blockingAwait(LAST_SECONDS, TimeUnit.SECONDS);
+            var unused = deletion.blockingAwait(CLEANUP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }));
         try {
             measurement.run(stream);

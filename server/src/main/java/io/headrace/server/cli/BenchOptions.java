@@ -56,8 +56,8 @@ final class BenchOptions {
         return (int) bytes;
     }
 
-    int rate(int byDefault) {
-        int chosen = rate == null ? byDefault : rate;
+    int rate(int defaultRate) {
+        int chosen = rate == null ? defaultRate : rate;
         if (chosen < 0) {
             throw CommandException.badUsage("--rate must not be negative, got " + chosen);
         }

@@ -34,39 +34,39 @@ public final class ClientCommands {
      * A command and its declaring class. The name is duplicated here because reading it from the annotations of every
      * class takes longer than running most commands.
      *
-     * @param isNoun true if the methods of the class are subcommands, false if one of them is the command itself
+     * @param isGroup true if the methods of the class are subcommands, false if one of them is the command itself
      */
-    private record Place(String name, Class<?> in, boolean isNoun) {
-        static Place noun(String name, Class<?> in) {
-            return new Place(name, in, true);
+    private record Registration(String name, Class<?> declaringClass, boolean isGroup) {
+        static Registration group(String name, Class<?> declaringClass) {
+            return new Registration(name, declaringClass, true);
         }
 
-        static Place verb(String name, Class<?> in) {
-            return new Place(name, in, false);
+        static Registration single(String name, Class<?> declaringClass) {
+            return new Registration(name, declaringClass, false);
         }
     }
 
-    private static final List<Place> ALL = List.of(
-            Place.verb("write", WriteCommand.class),
-            Place.verb("read", ReadCommands.class),
-            Place.verb("tail", ReadCommands.class),
-            Place.verb("tier", TierCommand.class),
-            Place.verb("verify", VerifyCommand.class),
-            Place.verb("audit", AuditCommand.class),
-            Place.verb(CompletionCommand.NAME, CompletionCommand.class),
-            Place.noun("scope", ScopeCommands.class),
-            Place.noun("stream", StreamCommands.class),
-            Place.noun("transaction", TransactionCommands.class),
-            Place.noun("reader-group", GroupCommands.class),
-            Place.noun("kvt", TableCommands.class),
-            Place.noun("mirror", MirrorCommands.class),
-            Place.noun("damage", DamageCommands.class),
-            Place.noun("bench", BenchCommands.class),
-            Place.noun("context", ContextCommands.class),
-            Place.noun("user", UserCommands.class));
+    private static final List<Registration> ALL = List.of(
+            Registration.single("write", WriteCommand.class),
+            Registration.single("read", ReadCommands.class),
+            Registration.single("tail", ReadCommands.class),
+            Registration.single("tier", TierCommand.class),
+            Registration.single("verify", VerifyCommand.class),
+            Registration.single("audit", AuditCommand.class),
+            Registration.single(CompletionCommand.NAME, CompletionCommand.class),
+            Registration.group("scope", ScopeCommands.class),
+            Registration.group("stream", StreamCommands.class),
+            Registration.group("transaction", TransactionCommands.class),
+            Registration.group("reader-group", GroupCommands.class),
+            Registration.group("kvt", TableCommands.class),
+            Registration.group("mirror", MirrorCommands.class),
+            Registration.group("damage", DamageCommands.class),
+            Registration.group("bench", BenchCommands.class),
+            Registration.group("context", ContextCommands.class),
+            Registration.group("user", UserCommands.class));
 
     /** The JVM substitutes this for undecodable characters in arguments, which would make distinct keys equal. */
-    private static final char UNREADABLE = '\ufffd';
+    private static final char REPLACEMENT_CHARACTER = '\ufffd';
 
     private ClientCommands() {}
 
@@ -75,16 +75,16 @@ public final class ClientCommands {
      * subcommands.
      *
      * @param root the root command, whose user object must be the {@link Console}
-     * @param asked the first command-line argument
+     * @param requested the first command-line argument
      */
-    public static void addTo(CommandSpec root, String asked) {
-        for (Place place : ALL) {
-            if (isWhole(place.name(), asked)) {
-                root.addSubcommand(place.name(), describe(place, ""));
+    public static void addTo(CommandSpec root, String requested) {
+        for (Registration registration : ALL) {
+            if (needsFullSpec(registration.name(), requested)) {
+                root.addSubcommand(registration.name(), buildSpec(registration, ""));
             } else {
                 CommandSpec nameOnly = CommandSpec.create();
-                nameOnly.usageMessage().description(annotation(place).description());
-                root.addSubcommand(place.name(), nameOnly);
+                nameOnly.usageMessage().description(annotation(registration).description());
+                root.addSubcommand(registration.name(), nameOnly);
             }
         }
     }
@@ -99,41 +99,43 @@ public final class ClientCommands {
         if (arguments.length == 0 || arguments[0].equals(CompletionCommand.NAME)) {
             return false;
         }
-        Optional<Place> asked =
-                ALL.stream().filter(place -> place.name().equals(arguments[0])).findAny();
-        asked.ifPresent(
-                place -> root.addSubcommand(place.name(), describe(place, arguments.length == 1 ? "" : arguments[1])));
-        return asked.isPresent();
+        Optional<Registration> requested = ALL.stream()
+                .filter(registration -> registration.name().equals(arguments[0]))
+                .findAny();
+        requested.ifPresent(registration -> root.addSubcommand(
+                registration.name(), buildSpec(registration, arguments.length == 1 ? "" : arguments[1])));
+        return requested.isPresent();
     }
 
     /**
      * Builds the spec of a command, including its options.
      *
-     * @param below the only subcommand to include; if the name is unknown, all subcommands are included
+     * @param subcommand the only subcommand to include; if the name is unknown, all subcommands are included
      */
-    private static CommandSpec describe(Place place, String below) {
-        if (!place.isNoun()) {
-            return CommandSpec.forAnnotatedObject(method(place));
+    private static CommandSpec buildSpec(Registration registration, String subcommand) {
+        if (!registration.isGroup()) {
+            return CommandSpec.forAnnotatedObject(method(registration));
         }
-        CommandSpec noun = CommandSpec.forAnnotatedObject(place.in());
-        List<Method> methods = CommandLine.getCommandMethods(place.in(), null);
-        List<Method> asked =
-                methods.stream().filter(method -> name(method).equals(below)).toList();
-        for (Method method : asked.isEmpty() ? methods : asked) {
-            noun.addSubcommand(name(method), CommandSpec.forAnnotatedObject(method));
+        CommandSpec group = CommandSpec.forAnnotatedObject(registration.declaringClass());
+        List<Method> methods = CommandLine.getCommandMethods(registration.declaringClass(), null);
+        List<Method> requested = methods.stream()
+                .filter(method -> name(method).equals(subcommand))
+                .toList();
+        for (Method method : requested.isEmpty() ? methods : requested) {
+            group.addSubcommand(name(method), CommandSpec.forAnnotatedObject(method));
         }
-        return noun;
+        return group;
     }
 
-    private static Command annotation(Place place) {
-        return place.isNoun()
-                ? place.in().getAnnotation(Command.class)
-                : method(place).getAnnotation(Command.class);
+    private static Command annotation(Registration registration) {
+        return registration.isGroup()
+                ? registration.declaringClass().getAnnotation(Command.class)
+                : method(registration).getAnnotation(Command.class);
     }
 
-    private static Method method(Place place) {
-        return CommandLine.getCommandMethods(place.in(), null).stream()
-                .filter(method -> name(method).equals(place.name()))
+    private static Method method(Registration registration) {
+        return CommandLine.getCommandMethods(registration.declaringClass(), null).stream()
+                .filter(method -> name(method).equals(registration.name()))
                 .findAny()
                 .orElseThrow();
     }
@@ -143,8 +145,8 @@ public final class ClientCommands {
     }
 
     /** Returns whether a command's spec must include its options. See {@link #addTo}. */
-    public static boolean isWhole(String command, String asked) {
-        return asked.equals(command) || asked.equals(CompletionCommand.NAME);
+    public static boolean needsFullSpec(String command, String requested) {
+        return requested.equals(command) || requested.equals(CompletionCommand.NAME);
     }
 
     /** Registers converters for the parameter types of all commands. */
@@ -158,12 +160,12 @@ public final class ClientCommands {
                 .registerConverter(GroupName.class, converter(GroupName::of))
                 .registerConverter(TableVersion.class, converter(TableVersion::parse))
                 .registerConverter(Endpoint.class, converter(text -> Endpoint.parse(CommandLogin.withoutScheme(text))))
-                .registerConverter(Duration.class, converter(Units::duration))
-                .registerConverter(UUID.class, converter(ClientCommands::transaction))
-                .registerConverter(Pattern.class, converter(ClientCommands::regex));
+                .registerConverter(Duration.class, converter(Units::parseDuration))
+                .registerConverter(UUID.class, converter(ClientCommands::parseTransactionId))
+                .registerConverter(Pattern.class, converter(ClientCommands::parseRegex));
     }
 
-    private static UUID transaction(String text) {
+    private static UUID parseTransactionId(String text) {
         try {
             return UUID.fromString(text);
         } catch (IllegalArgumentException e) {
@@ -172,7 +174,7 @@ public final class ClientCommands {
         }
     }
 
-    private static Pattern regex(String text) {
+    private static Pattern parseRegex(String text) {
         try {
             return Pattern.compile(text);
         } catch (PatternSyntaxException e) {
@@ -202,7 +204,7 @@ public final class ClientCommands {
 
     /** Returns whether a client command with the given name exists. */
     public static boolean has(String name) {
-        return ALL.stream().anyMatch(place -> place.name().equals(name));
+        return ALL.stream().anyMatch(registration -> registration.name().equals(name));
     }
 
     /**
@@ -212,7 +214,7 @@ public final class ClientCommands {
      * @throws CommandException if the command fails
      */
     public static int execute(ParseResult parsed) {
-        if (parsed.originalArgs().stream().anyMatch(argument -> argument.indexOf(UNREADABLE) >= 0)) {
+        if (parsed.originalArgs().stream().anyMatch(argument -> argument.indexOf(REPLACEMENT_CHARACTER) >= 0)) {
             throw CommandException.badUsage(
                     "the arguments contain characters that the current locale cannot decode; set LC_ALL to a"
                             + " UTF-8 locale such as C.UTF-8");

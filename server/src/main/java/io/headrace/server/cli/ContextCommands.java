@@ -2,7 +2,7 @@
 package io.headrace.server.cli;
 
 import io.headrace.server.cli.session.CommonOptions;
-import io.headrace.server.cli.session.Contexts;
+import io.headrace.server.cli.session.ContextStore;
 import io.headrace.server.cli.session.Identity;
 import io.headrace.server.cli.session.ServerContext;
 import io.headrace.server.cli.text.CommandException;
@@ -68,15 +68,15 @@ final class ContextCommands {
         if (!NAME.matcher(name).matches()) {
             throw CommandException.badUsage("invalid context name \"" + name + "\"; use only letters, digits, - and _");
         }
-        Contexts contexts = Contexts.of(common.console());
+        ContextStore contexts = ContextStore.of(common.console());
         contexts.put(new ServerContext(
                 name,
                 controllers,
                 http == null ? "" : http,
-                new Identity(user, path(passwordFile), path(certificate), path(trust))));
+                new Identity(user, absolutePath(passwordFile), absolutePath(certificate), absolutePath(trust))));
         String current = contexts.current().orElse("");
         common.printer()
-                .done(
+                .printResult(
                         row(contexts.get(name), current),
                         current.equals(name)
                                 ? "saved " + name + " (" + controllers + ") as the current context"
@@ -85,42 +85,43 @@ final class ContextCommands {
     }
 
     /** Makes a path absolute, because later commands may run in another directory. */
-    private static String path(String file) {
+    private static String absolutePath(String file) {
         return file.isEmpty() ? "" : Path.of(file).toAbsolutePath().toString();
     }
 
     @Command(name = "use", description = "Sets the current context.")
     static void use(@Mixin CommonOptions common, @Parameters(paramLabel = "NAME") String name) {
-        Contexts contexts = Contexts.of(common.console());
+        ContextStore contexts = ContextStore.of(common.console());
         contexts.use(name);
         ServerContext context = contexts.get(name);
-        common.printer().done(row(context, name), "switched to context " + name + " (" + context.controllers() + ")");
+        common.printer()
+                .printResult(row(context, name), "switched to context " + name + " (" + context.controllers() + ")");
     }
 
     @Command(name = "list", description = "Lists all contexts.")
     static void list(@Mixin CommonOptions common) {
-        Contexts contexts = Contexts.of(common.console());
+        ContextStore contexts = ContextStore.of(common.console());
         Optional<String> current = contexts.current();
         common.printer()
                 .list(
                         contexts.all().values().stream()
                                 .map(context -> row(context, current.orElse("")))
                                 .toList(),
-                        "no contexts defined, so commands connect to " + ServerContext.HERE.controllers()
+                        "no contexts defined, so commands connect to " + ServerContext.LOCAL.controllers()
                                 + "; add one with: headrace context add NAME --controller HOST:PORT");
     }
 
     @Command(name = "remove", description = "Removes a context.")
     static void remove(@Mixin CommonOptions common, @Parameters(paramLabel = "NAME") String name) {
-        Contexts.of(common.console()).remove(name);
-        common.printer().done(new OutputRow().with("removed", name), "removed context " + name);
+        ContextStore.of(common.console()).remove(name);
+        common.printer().printResult(new OutputRow().with("removed", name), "removed context " + name);
     }
 
     private static OutputRow row(ServerContext context, String current) {
-        boolean used = context.name().equals(current);
+        boolean isCurrent = context.name().equals(current);
         return new OutputRow()
                 .with("name", context.name())
-                .with("current", used, used ? "*" : "")
+                .with("current", isCurrent, isCurrent ? "*" : "")
                 .with("controller", context.controllers())
                 .with("http", context.httpUri().getAuthority());
     }

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
-import io.headrace.server.cli.session.HttpQueries;
+import io.headrace.server.cli.session.CliHttpClient;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
@@ -31,7 +31,7 @@ final class DamageCommands {
         connection
                 .printer()
                 .list(
-                        rows(known(connection.http(), failures)),
+                        rows(fetchAllRanges(connection.http(), failures)),
                         "no known damaged ranges; run headrace verify to check all data");
         failIfIncomplete(failures);
     }
@@ -59,9 +59,9 @@ final class DamageCommands {
         if (all == (name != null) || (name != null && !name.contains("/"))) {
             throw CommandException.badUsage("specify either SCOPE/STREAM, a segment, or --all");
         }
-        HttpQueries http = connection.http();
+        CliHttpClient http = connection.http();
         List<String> failures = new ArrayList<>();
-        List<JsonObject> ranges = known(http, failures).stream()
+        List<JsonObject> ranges = fetchAllRanges(http, failures).stream()
                 .filter(range -> all || (range.getString("segment") + "/").startsWith(name + "/"))
                 .filter(range -> from == null || from.equals(range.getLong("from")))
                 .toList();
@@ -87,11 +87,12 @@ final class DamageCommands {
      * Returns the damaged ranges of all partitions that respond. Adds a message to {@code failures} for every other
      * partition.
      */
-    private static List<JsonObject> known(HttpQueries http, List<String> failures) throws InterruptedException {
+    private static List<JsonObject> fetchAllRanges(CliHttpClient http, List<String> failures)
+            throws InterruptedException {
         List<JsonObject> ranges = new ArrayList<>();
         for (Object partition : http.call(ROUTES, null).getJsonArray("segments")) {
             try {
-                ranges.addAll(ranges(http, partition.toString()));
+                ranges.addAll(fetchRanges(http, partition.toString()));
             } catch (CommandException e) {
                 failures.add(partition + ": " + e.getMessage());
             }
@@ -99,7 +100,7 @@ final class DamageCommands {
         return ranges;
     }
 
-    static List<JsonObject> ranges(HttpQueries http, String partition) throws InterruptedException {
+    static List<JsonObject> fetchRanges(CliHttpClient http, String partition) throws InterruptedException {
         return http.call(ROUTES + "/" + partition + "/damage", null).getJsonArray("ranges").stream()
                 .map(JsonObject.class::cast)
                 .toList();

@@ -3,7 +3,7 @@ package io.headrace.server.cli;
 
 import io.headrace.server.cli.text.Console;
 import io.headrace.server.cli.text.EventInput;
-import io.headrace.server.cli.text.RoutingKeys;
+import io.headrace.server.cli.text.RoutingKeyOptions;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,12 +13,12 @@ import picocli.CommandLine.Option;
 /** Options that control how input is split into events and how routing keys are extracted. */
 final class EventOptions {
     /** Shared help text about line handling. */
-    static final String LINES =
+    static final String LINES_HELP =
             "Line terminators (\\n or \\r\\n) and a byte order mark at the start of a file are removed."
                     + " A blank line becomes an empty event, or is skipped if a routing key option is set.";
 
     @Mixin
-    RoutingKeys keys = new RoutingKeys();
+    RoutingKeyOptions keys = new RoutingKeyOptions();
 
     @Option(
             names = "--whole-files",

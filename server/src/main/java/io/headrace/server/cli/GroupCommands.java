@@ -5,10 +5,10 @@ import io.headrace.client.ConflictException;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.StreamName;
-import io.headrace.server.cli.session.Advice;
+import io.headrace.server.cli.session.CommandSubject;
+import io.headrace.server.cli.session.ErrorAdvisor;
 import io.headrace.server.cli.session.GroupName;
 import io.headrace.server.cli.session.ServerOptions;
-import io.headrace.server.cli.session.Subject;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
 import io.headrace.server.cli.text.Units;
@@ -42,9 +42,9 @@ final class GroupCommands {
             @Parameters(index = "1..*", arity = "1..*", paramLabel = "SCOPE/STREAM", description = "Streams to read.")
                     List<StreamName> streams)
             throws InterruptedException {
-        connection.run(Subject.stream(streams.get(0)), session -> {
+        connection.run(CommandSubject.stream(streams.get(0)), session -> {
             try {
-                boolean made = session.client()
+                boolean created = session.client()
                         .readerGroups(group.scope())
                         .create(
                                 group.name(),
@@ -52,9 +52,11 @@ final class GroupCommands {
                                         .withRetention(Retention.BY_CHECKPOINT))
                         .blockingGet();
                 session.printer()
-                        .done(
-                                new OutputRow().with("group", group).with("created", made),
-                                made ? "created reader group " + group : "reader group " + group + " already exists");
+                        .printResult(
+                                new OutputRow().with("group", group).with("created", created),
+                                created
+                                        ? "created reader group " + group
+                                        : "reader group " + group + " already exists");
             } catch (ConflictException e) {
                 throw CommandException.failed(e.getMessage() + "; see headrace reader-group describe " + group);
             }
@@ -64,7 +66,7 @@ final class GroupCommands {
     @Command(name = "list", description = "Lists the reader groups in a scope.")
     static void list(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE") String scope)
             throws InterruptedException {
-        connection.run(Subject.scope(scope), session -> session.printer()
+        connection.run(CommandSubject.scope(scope), session -> session.printer()
                 .list(
                         session.client()
                                 .readerGroups(scope)
@@ -83,8 +85,8 @@ final class GroupCommands {
             })
     static void describe(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE/GROUP") GroupName group)
             throws InterruptedException {
-        connection.run(
-                Subject.group(group), session -> session.printer().show(new GroupDescription(session, group).row()));
+        connection.run(CommandSubject.group(group), session -> session.printer()
+                .show(new GroupDescription(session, group).row()));
     }
 
     @Command(
@@ -102,15 +104,15 @@ final class GroupCommands {
                             paramLabel = "POSITION",
                             description = "New position: earliest, latest, time:INSTANT, cut:CUT (for one of"
                                     + " the group's streams), or current to keep the position.")
-                    String place,
+                    String position,
             @Option(
                             names = "--dry-run",
                             description =
                                     "Shows how much data would be reread or skipped, without resetting the group.")
                     boolean dryRun)
             throws InterruptedException {
-        connection.run(Subject.group(group), session -> {
-            GroupReset reset = GroupReset.plan(session.client(), group.scope(), group.name(), place)
+        connection.run(CommandSubject.group(group), session -> {
+            GroupReset reset = GroupReset.plan(session.client(), group.scope(), group.name(), position)
                     .blockingGet();
             session.printer()
                     .list(reset.changes().stream().map(GroupCommands::row).toList(), "");
@@ -122,8 +124,8 @@ final class GroupCommands {
                             "all streams of the group were deleted; delete the group with: headrace"
                                     + " reader-group delete " + group);
                 }
-                reset.carryOut().blockingAwait();
-                session.console().note("reset reader group " + group + " to " + place);
+                reset.execute().blockingAwait();
+                session.console().note("reset reader group " + group + " to " + position);
             }
         });
     }
@@ -136,7 +138,7 @@ final class GroupCommands {
             })
     static void skipDamage(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE/GROUP") GroupName group)
             throws InterruptedException {
-        connection.run(Subject.group(group), session -> {
+        connection.run(CommandSubject.group(group), session -> {
             Map<String, Long> moved = session.client()
                     .readerGroups(group.scope())
                     .group(group.name())
@@ -159,34 +161,39 @@ final class GroupCommands {
     }
 
     private static OutputRow row(GroupReset.Change change) {
-        long more = change.unreadBytesThen() - change.unreadBytes();
+        long deltaBytes = change.unreadBytesAfter() - change.unreadBytes();
         return new OutputRow()
                 .with("stream", change.stream())
                 .withBytes("unreadBytes", change.unreadBytes())
-                .withBytes("unreadBytesThen", change.unreadBytesThen())
-                .with("means", more, change.cut().isEmpty() ? "drops the deleted stream" : meaning(more));
+                .withBytes("unreadBytesThen", change.unreadBytesAfter())
+                .with(
+                        "means",
+                        deltaBytes,
+                        change.cut().isEmpty() ? "drops the deleted stream" : describeChange(deltaBytes));
     }
 
-    private static String meaning(long more) {
-        if (more == 0) {
+    private static String describeChange(long deltaBytes) {
+        if (deltaBytes == 0) {
             return "no change";
         }
-        return more > 0 ? "rereads " + Units.bytes(more) : "skips " + Units.bytes(-more);
+        return deltaBytes > 0 ? "rereads " + Units.bytes(deltaBytes) : "skips " + Units.bytes(-deltaBytes);
     }
 
     @Command(name = "delete", description = "Deletes a reader group, even if it has readers.")
     static void delete(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE/GROUP") GroupName group)
             throws InterruptedException {
-        Subject subject = Subject.group(group);
+        CommandSubject subject = CommandSubject.group(group);
         connection.run(subject, session -> {
             if (!session.client()
                     .readerGroups(group.scope())
                     .delete(group.name())
                     .blockingGet()) {
-                throw Advice.absent("reader group", session.client(), subject);
+                throw ErrorAdvisor.missingResource("reader group", session.client(), subject);
             }
             session.printer()
-                    .done(new OutputRow().with("group", group).with("deleted", true), "deleted reader group " + group);
+                    .printResult(
+                            new OutputRow().with("group", group).with("deleted", true),
+                            "deleted reader group " + group);
         });
     }
 }

@@ -7,8 +7,8 @@ import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamLag.Deleted;
 import io.headrace.client.StreamName;
+import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.GroupName;
-import io.headrace.server.cli.session.Session;
 import io.headrace.server.cli.text.OutputRow;
 import io.headrace.server.cli.text.Units;
 import java.time.Duration;
@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the state of a reader group, including its lag and the readers that block its checkpoints. */
 final class GroupDescription {
-    private static final double MILLIS = 1000;
+    private static final double MILLIS_PER_SECOND = 1000;
 
-    private final Session session;
+    private final CommandSession session;
     private final GroupName name;
     private final ReaderGroup group;
 
@@ -38,7 +38,7 @@ final class GroupDescription {
     private long events;
     private boolean exact = true;
 
-    GroupDescription(Session session, GroupName name) {
+    GroupDescription(CommandSession session, GroupName name) {
         this.session = session;
         this.name = name;
         this.group = session.client().readerGroups(name.scope()).group(name.name());
@@ -52,11 +52,11 @@ final class GroupDescription {
         List<OutputRow> missing = new ArrayList<>();
         SortedMap<String, StreamLag> lags = group.lag().blockingGet();
         lags.forEach((stream, lag) -> {
-            new UnreadEvents(session.client(), StreamName.of(stream), lag)
+            new UnreadEventCounter(session.client(), StreamName.of(stream), lag)
                     .segments()
-                    .forEach(left -> segments.add(segment(left)));
+                    .forEach(unread -> segments.add(segmentRow(unread)));
             if (lag.deleted() != Deleted.NOTHING) {
-                missing.add(missing(stream, lag.deleted()));
+                missing.add(missingRow(stream, lag.deleted()));
             }
         });
         Double seconds = secondsBehind(lags.values());
@@ -69,25 +69,25 @@ final class GroupDescription {
                 .with("readers", assignments.size())
                 .withBytes("unreadBytes", bytes)
                 .with("unreadEvents", events, (exact ? "" : "about ") + Units.count(events))
-                .forPrograms("unreadEventsAreExact", exact)
-                .with("secondsBehind", seconds, bytes == 0 ? "caught up" : text(seconds))
+                .withJsonOnly("unreadEventsAreExact", exact)
+                .with("secondsBehind", seconds, bytes == 0 ? "caught up" : formatSeconds(seconds))
                 .with("segments", segments)
                 .with("missing", missing)
-                .with("pendingCheckpoints", pending());
+                .with("pendingCheckpoints", pendingCheckpointRows());
     }
 
-    private OutputRow segment(UnreadEvents.OfSegment left) {
-        bytes += left.bytes();
-        events += left.events();
-        exact &= left.exact();
+    private OutputRow segmentRow(UnreadEventCounter.SegmentBacklog unread) {
+        bytes += unread.bytes();
+        events += unread.events();
+        exact &= unread.exact();
         return new OutputRow()
-                .with("segment", left.segment())
-                .with("reader", readers.get(left.segment()))
-                .withBytes("unreadBytes", left.bytes())
-                .with("unreadEvents", left.events(), (left.exact() ? "" : "~") + Units.count(left.events()));
+                .with("segment", unread.segment())
+                .with("reader", readers.get(unread.segment()))
+                .withBytes("unreadBytes", unread.bytes())
+                .with("unreadEvents", unread.events(), (unread.exact() ? "" : "~") + Units.count(unread.events()));
     }
 
-    private static OutputRow missing(String stream, Deleted deleted) {
+    private static OutputRow missingRow(String stream, Deleted deleted) {
         return new OutputRow()
                 .with("stream", stream)
                 .with(
@@ -109,15 +109,15 @@ final class GroupDescription {
         return lags.stream()
                 .flatMap(lag -> lag.oldest().stream())
                 .min(Comparator.naturalOrder())
-                .map(oldest -> Math.max(0, Duration.between(oldest, now).toMillis() / MILLIS))
+                .map(oldest -> Math.max(0, Duration.between(oldest, now).toMillis() / MILLIS_PER_SECOND))
                 .orElse(null);
     }
 
-    private static String text(@Nullable Double seconds) {
+    private static String formatSeconds(@Nullable Double seconds) {
         return seconds == null ? "unknown" : Units.seconds(seconds);
     }
 
-    private List<OutputRow> pending() {
+    private List<OutputRow> pendingCheckpointRows() {
         List<OutputRow> rows = new ArrayList<>();
         for (PendingCheckpoint checkpoint : group.pendingCheckpoints().blockingGet()) {
             checkpoint

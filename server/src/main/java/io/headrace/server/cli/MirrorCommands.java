@@ -4,11 +4,11 @@ package io.headrace.server.cli;
 import io.headrace.client.ConflictException;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.name.Names;
-import io.headrace.mirror.Backlog;
-import io.headrace.mirror.Ends;
-import io.headrace.mirror.InParts;
+import io.headrace.mirror.BoundedFanOut;
 import io.headrace.mirror.Mirror;
 import io.headrace.mirror.Mirror.Progress;
+import io.headrace.mirror.MirrorBacklog;
+import io.headrace.mirror.MirrorEndpoints;
 import io.headrace.server.cli.text.Console;
 import io.headrace.server.cli.text.OutputRow;
 import io.headrace.server.cli.text.Units;
@@ -29,18 +29,19 @@ import picocli.CommandLine.Option;
                 + " target.",
         addMethodSubcommands = false)
 final class MirrorCommands implements Callable<Integer> {
-    private static final long SAYS_SECONDS = 5;
+    private static final long REPORT_INTERVAL_SECONDS = 5;
 
     @Mixin
-    private final MirrorPlaces places = new MirrorPlaces();
+    private final MirrorCommandOptions options = new MirrorCommandOptions();
 
     private MirrorCommands() {}
 
     /** Mirrors continuously until stopped. If the source or target is an archive, returns after one complete copy. */
     @Override
     public Integer call() throws InterruptedException {
-        places.run(ends -> {
-            try (MirrorRun run = new MirrorRun(places.console(), ends, places.scopes, false, places.isWithArchive())) {
+        options.run(endpoints -> {
+            try (MirrorRunner run =
+                    new MirrorRunner(options.console(), endpoints, options.scopes, false, options.usesArchive())) {
                 run.start();
                 follow(run);
             }
@@ -48,26 +49,26 @@ final class MirrorCommands implements Callable<Integer> {
         return 0;
     }
 
-    private void follow(MirrorRun run) throws InterruptedException {
-        long began = System.nanoTime();
-        var unused = run.next();
-        double seconds = (System.nanoTime() - began) / 1e9;
-        String what = String.join(", ", places.scopes) + " (" + Units.bytes(run.copied()) + " copied)";
-        OutputRow facts = new OutputRow()
-                .with("scopes", String.join(",", places.scopes))
-                .with("follows", !places.isWithArchive())
+    private void follow(MirrorRunner run) throws InterruptedException {
+        long startNanos = System.nanoTime();
+        var unused = run.awaitPass();
+        double seconds = (System.nanoTime() - startNanos) / 1e9;
+        String summary = String.join(", ", options.scopes) + " (" + Units.bytes(run.copied()) + " copied)";
+        OutputRow result = new OutputRow()
+                .with("scopes", String.join(",", options.scopes))
+                .with("follows", !options.usesArchive())
                 .withBytes("copied", run.copied())
                 .with("seconds", seconds);
-        String sentence = "target is in sync for " + what;
-        places.printer().done(facts, places.isWithArchive() ? sentence : sentence + "; following the source");
-        while (!places.isWithArchive()) {
-            unused = run.next();
+        String message = "target is in sync for " + summary;
+        options.printer().printResult(result, options.usesArchive() ? message : message + "; following the source");
+        while (!options.usesArchive()) {
+            unused = run.awaitPass();
         }
     }
 
     @Command(name = "status", description = "Shows how far the target lags behind the source for each stream.")
     static void status(
-            @Mixin MirrorPlaces places,
+            @Mixin MirrorCommandOptions options,
             @Option(
                             names = "--measure",
                             paramLabel = "TIME",
@@ -75,28 +76,29 @@ final class MirrorCommands implements Callable<Integer> {
                             description = "Sampling period for the copy rate. Default: 1s.")
                     Duration measure)
             throws InterruptedException {
-        places.run(ends -> {
-            List<Backlog> missing = ends.await(() -> backlogs(ends, places.scopes));
-            if (missing.stream().anyMatch(backlog -> backlog.missing() > 0)) {
+        options.run(endpoints -> {
+            List<MirrorBacklog> missing = endpoints.await(() -> backlogs(endpoints, options.scopes));
+            if (missing.stream().anyMatch(backlog -> backlog.missingBytes() > 0)) {
                 TimeUnit.MILLISECONDS.sleep(measure.toMillis());
             }
             List<OutputRow> rows = new ArrayList<>();
-            for (Backlog backlog : missing) {
-                long arrived = ends.await(() -> backlog.arrived(ends.target()));
+            for (MirrorBacklog backlog : missing) {
+                long arrived = endpoints.await(() -> backlog.copiedBytes(endpoints.target()));
                 rows.add(row(backlog, arrived * 1000.0 / Math.max(1, measure.toMillis())));
             }
-            places.printer().list(rows, "the source has no streams in " + String.join(", ", places.scopes));
+            options.printer().list(rows, "the source has no streams in " + String.join(", ", options.scopes));
         });
     }
 
     /** Returns the backlogs of all user streams, sorted by stream name. */
-    private static Future<List<Backlog>> backlogs(Ends ends, List<String> scopes) {
-        List<Backlog> found = new ArrayList<>();
-        return InParts.each(scopes, scope -> ends.source()
+    private static Future<List<MirrorBacklog>> backlogs(MirrorEndpoints endpoints, List<String> scopes) {
+        List<MirrorBacklog> found = new ArrayList<>();
+        return BoundedFanOut.forEach(scopes, scope -> endpoints
+                        .source()
                         .streams(scope)
-                        .compose(names -> InParts.each(
-                                names.stream().filter(Names::isUserName).toList(),
-                                name -> Backlog.of(ends.source(), ends.target(), new StreamName(scope, name))
+                        .compose(names -> BoundedFanOut.forEach(
+                                names.stream().filter(Names::isUserName).toList(), name -> MirrorBacklog.of(
+                                                endpoints.source(), endpoints.target(), new StreamName(scope, name))
                                         .map(backlog -> {
                                             found.add(backlog);
                                             return null;
@@ -108,8 +110,8 @@ final class MirrorCommands implements Callable<Integer> {
                 });
     }
 
-    private static OutputRow row(Backlog backlog, double bytesPerSecond) {
-        long missing = backlog.missing();
+    private static OutputRow row(MirrorBacklog backlog, double bytesPerSecond) {
+        long missing = backlog.missingBytes();
         Double seconds = missing == 0 ? Double.valueOf(0) : bytesPerSecond > 0 ? missing / bytesPerSecond : null;
         return new OutputRow()
                 .with("stream", backlog.stream())
@@ -125,7 +127,7 @@ final class MirrorCommands implements Callable<Integer> {
                         + " cancelled until it reports that the target is released."
             })
     static void release(
-            @Mixin MirrorPlaces places,
+            @Mixin MirrorCommandOptions options,
             @Option(
                             names = "--quiet",
                             paramLabel = "TIME",
@@ -142,53 +144,55 @@ final class MirrorCommands implements Callable<Integer> {
                                     + " if the source is permanently lost or a release was interrupted.")
                     boolean sourceLost)
             throws InterruptedException {
-        places.run(ends -> {
+        options.run(endpoints -> {
             if (sourceLost) {
-                int streams = ends.await(() -> Mirror.releaseAsIs(ends.target(), places.scopes))
+                int streams = endpoints
+                        .await(() -> Mirror.releaseAsIs(endpoints.target(), options.scopes))
                         .size();
                 if (streams == 0) {
                     throw new ConflictException("the target has no streams from this mirror in "
-                            + String.join(", ", places.scopes) + "; they may already have been released");
+                            + String.join(", ", options.scopes) + "; they may already have been released");
                 }
             } else {
-                try (MirrorRun run = new MirrorRun(places.console(), ends, places.scopes, seal, true)) {
+                try (MirrorRunner run = new MirrorRunner(options.console(), endpoints, options.scopes, seal, true)) {
                     run.start();
                     if (seal) {
                         awaitSealed(run);
                     } else {
-                        awaitQuiet(places.console(), run, quiet);
+                        awaitQuiet(options.console(), run, quiet);
                     }
                     run.release();
                 }
             }
-            places.printer()
-                    .done(
+            options.printer()
+                    .printResult(
                             new OutputRow()
-                                    .with("scopes", String.join(",", places.scopes))
+                                    .with("scopes", String.join(",", options.scopes))
                                     .with("released", true),
-                            places.to + " now accepts writes to " + String.join(", ", places.scopes));
+                            options.to + " now accepts writes to " + String.join(", ", options.scopes));
         });
     }
 
     /** Seals the source and waits for the final copy. Completes one pass before sealing to minimize writer downtime. */
-    private static void awaitSealed(MirrorRun run) throws InterruptedException {
-        Progress progress = run.next();
+    private static void awaitSealed(MirrorRunner run) throws InterruptedException {
+        Progress progress = run.awaitPass();
         run.sealSource();
         while (!progress.isFinal()) {
-            progress = run.next();
+            progress = run.awaitPass();
         }
     }
 
-    private static void awaitQuiet(Console console, MirrorRun run, Duration quiet) throws InterruptedException {
-        long said = System.nanoTime();
-        Progress progress = run.next();
-        while (progress.quietFor().compareTo(quiet) < 0) {
-            if (!progress.changed().isEmpty() && System.nanoTime() - said > TimeUnit.SECONDS.toNanos(SAYS_SECONDS)) {
-                said = System.nanoTime();
+    private static void awaitQuiet(Console console, MirrorRunner run, Duration quiet) throws InterruptedException {
+        long lastReportNanos = System.nanoTime();
+        Progress progress = run.awaitPass();
+        while (progress.idleTime().compareTo(quiet) < 0) {
+            if (!progress.changed().isEmpty()
+                    && System.nanoTime() - lastReportNanos > TimeUnit.SECONDS.toNanos(REPORT_INTERVAL_SECONDS)) {
+                lastReportNanos = System.nanoTime();
                 console.note("waiting for writes to the source to stop: " + String.join(", ", progress.changed())
                         + " (_RG streams are written by reader groups)");
             }
-            progress = run.next();
+            progress = run.awaitPass();
         }
     }
 }

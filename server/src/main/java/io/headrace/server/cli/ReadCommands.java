@@ -6,12 +6,12 @@ import io.headrace.client.EventReader;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
+import io.headrace.server.cli.session.CommandSession;
+import io.headrace.server.cli.session.CommandSubject;
 import io.headrace.server.cli.session.ServerOptions;
-import io.headrace.server.cli.session.Session;
-import io.headrace.server.cli.session.Subject;
 import io.headrace.server.cli.text.EventOutput;
-import io.headrace.server.cli.text.Output;
-import io.headrace.verticles.gateway.data.format.Places;
+import io.headrace.server.cli.text.OutputFormat;
+import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
 import io.reactivex.rxjava3.core.Flowable;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 final class ReadCommands {
 
     /** Output options shared by both commands. */
-    static final class Printing {
+    static final class PrintOptions {
         @Option(names = "--limit", paramLabel = "N", description = "Maximum number of events to print.")
         long limit = Long.MAX_VALUE;
 
@@ -36,10 +36,10 @@ final class ReadCommands {
                         + " or json with --output json.")
         EventOutput.@Nullable Format format;
 
-        EventOutput to(Session session) {
-            EventOutput.Format byDefault =
-                    session.printer().output() == Output.JSON ? EventOutput.Format.JSON : EventOutput.Format.TEXT;
-            return new EventOutput(session.console(), format == null ? byDefault : format);
+        EventOutput createOutput(CommandSession session) {
+            EventOutput.Format defaultFormat =
+                    session.printer().output() == OutputFormat.JSON ? EventOutput.Format.JSON : EventOutput.Format.TEXT;
+            return new EventOutput(session.console(), format == null ? defaultFormat : format);
         }
     }
 
@@ -63,15 +63,16 @@ final class ReadCommands {
                             paramLabel = "POSITION",
                             description = "End position, in the same format as --from. Default: latest.")
                     String to,
-            @Mixin Printing printing)
+            @Mixin PrintOptions options)
             throws InterruptedException {
-        connection.run(Subject.stream(stream), session -> {
+        connection.run(CommandSubject.stream(stream), session -> {
             EventReader<byte[]> reader =
-                    session.client().reader(stream, Serializers.bytes()).from(Places.parse(stream, from));
-            StreamCut end = reader.from(Places.parse(stream, to)).start().blockingGet();
-            EventOutput output = printing.to(session);
+                    session.client().reader(stream, Serializers.bytes()).from(ReadPositionFormat.parse(stream, from));
+            StreamCut end =
+                    reader.from(ReadPositionFormat.parse(stream, to)).start().blockingGet();
+            EventOutput output = options.createOutput(session);
             try {
-                forEach(reader.until(end).events().take(printing.limit), output::print);
+                forEach(reader.until(end).events().take(options.limit), output::print);
             } finally {
                 output.flush();
             }
@@ -90,15 +91,15 @@ final class ReadCommands {
                             paramLabel = "POSITION",
                             description = "Start position, in the same format as for headrace read. Default: latest.")
                     String from,
-            @Mixin Printing printing)
+            @Mixin PrintOptions options)
             throws InterruptedException {
-        connection.run(Subject.stream(stream), session -> {
-            EventOutput output = printing.to(session);
+        connection.run(CommandSubject.stream(stream), session -> {
+            EventOutput output = options.createOutput(session);
             Flowable<Event<byte[]>> events = session.client()
                     .reader(stream, Serializers.bytes())
-                    .from(Places.parse(stream, from))
+                    .from(ReadPositionFormat.parse(stream, from))
                     .events()
-                    .take(printing.limit);
+                    .take(options.limit);
             forEach(events, event -> {
                 output.print(event);
                 output.flush();

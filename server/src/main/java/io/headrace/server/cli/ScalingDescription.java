@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Formats the scaling status of a stream as returned by the HTTP API. */
 final class ScalingDescription {
-    private static final JsonObject NOTHING = new JsonObject();
+    private static final JsonObject EMPTY = new JsonObject();
 
     private ScalingDescription() {}
 
     static OutputRow of(JsonObject scaling) {
-        JsonObject policy = scaling.getJsonObject("policy", NOTHING);
+        JsonObject policy = scaling.getJsonObject("policy", EMPTY);
         String unit = policy.getString("unit", "events/s");
         Integer target = policy.getInteger("targetRate");
         OutputRow row = new OutputRow()
@@ -25,7 +25,7 @@ final class ScalingDescription {
                 .with("scalingNow", scaling.getBoolean("busy"), scaling.getBoolean("busy", false) ? "yes" : "no");
         List<OutputRow> segments = new ArrayList<>();
         for (JsonObject segment : objects(scaling.getJsonArray("segments"))) {
-            segments.add(segment(segment));
+            segments.add(segmentRow(segment));
         }
         List<OutputRow> decisions = new ArrayList<>();
         for (JsonObject decision : objects(scaling.getJsonArray("decisions"))) {
@@ -38,18 +38,18 @@ final class ScalingDescription {
         return row.with("segments", segments).with("decisions", decisions);
     }
 
-    private static OutputRow segment(JsonObject segment) {
-        JsonObject load = segment.getJsonObject("latest", NOTHING).getJsonObject("load", NOTHING);
-        JsonObject now = segment.getJsonObject("now", NOTHING);
+    private static OutputRow segmentRow(JsonObject segment) {
+        JsonObject load = segment.getJsonObject("latest", EMPTY).getJsonObject("load", EMPTY);
+        JsonObject now = segment.getJsonObject("now", EMPTY);
         OutputRow row = new OutputRow().with("segment", segment.getString("segment"));
         for (String window : List.of("short", "medium", "long")) {
             Double rate = load.getDouble(window);
-            row.with(window + "Rate", rate, rate(rate));
+            row.with(window + "Rate", rate, formatRate(rate));
         }
         return row.with("decision", now.getString("decision")).with("because", now.getString("because"));
     }
 
-    private static String rate(@Nullable Double rate) {
+    private static String formatRate(@Nullable Double rate) {
         return rate == null ? "-" : String.format(Locale.ROOT, "%,.1f", rate);
     }
 

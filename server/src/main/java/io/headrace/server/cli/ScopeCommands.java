@@ -2,10 +2,10 @@
 package io.headrace.server.cli;
 
 import io.headrace.client.ConflictException;
-import io.headrace.server.cli.session.Advice;
+import io.headrace.server.cli.session.CommandSession;
+import io.headrace.server.cli.session.CommandSubject;
+import io.headrace.server.cli.session.ErrorAdvisor;
 import io.headrace.server.cli.session.ServerOptions;
-import io.headrace.server.cli.session.Session;
-import io.headrace.server.cli.session.Subject;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
 import picocli.CommandLine.Command;
@@ -30,14 +30,14 @@ final class ScopeCommands {
             @Option(names = "--if-absent", description = "Does nothing if the scope already exists.") boolean ifAbsent)
             throws InterruptedException {
         connection.run(session -> {
-            boolean made = session.administration().createScope(scope).blockingGet();
-            if (!made && !ifAbsent) {
+            boolean created = session.administration().createScope(scope).blockingGet();
+            if (!created && !ifAbsent) {
                 throw CommandException.failed("scope " + scope + " already exists; use --if-absent to ignore this");
             }
             session.printer()
-                    .done(
-                            new OutputRow().with("scope", scope).with("created", made),
-                            made ? "created scope " + scope : "scope " + scope + " already exists");
+                    .printResult(
+                            new OutputRow().with("scope", scope).with("created", created),
+                            created ? "created scope " + scope : "scope " + scope + " already exists");
         });
     }
 
@@ -68,20 +68,20 @@ final class ScopeCommands {
                             description = "Also deletes all streams, reader groups and tables in the scope.")
                     boolean recursive)
             throws InterruptedException {
-        Subject subject = Subject.scope(scope);
+        CommandSubject subject = CommandSubject.scope(scope);
         connection.run(subject, session -> {
             // A recursive delete does not report whether the scope existed.
-            boolean there =
+            boolean exists =
                     !recursive || session.administration().scopeExists(scope).blockingGet();
-            if (!there || !deleted(session, scope, recursive)) {
-                throw Advice.absent("scope", session.client(), subject);
+            if (!exists || !deleteScope(session, scope, recursive)) {
+                throw ErrorAdvisor.missingResource("scope", session.client(), subject);
             }
             session.printer()
-                    .done(new OutputRow().with("scope", scope).with("deleted", true), "deleted scope " + scope);
+                    .printResult(new OutputRow().with("scope", scope).with("deleted", true), "deleted scope " + scope);
         });
     }
 
-    private static boolean deleted(Session session, String scope, boolean recursive) {
+    private static boolean deleteScope(CommandSession session, String scope, boolean recursive) {
         try {
             return recursive
                     ? session.administration().deleteScopeRecursively(scope).blockingGet()

@@ -9,14 +9,14 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamTransactions;
-import io.headrace.server.cli.session.Advice;
+import io.headrace.server.cli.session.CommandSession;
+import io.headrace.server.cli.session.CommandSubject;
+import io.headrace.server.cli.session.ErrorAdvisor;
 import io.headrace.server.cli.session.ServerOptions;
-import io.headrace.server.cli.session.Session;
-import io.headrace.server.cli.session.Subject;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
-import io.headrace.verticles.gateway.data.Scaling;
-import io.headrace.verticles.gateway.data.format.Places;
+import io.headrace.verticles.gateway.data.ManualScaler;
+import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
 import io.reactivex.rxjava3.core.Flowable;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,21 +39,22 @@ final class StreamCommands {
     static void create(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
-            @Mixin StreamSettings settings,
+            @Mixin StreamConfigOptions settings,
             @Option(names = "--if-absent", description = "Does nothing if the stream already exists.") boolean ifAbsent)
             throws InterruptedException {
-        StreamConfiguration wanted = settings.applyTo(StreamConfiguration.fixed(1));
-        connection.run(Subject.stream(stream), session -> {
-            boolean made = session.administration().createStream(stream, wanted).blockingGet();
-            if (!made && !ifAbsent) {
+        StreamConfiguration configuration = settings.applyTo(StreamConfiguration.fixed(1));
+        connection.run(CommandSubject.stream(stream), session -> {
+            boolean created =
+                    session.administration().createStream(stream, configuration).blockingGet();
+            if (!created && !ifAbsent) {
                 throw CommandException.failed("stream " + stream
                         + " already exists; use --if-absent to ignore this, or headrace stream update to"
                         + " change it");
             }
             session.printer()
-                    .done(
-                            new OutputRow().with("stream", stream).with("created", made),
-                            made ? "created stream " + stream : "stream " + stream + " already exists");
+                    .printResult(
+                            new OutputRow().with("stream", stream).with("created", created),
+                            created ? "created stream " + stream : "stream " + stream + " already exists");
         });
     }
 
@@ -68,7 +69,7 @@ final class StreamCommands {
                             description = "Includes system streams.")
                     boolean all)
             throws InterruptedException {
-        connection.run(Subject.scope(scope), session -> {
+        connection.run(CommandSubject.scope(scope), session -> {
             Flowable<StreamName> streams = tag == null
                     ? session.administration().streams(scope)
                     : session.administration().streamsWithTag(scope, tag);
@@ -92,7 +93,7 @@ final class StreamCommands {
                             description = "Sampling period for the write rate; 0s skips the measurement. Default: 1s.")
                     Duration measure)
             throws InterruptedException {
-        connection.run(Subject.stream(stream), session -> session.printer()
+        connection.run(CommandSubject.stream(stream), session -> session.printer()
                 .show(StreamDescription.of(session.client(), stream, measure)));
     }
 
@@ -100,23 +101,23 @@ final class StreamCommands {
     static void update(
             @Mixin ServerOptions connection,
             @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
-            @Mixin StreamSettings settings)
+            @Mixin StreamConfigOptions settings)
             throws InterruptedException {
         if (settings.isEmpty()) {
             throw CommandException.badUsage(
                     "specify at least one setting, such as --retention 7d; see headrace stream update" + " --help");
         }
-        connection.run(Subject.stream(stream), session -> {
+        connection.run(CommandSubject.stream(stream), session -> {
             StreamConfiguration before =
                     session.administration().configuration(stream).blockingGet();
             StreamConfiguration next = settings.applyTo(before);
             session.administration().updateStream(stream, next).blockingAwait();
             session.printer()
-                    .done(
+                    .printResult(
                             new OutputRow()
                                     .with("stream", stream)
-                                    .with("scaling", StreamSettings.text(next.scaling()))
-                                    .with("retention", StreamSettings.text(next.retention())),
+                                    .with("scaling", StreamConfigOptions.format(next.scaling()))
+                                    .with("retention", StreamConfigOptions.format(next.retention())),
                             "updated stream " + stream);
         });
     }
@@ -131,9 +132,9 @@ final class StreamCommands {
             @Option(names = "--segments", required = true, paramLabel = "N", description = "New number of segments.")
                     int segments)
             throws InterruptedException {
-        connection.run(Subject.stream(stream), session -> {
+        connection.run(CommandSubject.stream(stream), session -> {
             try {
-                Scaling.scale(session.administration(), stream, segments).blockingAwait();
+                ManualScaler.scale(session.administration(), stream, segments).blockingAwait();
             } catch (IllegalArgumentException e) {
                 throw CommandException.badUsage(
                         e.getMessage() + "; run: headrace stream update " + stream + " --min-segments " + segments);
@@ -141,7 +142,7 @@ final class StreamCommands {
                 throw CommandException.failed(e.getMessage() + "; auto-scaling may be in progress, retry shortly");
             }
             session.printer()
-                    .done(
+                    .printResult(
                             new OutputRow().with("stream", stream).with("segments", segments),
                             "scaled stream " + stream + " to " + segments + " segments");
         });
@@ -170,7 +171,7 @@ final class StreamCommands {
                                     + " position:POSITION.")
                     String before)
             throws InterruptedException {
-        connection.run(Subject.stream(stream), session -> {
+        connection.run(CommandSubject.stream(stream), session -> {
             StreamCut cut = cut(session, stream, before);
             session.administration().truncate(cut).blockingAwait();
             // Time lookups are approximate for old data, so some earlier events may remain.
@@ -180,10 +181,10 @@ final class StreamCommands {
                     .oldest()
                     .blockingGet();
             session.printer()
-                    .done(
+                    .printResult(
                             new OutputRow()
                                     .with("stream", stream)
-                                    .with("begins", Places.of(cut))
+                                    .with("begins", ReadPositionFormat.format(cut))
                                     .with("oldest", oldest),
                             "truncated stream " + stream + " at " + before + "; "
                                     + (oldest == null
@@ -204,16 +205,16 @@ final class StreamCommands {
                                     "earliest, latest, time:INSTANT, cut:CUT or position:POSITION. Default: latest.")
                     String at)
             throws InterruptedException {
-        connection.run(Subject.stream(stream), session -> {
-            String cut = Places.of(cut(session, stream, at));
-            session.printer().done(new OutputRow().with("stream", stream).with("cut", cut), cut);
+        connection.run(CommandSubject.stream(stream), session -> {
+            String cut = ReadPositionFormat.format(cut(session, stream, at));
+            session.printer().printResult(new OutputRow().with("stream", stream).with("cut", cut), cut);
         });
     }
 
-    private static StreamCut cut(Session session, StreamName stream, String place) {
+    private static StreamCut cut(CommandSession session, StreamName stream, String position) {
         return session.client()
                 .reader(stream, Serializers.bytes())
-                .from(Places.parse(stream, place))
+                .from(ReadPositionFormat.parse(stream, position))
                 .start()
                 .blockingGet();
     }
@@ -227,7 +228,7 @@ final class StreamCommands {
                             description = "Aborts prepared transactions and discards their events.")
                     boolean force)
             throws InterruptedException {
-        connection.run(Subject.stream(stream), session -> {
+        connection.run(CommandSubject.stream(stream), session -> {
             if (force) {
                 StreamTransactions transactions = session.client().transactions(stream);
                 transactions
@@ -238,7 +239,8 @@ final class StreamCommands {
             }
             session.administration().sealStream(stream).blockingAwait();
             session.printer()
-                    .done(new OutputRow().with("stream", stream).with("sealed", true), "sealed stream " + stream);
+                    .printResult(
+                            new OutputRow().with("stream", stream).with("sealed", true), "sealed stream " + stream);
         });
     }
 
@@ -251,21 +253,22 @@ final class StreamCommands {
                             description = "Seals the stream first.")
                     boolean force)
             throws InterruptedException {
-        Subject subject = Subject.stream(stream);
+        CommandSubject subject = CommandSubject.stream(stream);
         connection.run(subject, session -> {
             if (force) {
                 session.administration().sealStream(stream).blockingAwait();
             }
             try {
                 if (!session.administration().deleteStream(stream).blockingGet()) {
-                    throw Advice.absent("stream", session.client(), subject);
+                    throw ErrorAdvisor.missingResource("stream", session.client(), subject);
                 }
             } catch (ConflictException e) {
                 throw CommandException.failed(e.getMessage() + "; run headrace stream seal " + stream
                         + " first, or use: headrace stream delete --force " + stream);
             }
             session.printer()
-                    .done(new OutputRow().with("stream", stream).with("deleted", true), "deleted stream " + stream);
+                    .printResult(
+                            new OutputRow().with("stream", stream).with("deleted", true), "deleted stream " + stream);
         });
     }
 }

@@ -34,13 +34,13 @@ final class StreamDescription {
                 client.administration().currentSegments(stream).blockingGet();
         EventReader<byte[]> reader = client.reader(stream, Serializers.bytes());
         List<SegmentRange> before = reader.ranges().toList().blockingGet();
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         List<SegmentRange> now = before;
         if (!measure.isZero() && !current.isEmpty()) {
             TimeUnit.MILLISECONDS.sleep(measure.toMillis());
             now = reader.ranges().toList().blockingGet();
         }
-        double seconds = (System.nanoTime() - began) / 1e9;
+        double seconds = (System.nanoTime() - startNanos) / 1e9;
         return row(stream, settings, current, now, measure.isZero() ? null : rates(before, now, seconds));
     }
 
@@ -64,13 +64,13 @@ final class StreamDescription {
                 .collect(Collectors.toMap(StreamSegment::id, Function.identity(), (a, b) -> a, TreeMap::new));
         List<OutputRow> segments = new ArrayList<>();
         for (SegmentRange range : ranges) {
-            segments.add(segment(range, open.get(range.segmentId()), rates));
+            segments.add(segmentRow(range, open.get(range.segmentId()), rates));
         }
         OutputRow row = new OutputRow()
                 .with("stream", stream)
                 .with("state", current.isEmpty() ? "sealed" : "open")
-                .with("scaling", StreamSettings.text(settings.scaling()))
-                .with("retention", StreamSettings.text(settings.retention()))
+                .with("scaling", StreamConfigOptions.format(settings.scaling()))
+                .with("retention", StreamConfigOptions.format(settings.retention()))
                 .with(
                         "tags",
                         List.copyOf(settings.tags()),
@@ -83,21 +83,21 @@ final class StreamDescription {
                     rates.values().stream().mapToDouble(Double::doubleValue).sum();
             row.with("bytesPerSecond", Math.round(sum), Units.bytes(sum) + "/s");
         }
-        Duration patience = settings.timestampPatience();
-        if (patience.isZero()) {
-            row.forPrograms("timestampAggregationTimeout", 0);
+        Duration timeout = settings.timestampTimeout();
+        if (timeout.isZero()) {
+            row.withJsonOnly("timestampAggregationTimeout", 0);
         } else {
-            row.with("timestampAggregationTimeout", patience.toMillis(), Units.text(patience));
+            row.with("timestampAggregationTimeout", timeout.toMillis(), Units.formatDuration(timeout));
         }
         return row.with("segments", segments);
     }
 
-    private static OutputRow segment(
+    private static OutputRow segmentRow(
             SegmentRange range, @Nullable StreamSegment open, @Nullable Map<Long, Double> rates) {
         OutputRow row = new OutputRow()
                 .with("segment", SegmentName.shortName(range.segmentId()))
                 .with("state", open == null ? "sealed" : "open")
-                .with("keys", open == null ? null : keys(open))
+                .with("keys", open == null ? null : formatKeyRange(open))
                 .with("from", range.fromOffset())
                 .with("to", range.toOffset())
                 .withBytes("bytes", range.length());
@@ -108,7 +108,7 @@ final class StreamDescription {
         return row;
     }
 
-    private static String keys(StreamSegment segment) {
+    private static String formatKeyRange(StreamSegment segment) {
         return String.format(Locale.ROOT, "%.4f-%.4f", segment.low(), segment.high());
     }
 }

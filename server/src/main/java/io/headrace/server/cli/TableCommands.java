@@ -11,10 +11,10 @@ import io.headrace.client.TableKeySerializer;
 import io.headrace.client.TableName;
 import io.headrace.client.TableRange;
 import io.headrace.client.TableVersion;
-import io.headrace.server.cli.session.Advice;
+import io.headrace.server.cli.session.CommandSession;
+import io.headrace.server.cli.session.CommandSubject;
+import io.headrace.server.cli.session.ErrorAdvisor;
 import io.headrace.server.cli.session.ServerOptions;
-import io.headrace.server.cli.session.Session;
-import io.headrace.server.cli.session.Subject;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
 import io.reactivex.rxjava3.core.Single;
@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         addMethodSubcommands = false)
 final class TableCommands {
-    private static final String KEY = "Key as text. Write a raw byte as \\x80 and a backslash as \\\\.";
+    private static final String KEY_HELP = "Key as text. Write a raw byte as \\x80 and a backslash as \\\\.";
 
     private TableCommands() {}
 
@@ -61,19 +61,19 @@ final class TableCommands {
                     int secondaryBytes)
             throws InterruptedException {
         TableConfiguration settings = TableConfiguration.of(partitions, keyBytes, secondaryBytes);
-        connection.run(Subject.table(table), session -> {
+        connection.run(CommandSubject.table(table), session -> {
             if (!session.administration().createTable(table, settings).blockingGet()) {
                 throw CommandException.failed("table " + table + " already exists");
             }
             session.printer()
-                    .done(new OutputRow().with("table", table).with("created", true), "created table " + table);
+                    .printResult(new OutputRow().with("table", table).with("created", true), "created table " + table);
         });
     }
 
     @Command(name = "list", description = "Lists the tables in a scope.")
     static void list(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE") String scope)
             throws InterruptedException {
-        connection.run(Subject.scope(scope), session -> session.printer()
+        connection.run(CommandSubject.scope(scope), session -> session.printer()
                 .list(
                         session.administration()
                                 .tables(scope)
@@ -85,13 +85,13 @@ final class TableCommands {
     @Command(name = "delete", description = "Deletes a table and all its entries.")
     static void delete(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE/TABLE") TableName table)
             throws InterruptedException {
-        Subject subject = Subject.table(table);
+        CommandSubject subject = CommandSubject.table(table);
         connection.run(subject, session -> {
             if (!session.administration().deleteTable(table).blockingGet()) {
-                throw Advice.absent("table", session.client(), subject);
+                throw ErrorAdvisor.missingResource("table", session.client(), subject);
             }
             session.printer()
-                    .done(new OutputRow().with("table", table).with("deleted", true), "deleted table " + table);
+                    .printResult(new OutputRow().with("table", table).with("deleted", true), "deleted table " + table);
         });
     }
 
@@ -99,19 +99,19 @@ final class TableCommands {
     static void get(
             @Mixin ServerOptions connection,
             @Parameters(index = "0", paramLabel = "SCOPE/TABLE") TableName table,
-            @Parameters(index = "1", paramLabel = "KEY", description = KEY) String key,
+            @Parameters(index = "1", paramLabel = "KEY", description = KEY_HELP) String key,
             @Option(names = "--secondary", paramLabel = "KEY", description = "Secondary key.") @Nullable
                     String secondary)
             throws InterruptedException {
-        connection.run(Subject.table(table), session -> {
-            TableKeys keys = keys(session, table);
+        connection.run(CommandSubject.table(table), session -> {
+            TableKeyFormat keys = keys(session, table);
             TableEntry<TableKey, byte[]> entry =
-                    open(session, table).get(keys.of(key, secondary)).blockingGet();
+                    open(session, table).get(keys.parse(key, secondary)).blockingGet();
             if (entry == null) {
                 throw CommandException.failed(
                         "key " + key + " does not exist in table " + table + "; see headrace kvt scan " + table);
             }
-            session.printer().done(row(keys, entry), entry.value());
+            session.printer().printResult(row(keys, entry), entry.value());
         });
     }
 
@@ -119,7 +119,7 @@ final class TableCommands {
     static void put(
             @Mixin ServerOptions connection,
             @Parameters(index = "0", paramLabel = "SCOPE/TABLE") TableName table,
-            @Parameters(index = "1", paramLabel = "KEY", description = KEY) String key,
+            @Parameters(index = "1", paramLabel = "KEY", description = KEY_HELP) String key,
             @Parameters(index = "2", paramLabel = "VALUE") String value,
             @Option(names = "--secondary", paramLabel = "KEY", description = "Secondary key.") @Nullable
                     String secondary,
@@ -134,19 +134,21 @@ final class TableCommands {
         if (ifAbsent && ifVersion != null) {
             throw CommandException.badUsage("--if-absent and --if-version are mutually exclusive");
         }
-        connection.run(Subject.table(table), session -> {
-            TableKeys keys = keys(session, table);
+        connection.run(CommandSubject.table(table), session -> {
+            TableKeyFormat keys = keys(session, table);
             KeyValueTable<TableKey, byte[]> open = open(session, table);
-            TableKey where = keys.of(key, secondary);
+            TableKey tableKey = keys.parse(key, secondary);
             byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
             Single<TableVersion> put = ifVersion != null
-                    ? open.putIfVersion(where, bytes, ifVersion)
-                    : ifAbsent ? open.putIfAbsent(where, bytes) : open.put(where, bytes);
+                    ? open.putIfVersion(tableKey, bytes, ifVersion)
+                    : ifAbsent ? open.putIfAbsent(tableKey, bytes) : open.put(tableKey, bytes);
             try {
                 TableVersion version = put.blockingGet();
-                session.printer().done(keys.put(new OutputRow(), where).with("version", version), "version " + version);
+                session.printer()
+                        .printResult(
+                                keys.put(new OutputRow(), tableKey).with("version", version), "version " + version);
             } catch (ConflictException e) {
-                throw changed(e, table, key);
+                throw conflictError(e, table, key);
             }
         });
     }
@@ -155,7 +157,7 @@ final class TableCommands {
     static void remove(
             @Mixin ServerOptions connection,
             @Parameters(index = "0", paramLabel = "SCOPE/TABLE") TableName table,
-            @Parameters(index = "1", paramLabel = "KEY", description = KEY) String key,
+            @Parameters(index = "1", paramLabel = "KEY", description = KEY_HELP) String key,
             @Option(names = "--secondary", paramLabel = "KEY", description = "Secondary key.") @Nullable
                     String secondary,
             @Option(
@@ -165,16 +167,16 @@ final class TableCommands {
                     @Nullable
                     TableVersion ifVersion)
             throws InterruptedException {
-        connection.run(Subject.table(table), session -> {
-            TableKeys keys = keys(session, table);
-            TableKey where = keys.of(key, secondary);
+        connection.run(CommandSubject.table(table), session -> {
+            TableKeyFormat keys = keys(session, table);
+            TableKey tableKey = keys.parse(key, secondary);
             KeyValueTable<TableKey, byte[]> open = open(session, table);
             try {
-                (ifVersion == null ? open.remove(where) : open.removeIfVersion(where, ifVersion)).blockingAwait();
+                (ifVersion == null ? open.remove(tableKey) : open.removeIfVersion(tableKey, ifVersion)).blockingAwait();
             } catch (ConflictException e) {
-                throw changed(e, table, key);
+                throw conflictError(e, table, key);
             }
-            session.printer().done(keys.put(new OutputRow(), where).with("removed", true), "removed " + key);
+            session.printer().printResult(keys.put(new OutputRow(), tableKey).with("removed", true), "removed " + key);
         });
     }
 
@@ -192,9 +194,9 @@ final class TableCommands {
             @Option(names = "--limit", paramLabel = "N", description = "Maximum number of entries to list.") @Nullable
                     Long limit)
             throws InterruptedException {
-        connection.run(Subject.table(table), session -> {
-            TableKeys keys = keys(session, table);
-            TableRange range = prefix == null ? TableRange.all() : TableRange.prefix(TableKeys.bytes(prefix));
+        connection.run(CommandSubject.table(table), session -> {
+            TableKeyFormat keys = keys(session, table);
+            TableRange range = prefix == null ? TableRange.all() : TableRange.prefix(TableKeyFormat.unescape(prefix));
             session.printer()
                     .list(
                             open(session, table)
@@ -206,21 +208,21 @@ final class TableCommands {
         });
     }
 
-    private static OutputRow row(TableKeys keys, TableEntry<TableKey, byte[]> entry) {
+    private static OutputRow row(TableKeyFormat keys, TableEntry<TableKey, byte[]> entry) {
         return keys.put(new OutputRow(), entry.key())
                 .with("value", entry.value(), new String(entry.value(), StandardCharsets.UTF_8))
                 .with("version", entry.version());
     }
 
-    private static TableKeys keys(Session session, TableName table) {
-        return new TableKeys(session.administration().configuration(table).blockingGet());
+    private static TableKeyFormat keys(CommandSession session, TableName table) {
+        return new TableKeyFormat(session.administration().configuration(table).blockingGet());
     }
 
-    private static KeyValueTable<TableKey, byte[]> open(Session session, TableName table) {
+    private static KeyValueTable<TableKey, byte[]> open(CommandSession session, TableName table) {
         return session.client().table(table, TableKeySerializer.bytes(), Serializers.bytes());
     }
 
-    private static CommandException changed(ConflictException cause, TableName table, String key) {
+    private static CommandException conflictError(ConflictException cause, TableName table, String key) {
         return CommandException.failed(cause.getMessage()
                 + "; nothing was changed; check the entry with: headrace kvt get -o json " + table + " " + key);
     }

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
-import io.headrace.server.cli.session.HttpQueries;
+import io.headrace.server.cli.session.CliHttpClient;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
@@ -20,7 +20,7 @@ final class TierCommand {
             name = "tier",
             description = "Shows the long-term storage address, each node's backlog, and the cause of any delay.")
     static void tier(@Mixin ServerOptions connection) {
-        HttpQueries http = connection.http();
+        CliHttpClient http = connection.http();
         JsonObject health = http.get("/health");
         JsonArray nodes = health.getJsonObject("cluster", new JsonObject()).getJsonArray("nodes", new JsonArray());
         if (nodes.size() < 2) {
@@ -54,12 +54,12 @@ final class TierCommand {
                 .withBytes("waitingBytes", tier.getLong("waitingBytes"))
                 .withBytes("mostWaitingBytes", tier.getLong("mostWaitingBytes"))
                 .with("waitingSeconds", tier.getLong("waitingSeconds"))
-                .with("writersWait", tier.getBoolean("writersWait"), yes(tier.getBoolean("writersWait", false)))
+                .with("writersWait", tier.getBoolean("writersWait"), yesNo(tier.getBoolean("writersWait", false)))
                 .with("chunks", tier.getInteger("chunks"))
                 .with("problem", problem, problem.isEmpty() ? "none" : problem);
     }
 
-    private static String yes(boolean value) {
+    private static String yesNo(boolean value) {
         return value ? "yes" : "no";
     }
 }

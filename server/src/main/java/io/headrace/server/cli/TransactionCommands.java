@@ -6,14 +6,14 @@ import io.headrace.client.OpenTransaction;
 import io.headrace.client.StreamName;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriterOptions;
-import io.headrace.server.cli.session.Advice;
+import io.headrace.server.cli.session.CommandSession;
+import io.headrace.server.cli.session.CommandSubject;
+import io.headrace.server.cli.session.ErrorAdvisor;
 import io.headrace.server.cli.session.ServerOptions;
-import io.headrace.server.cli.session.Session;
-import io.headrace.server.cli.session.Subject;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.EventInput;
 import io.headrace.server.cli.text.OutputRow;
-import io.headrace.server.cli.text.RoutingKeys;
+import io.headrace.server.cli.text.RoutingKeyOptions;
 import io.headrace.server.cli.text.Units;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -52,14 +52,14 @@ final class TransactionCommands {
                     Duration lease)
             throws InterruptedException {
         WriterOptions options = WriterOptions.defaults().withLease(lease);
-        connection.run(Subject.stream(stream), session -> {
+        connection.run(CommandSubject.stream(stream), session -> {
             UUID id = session.client()
-                    .writer(stream, WriteCommand.events(), options)
+                    .writer(stream, WriteCommand.eventSerializer(), options)
                     .begin()
                     .blockingGet()
                     .id();
             session.printer()
-                    .done(
+                    .printResult(
                             new OutputRow()
                                     .with("stream", stream)
                                     .with("transaction", id)
@@ -72,7 +72,7 @@ final class TransactionCommands {
             name = "write",
             description = {
                 "Writes each line of the given files or standard input to an open transaction.",
-                EventOptions.LINES
+                EventOptions.LINES_HELP
             })
     static void write(
             @Mixin ServerOptions connection,
@@ -87,18 +87,18 @@ final class TransactionCommands {
                     List<Path> files,
             @Mixin EventOptions options)
             throws InterruptedException {
-        connection.run(Subject.stream(stream), session -> {
+        connection.run(CommandSubject.stream(stream), session -> {
             EventInput input = options.read(files, session.console());
             try {
                 resume(session, stream, id)
-                        .writeAll(input.flow(), RoutingKeys.Keyed::key)
+                        .writeAll(input.flow(), RoutingKeyOptions.KeyedEvent::key)
                         .blockingAwait();
             } catch (CommandException e) {
                 throw CommandException.failed(
                         e.getMessage() + "; " + Units.events(input.count()) + " already added to transaction " + id);
             }
             session.printer()
-                    .done(
+                    .printResult(
                             new OutputRow()
                                     .with("stream", stream)
                                     .with("transaction", id)
@@ -113,9 +113,9 @@ final class TransactionCommands {
             @Parameters(index = "0", paramLabel = "SCOPE/STREAM") StreamName stream,
             @Parameters(index = "1", paramLabel = "ID") UUID id)
             throws InterruptedException {
-        connection.run(Subject.stream(stream), session -> {
+        connection.run(CommandSubject.stream(stream), session -> {
             resume(session, stream, id).commit().blockingAwait();
-            session.printer().done(row(stream, id, Transaction.Status.COMMITTED), "committed transaction " + id);
+            session.printer().printResult(row(stream, id, Transaction.Status.COMMITTED), "committed transaction " + id);
         });
     }
 
@@ -137,15 +137,15 @@ final class TransactionCommands {
                     "specify either a transaction ID or --owner; list both with: headrace transaction list" + " --open "
                             + stream);
         }
-        connection.run(Subject.stream(stream), session -> {
+        connection.run(CommandSubject.stream(stream), session -> {
             if (id != null) {
                 resume(session, stream, id).abort().blockingAwait();
-                session.printer().done(row(stream, id, Transaction.Status.ABORTED), "aborted transaction " + id);
+                session.printer().printResult(row(stream, id, Transaction.Status.ABORTED), "aborted transaction " + id);
             } else if (owner != null) {
                 requireOwner(session, stream, owner);
                 session.client().transactions(stream).abortAll(owner).blockingAwait();
                 session.printer()
-                        .done(
+                        .printResult(
                                 new OutputRow().with("stream", stream).with("owner", owner),
                                 "aborted all transactions prepared by " + owner);
             }
@@ -156,7 +156,7 @@ final class TransactionCommands {
      * Fails if the owner has no prepared transactions. Otherwise an abort would appear to succeed for a mistyped name,
      * or for the name of a job whose tasks use their own owner names.
      */
-    private static void requireOwner(Session session, StreamName stream, String owner) {
+    private static void requireOwner(CommandSession session, StreamName stream, String owner) {
         boolean hasAny = session.client()
                 .transactions(stream)
                 .open()
@@ -173,9 +173,9 @@ final class TransactionCommands {
      * Fails if the stream does not exist, because the server would return an empty transaction list instead of an
      * error.
      */
-    private static void requireStream(Session session, StreamName stream) {
+    private static void requireStream(CommandSession session, StreamName stream) {
         if (!session.administration().streamExists(stream).blockingGet()) {
-            throw Advice.absent("stream", session.client(), Subject.stream(stream));
+            throw ErrorAdvisor.missingResource("stream", session.client(), CommandSubject.stream(stream));
         }
     }
 
@@ -185,9 +185,9 @@ final class TransactionCommands {
             @Parameters(index = "0", paramLabel = "SCOPE/STREAM") StreamName stream,
             @Parameters(index = "1", paramLabel = "ID") UUID id)
             throws InterruptedException {
-        connection.run(Subject.stream(stream), session -> {
+        connection.run(CommandSubject.stream(stream), session -> {
             Transaction.Status status = resume(session, stream, id).status().blockingGet();
-            session.printer().done(row(stream, id, status), status.name().toLowerCase(Locale.ROOT));
+            session.printer().printResult(row(stream, id, status), status.name().toLowerCase(Locale.ROOT));
         });
     }
 
@@ -201,7 +201,7 @@ final class TransactionCommands {
                                     + " owner and never expire.")
                     boolean open)
             throws InterruptedException {
-        connection.run(Subject.stream(stream), session -> {
+        connection.run(CommandSubject.stream(stream), session -> {
             requireStream(session, stream);
             if (open) {
                 session.printer()
@@ -216,14 +216,16 @@ final class TransactionCommands {
             }
             List<OutputRow> rows =
                     session.administration().completedTransactions(stream).blockingGet().entrySet().stream()
-                            .map(ended -> row(stream, ended.getKey(), ended.getValue()))
+                            .map(completed -> row(stream, completed.getKey(), completed.getValue()))
                             .toList();
             session.printer().list(rows, "no recently completed transactions in " + stream);
         });
     }
 
-    private static Transaction<RoutingKeys.Keyed> resume(Session session, StreamName stream, UUID id) {
-        EventWriter<RoutingKeys.Keyed> writer = session.client().writer(stream, WriteCommand.events());
+    private static Transaction<RoutingKeyOptions.KeyedEvent> resume(
+            CommandSession session, StreamName stream, UUID id) {
+        EventWriter<RoutingKeyOptions.KeyedEvent> writer =
+                session.client().writer(stream, WriteCommand.eventSerializer());
         return writer.resume(id).blockingGet();
     }
 

@@ -3,13 +3,13 @@ package io.headrace.server.cli;
 
 import io.headrace.security.AccessControl;
 import io.headrace.security.AccountFile;
-import io.headrace.security.Certificates;
+import io.headrace.security.GeneratedCertificates;
 import io.headrace.security.Level;
 import io.headrace.server.cli.session.CommonOptions;
 import io.headrace.server.cli.session.Identity;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
-import io.headrace.server.settings.FileProblem;
+import io.headrace.server.settings.IoErrorMessages;
 import io.headrace.server.settings.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ final class UserCommands {
     private UserCommands() {}
 
     /** Options that locate the accounts file. */
-    static final class File extends CommonOptions {
+    static final class AccountsOptions extends CommonOptions {
         @Option(
                 names = "--accounts",
                 paramLabel = "FILE",
@@ -39,23 +39,23 @@ final class UserCommands {
         @Nullable
         String accounts;
 
-        private interface Work {
+        private interface Action {
             void run(AccountFile file) throws IOException;
         }
 
         private Path path() {
-            String named = accounts == null
+            String configured = accounts == null
                     ? console().environment().getOrDefault(Settings.ACCOUNTS.variable(), "data/security/accounts")
                     : accounts;
-            return Path.of(named).toAbsolutePath();
+            return Path.of(configured).toAbsolutePath();
         }
 
-        private void change(Work work) {
+        private void withAccounts(Action action) {
             Path path = path();
             try {
-                work.run(new AccountFile(path));
+                action.run(new AccountFile(path));
             } catch (IOException e) {
-                throw CommandException.failed("cannot update " + path + ": " + FileProblem.of(e));
+                throw CommandException.failed("cannot update " + path + ": " + IoErrorMessages.describe(e));
             } catch (IllegalArgumentException e) {
                 throw CommandException.failed(String.valueOf(e.getMessage()));
             }
@@ -64,7 +64,7 @@ final class UserCommands {
 
     @Command(name = "add", description = "Adds a user without permissions. Prompts for the password.")
     static void add(
-            @Mixin File file,
+            @Mixin AccountsOptions file,
             @Parameters(paramLabel = "USER") String user,
             @Option(
                             names = "--password-file",
@@ -77,13 +77,13 @@ final class UserCommands {
                             description = "Creates a user for certificate authentication only. See headrace user"
                                     + " certificate.")
                     boolean noPassword) {
-        file.change(accounts -> accounts.add(
+        file.withAccounts(accounts -> accounts.add(
                 user,
                 noPassword
                         ? AccountFile.randomPassword()
-                        : Identity.password(password, "Password for " + user + ": ")));
+                        : Identity.readPassword(password, "Password for " + user + ": ")));
         file.printer()
-                .done(
+                .printResult(
                         new OutputRow().with("user", user),
                         "added user " + user + "; grant permissions with: headrace user grant " + user
                                 + " RESOURCE LEVEL");
@@ -91,7 +91,7 @@ final class UserCommands {
 
     @Command(name = "password", description = "Changes a user's password.")
     static void password(
-            @Mixin File file,
+            @Mixin AccountsOptions file,
             @Parameters(paramLabel = "USER") String user,
             @Option(
                             names = "--password-file",
@@ -99,16 +99,16 @@ final class UserCommands {
                             paramLabel = "FILE",
                             description = "File whose first line is the password.")
                     String password) {
-        file.change(accounts ->
-                accounts.changePassword(user, Identity.password(password, "New password for " + user + ": ")));
-        file.printer().done(new OutputRow().with("user", user), "changed password for " + user);
+        file.withAccounts(accounts ->
+                accounts.changePassword(user, Identity.readPassword(password, "New password for " + user + ": ")));
+        file.printer().printResult(new OutputRow().with("user", user), "changed password for " + user);
     }
 
     @Command(
             name = "certificate",
             description = "Creates a client certificate for passwordless authentication, valid for two years.")
     static void certificate(
-            @Mixin File file,
+            @Mixin AccountsOptions file,
             @Parameters(paramLabel = "USER") String user,
             @Option(
                             names = "--out",
@@ -116,29 +116,29 @@ final class UserCommands {
                             description = "Output file for the certificate and private key. Default: ./USER.pem.")
                     @Nullable
                     Path out) {
-        Path made = out == null ? Path.of(user + ".pem") : out;
-        file.change(accounts -> {
-            if (accounts.users().stream().noneMatch(known -> known.name().equals(user))) {
+        Path target = out == null ? Path.of(user + ".pem") : out;
+        file.withAccounts(accounts -> {
+            if (accounts.users().stream().noneMatch(account -> account.name().equals(user))) {
                 throw new IllegalArgumentException(
                         "user " + user + " does not exist; create it with: headrace user add " + user);
             }
-            if (Files.exists(made)) {
+            if (Files.exists(target)) {
                 throw new IllegalArgumentException(
-                        made + " already exists; remove it, or choose another file with --out");
+                        target + " already exists; remove it, or choose another file with --out");
             }
-            Certificates.ofUser(file.path().resolveSibling(""), user, made.toAbsolutePath());
+            GeneratedCertificates.generateForUser(file.path().resolveSibling(""), user, target.toAbsolutePath());
         });
         file.printer()
-                .done(
-                        new OutputRow().with("user", user).with("file", made),
-                        "created a certificate and private key for " + user + "; use them with --certificate " + made
+                .printResult(
+                        new OutputRow().with("user", user).with("file", target),
+                        "created a certificate and private key for " + user + "; use them with --certificate " + target
                                 + " (a running server accepts the certificate within seconds)");
     }
 
     @Command(name = "remove", description = "Removes a user. The user's connections are closed within seconds.")
-    static void remove(@Mixin File file, @Parameters(paramLabel = "USER") String user) {
-        file.change(accounts -> accounts.remove(user));
-        file.printer().done(new OutputRow().with("user", user), "removed user " + user);
+    static void remove(@Mixin AccountsOptions file, @Parameters(paramLabel = "USER") String user) {
+        file.withAccounts(accounts -> accounts.remove(user));
+        file.printer().printResult(new OutputRow().with("user", user), "removed user " + user);
     }
 
     @Command(
@@ -146,7 +146,7 @@ final class UserCommands {
             description = "Grants a permission to a user. Example: headrace user grant anna"
                     + " prn::/scope:plant/stream:raw READ")
     static void grant(
-            @Mixin File file,
+            @Mixin AccountsOptions file,
             @Parameters(paramLabel = "USER") String user,
             @Parameters(
                             paramLabel = "RESOURCE",
@@ -157,9 +157,9 @@ final class UserCommands {
                             paramLabel = "LEVEL",
                             description = "READ for read-only access, or READ_UPDATE for read-write access.")
                     Level level) {
-        file.change(accounts -> accounts.grant(user, resource, level));
+        file.withAccounts(accounts -> accounts.grant(user, resource, level));
         file.printer()
-                .done(
+                .printResult(
                         new OutputRow()
                                 .with("user", user)
                                 .with("resource", resource)
@@ -169,13 +169,13 @@ final class UserCommands {
 
     @Command(name = "revoke", description = "Revokes a permission from a user.")
     static void revoke(
-            @Mixin File file,
+            @Mixin AccountsOptions file,
             @Parameters(paramLabel = "USER") String user,
             @Parameters(paramLabel = "RESOURCE", description = "The resource, exactly as it was granted.")
                     String resource) {
-        file.change(accounts -> accounts.revoke(user, resource));
+        file.withAccounts(accounts -> accounts.revoke(user, resource));
         file.printer()
-                .done(
+                .printResult(
                         new OutputRow().with("user", user).with("resource", resource),
                         "revoked permission on " + resource + " from " + user);
     }
@@ -196,17 +196,17 @@ final class UserCommands {
         try {
             AccessControl.rotate(keys.toAbsolutePath());
         } catch (IOException e) {
-            throw CommandException.failed("cannot update " + keys + ": " + FileProblem.of(e));
+            throw CommandException.failed("cannot update " + keys + ": " + IoErrorMessages.describe(e));
         }
-        common.printer().done(new OutputRow().with("file", keys), "rotated the token signing key");
+        common.printer().printResult(new OutputRow().with("file", keys), "rotated the token signing key");
     }
 
     @Command(
             name = "list",
             description = "Lists users and their permissions. The first permission that matches a resource applies.")
-    static void list(@Mixin File file) {
-        file.change(accounts -> {
-            accounts.mistakes().forEach(mistake -> file.console().note("headrace: " + mistake));
+    static void list(@Mixin AccountsOptions file) {
+        file.withAccounts(accounts -> {
+            accounts.parseErrors().forEach(error -> file.console().note("headrace: " + error));
             file.printer()
                     .list(
                             accounts.users().stream()

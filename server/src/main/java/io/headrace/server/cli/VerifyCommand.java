@@ -1,14 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
-import io.headrace.server.cli.session.HttpQueries;
+import io.headrace.server.cli.session.CliHttpClient;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
-import io.headrace.server.cli.text.Output;
+import io.headrace.server.cli.text.OutputFormat;
+import io.headrace.server.cli.text.OutputPrinter;
 import io.headrace.server.cli.text.OutputRow;
-import io.headrace.server.cli.text.Printer;
-import io.headrace.server.cli.text.Progress;
-import io.headrace.server.settings.Variables;
+import io.headrace.server.cli.text.ProgressBar;
+import io.headrace.server.settings.EnvVariables;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -22,8 +22,8 @@ import picocli.CommandLine.Mixin;
 
 /** Implements {@code headrace verify}. */
 final class VerifyCommand {
-    private final HttpQueries http;
-    private final Progress progress;
+    private final CliHttpClient http;
+    private final ProgressBar progress;
     private final List<JsonObject> ranges = new ArrayList<>();
     private final List<OutputRow> damagedFiles = new ArrayList<>();
 
@@ -37,7 +37,7 @@ final class VerifyCommand {
     private long checkpointFiles;
     private long lostFiles;
 
-    private VerifyCommand(HttpQueries http, Progress progress) {
+    private VerifyCommand(CliHttpClient http, ProgressBar progress) {
         this.http = http;
         this.progress = progress;
     }
@@ -50,16 +50,17 @@ final class VerifyCommand {
                         + " could not be checked."
             })
     static void verify(@Mixin ServerOptions connection) throws InterruptedException {
-        Printer printer = connection.printer();
-        boolean shown = printer.output() == Output.TABLE
-                && connection.console().environment().containsKey(Variables.PROGRESS);
-        VerifyCommand command = new VerifyCommand(connection.http(), new Progress(connection.console(), 0, shown));
+        OutputPrinter printer = connection.printer();
+        boolean showProgress = printer.output() == OutputFormat.TABLE
+                && connection.console().environment().containsKey(EnvVariables.PROGRESS);
+        VerifyCommand command =
+                new VerifyCommand(connection.http(), new ProgressBar(connection.console(), 0, showProgress));
         JsonObject partitions = command.http.call(DamageCommands.ROUTES, null);
         command.forEach(partitions.getJsonArray("segments"), command::measure);
         command.forEach(partitions.getJsonArray("segments"), command::verifyChunks);
         command.forEach(partitions.getJsonArray("segments"), command::verifyCheckpoints);
         command.forEach(partitions.getJsonArray("streams"), command::verifyCheckpoints);
-        command.progress.end();
+        command.progress.clear();
         command.report(printer);
     }
 
@@ -102,7 +103,7 @@ final class VerifyCommand {
             uncheckedBytes += step.getLong("uncheckedBytes");
             damagedBytes += step.getLong("damagedBytes");
         } while (step.getLong("segmentId") != 0);
-        ranges.addAll(DamageCommands.ranges(http, partition));
+        ranges.addAll(DamageCommands.fetchRanges(http, partition));
     }
 
     private void verifyCheckpoints(String partition) throws InterruptedException {
@@ -120,13 +121,13 @@ final class VerifyCommand {
         }
     }
 
-    private void report(Printer printer) {
+    private void report(OutputPrinter printer) {
         printer.show(new OutputRow()
                 .withBytes("intactBytes", intactBytes)
                 .withBytes("bytesWithoutChecksums", uncheckedBytes)
                 .withBytes("damagedBytes", damagedBytes)
                 .with("checkpointFiles", checkpointFiles)
-                .forPrograms("uncheckedPartitions", List.copyOf(failures.keySet()))
+                .withJsonOnly("uncheckedPartitions", List.copyOf(failures.keySet()))
                 .with("damagedRanges", DamageCommands.rows(ranges))
                 .with("damagedCheckpointFiles", damagedFiles));
         DamageCommands.failIfIncomplete(failures.entrySet().stream()

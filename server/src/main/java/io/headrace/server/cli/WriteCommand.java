@@ -5,14 +5,14 @@ import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.Serializer;
 import io.headrace.client.StreamName;
-import io.headrace.server.cli.session.Advice;
+import io.headrace.server.cli.session.CommandSession;
+import io.headrace.server.cli.session.CommandSubject;
+import io.headrace.server.cli.session.ErrorAdvisor;
 import io.headrace.server.cli.session.ServerOptions;
-import io.headrace.server.cli.session.Session;
-import io.headrace.server.cli.session.Subject;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.EventInput;
 import io.headrace.server.cli.text.OutputRow;
-import io.headrace.server.cli.text.RoutingKeys;
+import io.headrace.server.cli.text.RoutingKeyOptions;
 import io.headrace.server.cli.text.Units;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ final class WriteCommand {
                 "Writes each line of the given files or standard input as an event.",
                 "Input is read as fast as events are acknowledged. Events with the same routing key"
                         + " stay in order; events without a key may go to any segment.",
-                EventOptions.LINES
+                EventOptions.LINES_HELP
             })
     static void write(
             @Mixin ServerOptions connection,
@@ -50,14 +50,14 @@ final class WriteCommand {
             @Option(names = "--transaction", description = "Writes all events atomically in one transaction.")
                     boolean transaction)
             throws InterruptedException {
-        Subject subject = Subject.stream(stream);
+        CommandSubject subject = CommandSubject.stream(stream);
         connection.run(subject, session -> {
             EventInput input = options.read(files, session.console());
-            EventWriter<RoutingKeys.Keyed> writer = session.client().writer(stream, events());
+            EventWriter<RoutingKeyOptions.KeyedEvent> writer = session.client().writer(stream, eventSerializer());
             if (transaction) {
-                writeAllOrNone(writer, input);
+                writeAtomically(writer, input);
             } else {
-                write(session, subject, writer, input, options.keys.areGiven());
+                write(session, subject, writer, input, options.keys.isConfigured());
             }
             if (input.count() == 0) {
                 // No event was sent, so check explicitly that the stream exists.
@@ -65,7 +65,7 @@ final class WriteCommand {
                         session.client().administration().configuration(stream).blockingGet();
             }
             session.printer()
-                    .done(
+                    .printResult(
                             new OutputRow()
                                     .with("stream", stream)
                                     .with("events", input.count())
@@ -74,19 +74,20 @@ final class WriteCommand {
         });
     }
 
-    private static void writeAllOrNone(EventWriter<RoutingKeys.Keyed> writer, EventInput input) {
+    private static void writeAtomically(EventWriter<RoutingKeyOptions.KeyedEvent> writer, EventInput input) {
         try {
             // Without a key option, all events share the empty key and therefore stay in order.
-            writer.writeExactlyOnce(input.flow(), RoutingKeys.Keyed::key).blockingAwait();
+            writer.writeExactlyOnce(input.flow(), RoutingKeyOptions.KeyedEvent::key)
+                    .blockingAwait();
         } catch (CommandException e) {
             throw CommandException.failed(e.getMessage() + "; nothing was written");
         }
     }
 
     private static void write(
-            Session session,
-            Subject subject,
-            EventWriter<RoutingKeys.Keyed> writer,
+            CommandSession session,
+            CommandSubject subject,
+            EventWriter<RoutingKeyOptions.KeyedEvent> writer,
             EventInput input,
             boolean hasKeys) {
         AtomicLong durable = new AtomicLong();
@@ -100,24 +101,24 @@ final class WriteCommand {
             if (durable.get() == 0) {
                 throw e;
             }
-            throw CommandException.failed(Advice.on(e, session.client(), subject)
+            throw CommandException.failed(ErrorAdvisor.translate(e, session.client(), subject)
                             .getMessage() + "; " + Units.events(durable.get()) + " stored, "
                     + Units.count(input.count() - durable.get()) + " in flight with unknown outcome");
         }
     }
 
-    static Serializer<RoutingKeys.Keyed> events() {
+    static Serializer<RoutingKeyOptions.KeyedEvent> eventSerializer() {
         return new Serializer<>() {
             @Override
-            public byte[] serialize(RoutingKeys.Keyed event) {
+            public byte[] serialize(RoutingKeyOptions.KeyedEvent event) {
                 return event.event();
             }
 
             @Override
-            public RoutingKeys.Keyed deserialize(ByteBuffer bytes) {
+            public RoutingKeyOptions.KeyedEvent deserialize(ByteBuffer bytes) {
                 byte[] event = new byte[bytes.remaining()];
                 bytes.get(event);
-                return new RoutingKeys.Keyed("", event);
+                return new RoutingKeyOptions.KeyedEvent("", event);
             }
         };
     }

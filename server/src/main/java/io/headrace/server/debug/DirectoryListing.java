@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Recursively lists file names, sizes and modification times. Skips files that are deleted during the scan. */
 final class DirectoryListing {
-    private static final int MOST_FILES = 10_000;
+    private static final int MAX_FILES = 10_000;
 
     private final Path root;
     private final StringBuilder lines = new StringBuilder();
@@ -33,7 +33,7 @@ final class DirectoryListing {
                 listing.files,
                 listing.bytes,
                 Files.getFileStore(root).getUsableSpace(),
-                listing.files > MOST_FILES ? "; showing the first " + MOST_FILES + " files" : "",
+                listing.files > MAX_FILES ? "; showing the first " + MAX_FILES + " files" : "",
                 listing.lines);
     }
 
@@ -43,7 +43,7 @@ final class DirectoryListing {
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
                 files++;
                 bytes += attributes.size();
-                if (files <= MOST_FILES) {
+                if (files <= MAX_FILES) {
                     lines.append(String.format(
                             Locale.ROOT,
                             "%14d  %s  %s%n",

@@ -4,7 +4,7 @@ package io.headrace.server.debug;
 import io.headrace.server.doctor.Doctor;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.cluster.ReportedProblem;
-import io.headrace.verticles.gateway.HttpAnswers;
+import io.headrace.verticles.gateway.HttpResponses;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
@@ -21,13 +21,13 @@ import java.util.function.Supplier;
  * loop.
  */
 public final class DoctorRoute {
-    private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long CACHE_TTL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final Vertx vertx;
     private final Doctor doctor;
     private final Supplier<List<ReportedProblem>> problems;
     private Future<JsonObject> latest = Future.failedFuture("checks have not run yet");
-    private long askedNanos;
+    private long lastRunNanos;
 
     private DoctorRoute(Vertx vertx, Settings settings, Supplier<List<ReportedProblem>> problems) {
         this.problems = problems;
@@ -35,18 +35,19 @@ public final class DoctorRoute {
         this.doctor = new Doctor(settings, Optional.empty());
     }
 
-    /** Adds the route; for {@code problems} see {@link Doctor#examineFromInside}. */
+    /** Adds the route; for {@code problems} see {@link Doctor#examineRunningServer}. */
     public static void mount(Router router, Vertx vertx, Settings settings, Supplier<List<ReportedProblem>> problems) {
-        router.get("/v1/doctor").handler(new DoctorRoute(vertx, settings, problems)::answer);
+        router.get("/v1/doctor").handler(new DoctorRoute(vertx, settings, problems)::handle);
     }
 
-    private void answer(RoutingContext context) {
+    private void handle(RoutingContext context) {
         long now = System.nanoTime();
-        if (latest.failed() || (latest.isComplete() && now - askedNanos > FRESH_NANOS)) {
-            askedNanos = now;
+        if (latest.failed() || (latest.isComplete() && now - lastRunNanos > CACHE_TTL_NANOS)) {
+            lastRunNanos = now;
             latest = vertx.executeBlocking(
-                    () -> doctor.examineFromInside(problems.get()).toJson(Secrets::masked), false);
+                    () -> doctor.examineRunningServer(problems.get()).toJson(SecretMasker::mask), false);
         }
-        latest.onSuccess(json -> HttpAnswers.json(context.request(), 200, json)).onFailure(context::fail);
+        latest.onSuccess(json -> HttpResponses.json(context.request(), 200, json))
+                .onFailure(context::fail);
     }
 }

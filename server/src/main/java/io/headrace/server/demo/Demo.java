@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
  * key, then reads all events back and verifies them.
  */
 public final class Demo {
-    public static final String ABOUT =
+    public static final String DESCRIPTION =
             "Writes a day of Wikipedia edits to a server, reads them back, and verifies that none are"
                     + " lost or reordered.";
 
@@ -46,7 +46,7 @@ public final class Demo {
     private static final int CONNECT_MILLIS = 10_000;
 
     /** Maximum number of in-flight edits, enough to fill the append blocks of all segments. */
-    private static final int IN_FLIGHT = 4000;
+    private static final int MAX_IN_FLIGHT = 4000;
 
     private final HeadraceClient client;
     private final PrintStream out;
@@ -80,8 +80,8 @@ public final class Demo {
      * @param sent the edits to write; differs from {@code edits} only in tests of mismatch detection
      */
     static boolean run(Endpoint controller, PrintStream out, List<Edit> edits, List<Edit> sent) {
-        checkPresent(controller);
-        introduce(edits, out);
+        checkReachable(controller);
+        printIntroduction(edits, out);
         ClientOptions options =
                 ClientOptions.of(URI.create("tcp://" + controller)).withDeadline(DEADLINE);
         try (HeadraceClient client = HeadraceClient.connect(options)) {
@@ -92,7 +92,7 @@ public final class Demo {
     }
 
     /** Fails fast if the controller is unreachable, because the client would retry until its deadline. */
-    private static void checkPresent(Endpoint controller) {
+    private static void checkReachable(Endpoint controller) {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(controller.host(), controller.port()), CONNECT_MILLIS);
         } catch (IOException e) {
@@ -101,7 +101,7 @@ public final class Demo {
         }
     }
 
-    private static void introduce(List<Edit> edits, PrintStream out) {
+    private static void printIntroduction(List<Edit> edits, PrintStream out) {
         Edit first = edits.get(0);
         out.printf(
                 Locale.ROOT,
@@ -130,12 +130,12 @@ public final class Demo {
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         long start = System.nanoTime();
         List<Long> latencies = Flowable.fromIterable(sent)
-                .flatMapSingle(edit -> nanosOf(writer.write(edit.wiki(), edit.json())), false, IN_FLIGHT)
+                .flatMapSingle(edit -> measureNanos(writer.write(edit.wiki(), edit.json())), false, MAX_IN_FLIGHT)
                 .sorted()
                 .toList()
                 .blockingGet();
         long nanos = System.nanoTime() - start;
-        out.println(rates(
+        out.println(formatThroughput(
                 "wrote",
                 sent.size(),
                 sent.stream().mapToLong(edit -> bytes(edit.json())).sum(),
@@ -147,7 +147,7 @@ public final class Demo {
                 latencies.get(latencies.size() - 1) / 1e6);
     }
 
-    private static Single<Long> nanosOf(Single<String> write) {
+    private static Single<Long> measureNanos(Single<String> write) {
         return Single.defer(() -> {
             long start = System.nanoTime();
             return write.map(done -> System.nanoTime() - start);
@@ -170,7 +170,7 @@ public final class Demo {
         }
         long bytes =
                 events.stream().mapToLong(event -> event.pointer().length()).sum();
-        out.println(rates("read", events.size(), bytes, nanos));
+        out.println(formatThroughput("read", events.size(), bytes, nanos));
         return segments.values();
     }
 
@@ -190,7 +190,7 @@ public final class Demo {
             return false;
         }
         out.printf("Every edit was read exactly once, in the original order for each wiki.%n");
-        out.print(EditFacts.of(check.edits()));
+        out.print(EditStatistics.of(check.edits()));
         return true;
     }
 
@@ -198,7 +198,7 @@ public final class Demo {
         return text.getBytes(StandardCharsets.UTF_8).length;
     }
 
-    private static String rates(String verb, long events, long bytes, long nanos) {
+    private static String formatThroughput(String verb, long events, long bytes, long nanos) {
         double seconds = nanos / 1e9;
         return String.format(
                 Locale.ROOT,

@@ -11,12 +11,12 @@ import java.util.Queue;
 
 /** Verifies that every expected event is read exactly once and in order per routing key. */
 final class OrderCheck {
-    private static final int REPORTED = 5;
+    private static final int MAX_REPORTED = 5;
 
     private final Map<String, Queue<String>> expected = new HashMap<>();
     private final List<Edit> read = new ArrayList<>();
     private final List<String> problems = new ArrayList<>();
-    private int wrong;
+    private int problemCount;
 
     OrderCheck(List<Edit> edits) {
         for (Edit edit : edits) {
@@ -57,8 +57,8 @@ final class OrderCheck {
      */
     List<String> problems() {
         List<String> all = new ArrayList<>(problems);
-        if (wrong > problems.size()) {
-            all.add("and " + (wrong - problems.size()) + " more");
+        if (problemCount > problems.size()) {
+            all.add("and " + (problemCount - problems.size()) + " more");
         }
         int missing = expected.values().stream().mapToInt(Queue::size).sum();
         if (missing > 0) {
@@ -68,8 +68,8 @@ final class OrderCheck {
     }
 
     private void report(String problem) {
-        wrong++;
-        if (problems.size() < REPORTED) {
+        problemCount++;
+        if (problems.size() < MAX_REPORTED) {
             problems.add(problem);
         }
     }

@@ -20,7 +20,8 @@ import java.util.zip.GZIPInputStream;
  */
 final class WikipediaEdits {
     private static final String DATA = "/wikipedia/wikiticker-2015-09-12-sampled.json.gz";
-    private static final String PUBLISHED_WITH = "/META-INF/maven/org.apache.druid/druid-processing/pom.properties";
+    private static final String DRUID_POM_PROPERTIES =
+            "/META-INF/maven/org.apache.druid/druid-processing/pom.properties";
 
     /**
      * A single edit.
@@ -66,7 +67,7 @@ final class WikipediaEdits {
     /** Returns the Druid version that provides the sample. */
     static String version() {
         Properties properties = new Properties();
-        try (InputStream text = open(PUBLISHED_WITH)) {
+        try (InputStream text = open(DRUID_POM_PROPERTIES)) {
             properties.load(text);
         } catch (IOException e) {
             throw CommandException.failed("cannot read the demo data: " + e.getMessage());

@@ -4,8 +4,8 @@ package io.headrace.server.doctor;
 import io.headrace.security.CertificateNames;
 import io.headrace.security.Pem;
 import io.headrace.server.StartException;
-import io.headrace.server.ports.Exposure;
-import io.headrace.server.settings.FileProblem;
+import io.headrace.server.ports.ListenerConfig;
+import io.headrace.server.settings.IoErrorMessages;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.net.Endpoint;
@@ -23,17 +23,17 @@ import java.util.Optional;
  * Checks user-supplied certificates. Generated certificates are skipped because the server renews them automatically.
  */
 final class CertificateChecks {
-    private static final Duration SOON = Duration.ofDays(14);
+    private static final Duration EXPIRY_WARNING_PERIOD = Duration.ofDays(14);
 
     private CertificateChecks() {}
 
-    static void run(Settings settings, Instant now, Findings to) {
+    static void run(Settings settings, Instant now, Findings findings) {
         if (settings.get(Settings.SECURITY) != Settings.Security.ON) {
             return;
         }
-        Exposure exposure;
+        ListenerConfig exposure;
         try {
-            exposure = Exposure.of(settings);
+            exposure = ListenerConfig.of(settings);
         } catch (StartException e) {
             return; // Reported by ListenChecks.
         }
@@ -51,7 +51,8 @@ final class CertificateChecks {
                             .map(listener -> exposure.of(listener, 0).host())
                             .distinct()
                             .toList();
-            settings.get(setting).ifPresent(file -> check(setting.name().replace('-', ' '), file, hosts, now, to));
+            settings.get(setting)
+                    .ifPresent(file -> check(setting.name().replace('-', ' '), file, hosts, now, findings));
         }
     }
 
@@ -62,38 +63,39 @@ final class CertificateChecks {
                 : Settings.CLUSTER_CERTIFICATE;
     }
 
-    private static void check(String check, Path file, Collection<String> hosts, Instant now, Findings to) {
+    private static void check(String check, Path file, Collection<String> hosts, Instant now, Findings findings) {
         X509Certificate certificate;
         try {
             certificate = Pem.certificates(Files.readAllBytes(file)).stream()
                     .findFirst()
                     .orElseThrow(() -> new IOException("no certificate found"));
         } catch (IOException e) {
-            to.problem(
+            findings.problem(
                     check,
-                    "cannot load " + file + ": " + FileProblem.of(e),
+                    "cannot load " + file + ": " + IoErrorMessages.describe(e),
                     "specify a PEM certificate that the current user can read");
             return;
         }
         CertificateNames names = CertificateNames.of(certificate);
-        List<String> missing = hosts.stream().filter(host -> !names.fit(host)).toList();
-        Instant end = certificate.getNotAfter().toInstant();
+        List<String> missing =
+                hosts.stream().filter(host -> !names.matches(host)).toList();
+        Instant expiry = certificate.getNotAfter().toInstant();
         if (!missing.isEmpty()) {
-            to.problem(
+            findings.problem(
                     check,
                     file + " is valid for " + names + ", but the server advertises " + String.join(" and ", missing)
                             + ", so peers will reject it",
                     "use a certificate that covers the advertised host, or advertise a matching host" + " with --"
                             + Settings.ADVERTISED_HOST.name());
-        } else if (now.isAfter(end)) {
-            to.problem(check, file + " expired at " + end, "replace the certificate; no restart is required");
-        } else if (now.plus(SOON).isAfter(end)) {
-            to.warning(
+        } else if (now.isAfter(expiry)) {
+            findings.problem(check, file + " expired at " + expiry, "replace the certificate; no restart is required");
+        } else if (now.plus(EXPIRY_WARNING_PERIOD).isAfter(expiry)) {
+            findings.warning(
                     check,
-                    file + " expires at " + end,
+                    file + " expires at " + expiry,
                     "replace the certificate before it expires; no restart is required");
         } else {
-            to.ok(check, "valid for " + names + " until " + end);
+            findings.ok(check, "valid for " + names + " until " + expiry);
         }
     }
 }

@@ -17,30 +17,30 @@ import java.util.concurrent.TimeoutException;
 /** Checks that a client on this machine can reach the given controller and the segment stores that it advertises. */
 final class ClientChecks {
     /** Number of segment names to look up, enough to cover every partition unless the cluster is very large. */
-    private static final int SEGMENTS = 256;
+    private static final int SEGMENT_LOOKUPS = 256;
 
     private ClientChecks() {}
 
-    static void run(Endpoint controller, Optional<CommandLogin> login, Findings to) throws InterruptedException {
-        Optional<String> failure = Probe.connect(controller);
+    static void run(Endpoint controller, Optional<CommandLogin> login, Findings findings) throws InterruptedException {
+        Optional<String> failure = EndpointProbe.connect(controller);
         if (failure.isPresent()) {
-            to.problem(
+            findings.problem(
                     "controller",
                     "cannot connect to " + controller + ": " + failure.get(),
                     "start the server, correct --controller, or open the port in the firewall");
             return;
         }
-        try (ControllerCalls calls = new ControllerCalls(controller, login)) {
-            List<Endpoint> controllers = calls.controllers();
-            to.ok("controller", controller + " is reachable");
-            controllers.forEach(listed -> listed(controller, listed, to));
+        try (ControllerProbe probe = new ControllerProbe(controller, login)) {
+            List<Endpoint> controllers = probe.controllers();
+            findings.ok("controller", controller + " is reachable");
+            controllers.forEach(listed -> checkListedController(controller, listed, findings));
             Set<String> stores = new TreeSet<>();
-            for (int i = 0; i < SEGMENTS; i++) {
-                stores.add(calls.storeOf("_system", "doctor-" + i).toString());
+            for (int i = 0; i < SEGMENT_LOOKUPS; i++) {
+                stores.add(probe.storeOf("_system", "doctor-" + i).toString());
             }
-            stores.forEach(store -> store(controller, Endpoint.parse(store), login, to));
+            stores.forEach(store -> checkStore(controller, Endpoint.parse(store), login, findings));
         } catch (ExecutionException | TimeoutException e) {
-            to.problem(
+            findings.problem(
                     "controller",
                     "controller request to " + controller + " failed: "
                             + (e instanceof TimeoutException ? "timed out" : String.valueOf(e.getCause())),
@@ -51,18 +51,19 @@ final class ClientChecks {
     }
 
     /** Fetches the problems reported by a controller's server or cluster. */
-    static void health(Endpoint controller, Optional<CommandLogin> login, Findings to) throws InterruptedException {
-        try (ControllerCalls calls = new ControllerCalls(controller, login)) {
-            to.reported(calls.problems());
+    static void checkHealth(Endpoint controller, Optional<CommandLogin> login, Findings findings)
+            throws InterruptedException {
+        try (ControllerProbe probe = new ControllerProbe(controller, login)) {
+            findings.addReported(probe.problems());
         } catch (ExecutionException | TimeoutException e) {
             if (e.getCause() instanceof InvalidStatusException status
                     && status.actualStatus() == GrpcStatus.UNIMPLEMENTED) {
-                to.warning(
+                findings.warning(
                         "health",
                         "this server version does not support listing problems",
                         "check the server's /health endpoint");
-            } else if (to.isHealthy()) {
-                to.problem(
+            } else if (findings.isHealthy()) {
+                findings.problem(
                         "health",
                         "cannot list the problems of " + controller + ": "
                                 + Objects.requireNonNullElse(e.getCause(), e),
@@ -76,33 +77,51 @@ final class ClientChecks {
      * Checks an entry of the controller list. Clients configured with several controllers fetch this list and then use
      * its addresses.
      */
-    private static void listed(Endpoint asked, Endpoint listed, Findings to) {
-        if (listed.port() != 0 && !listed.equals(asked)) {
-            told("listed controller", asked, listed, Probe.connect(listed), Settings.ADVERTISED_CONTROLLER.name(), to);
+    private static void checkListedController(Endpoint controller, Endpoint listed, Findings findings) {
+        if (listed.port() != 0 && !listed.equals(controller)) {
+            checkAdvertised(
+                    "listed controller",
+                    controller,
+                    listed,
+                    EndpointProbe.connect(listed),
+                    Settings.ADVERTISED_CONTROLLER.name(),
+                    findings);
         }
     }
 
-    private static void store(Endpoint controller, Endpoint store, Optional<CommandLogin> login, Findings to) {
-        told("store", controller, store, Probe.greetStore(store, login), Settings.ADVERTISED_STORE.name(), to);
+    private static void checkStore(
+            Endpoint controller, Endpoint store, Optional<CommandLogin> login, Findings findings) {
+        checkAdvertised(
+                "store",
+                controller,
+                store,
+                EndpointProbe.probeStore(store, login),
+                Settings.ADVERTISED_STORE.name(),
+                findings);
     }
 
-    static void told(
-            String check, Endpoint controller, Endpoint told, Optional<String> failure, String setting, Findings to) {
-        String correct = "correct --" + setting + " or --" + Settings.ADVERTISED_HOST.name() + " on the server";
-        if (Probe.isLocal(told.host()) && !Probe.isLocal(controller.host())) {
-            to.problem(
+    static void checkAdvertised(
+            String check,
+            Endpoint controller,
+            Endpoint advertised,
+            Optional<String> failure,
+            String setting,
+            Findings findings) {
+        String remedy = "correct --" + setting + " or --" + Settings.ADVERTISED_HOST.name() + " on the server";
+        if (EndpointProbe.isLocal(advertised.host()) && !EndpointProbe.isLocal(controller.host())) {
+            findings.problem(
                     check,
-                    "the server advertises " + told + ", a local address that remote clients cannot reach",
-                    correct + "; it must listen on and advertise an externally reachable address");
+                    "the server advertises " + advertised + ", a local address that remote clients cannot reach",
+                    remedy + "; it must listen on and advertise an externally reachable address");
         } else if (failure.isPresent()) {
-            to.problem(
+            findings.problem(
                     check,
-                    "advertised address " + told + " is unreachable: " + failure.get(),
-                    correct + ", or open the port in the firewall");
-        } else if (Probe.isLocal(told.host())) {
-            to.ok(check, told + " is reachable, but only from this machine");
+                    "advertised address " + advertised + " is unreachable: " + failure.get(),
+                    remedy + ", or open the port in the firewall");
+        } else if (EndpointProbe.isLocal(advertised.host())) {
+            findings.ok(check, advertised + " is reachable, but only from this machine");
         } else {
-            to.ok(check, told + " is reachable");
+            findings.ok(check, advertised + " is reachable");
         }
     }
 }

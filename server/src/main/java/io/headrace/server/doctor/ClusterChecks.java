@@ -3,8 +3,8 @@ package io.headrace.server.doctor;
 
 import io.headrace.engine.log.LogException;
 import io.headrace.persistence.bookkeeper.LogOptions;
+import io.headrace.persistence.bookkeeper.QuorumDetector;
 import io.headrace.persistence.bookkeeper.ReplicationReport;
-import io.headrace.persistence.bookkeeper.UsedQuorums;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.server.cli.session.CommandLogin;
 import io.headrace.server.health.Problem;
@@ -12,8 +12,8 @@ import io.headrace.server.node.ClusterProblems;
 import io.headrace.server.settings.Quorums;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
-import io.headrace.verticles.cluster.Clocks;
-import io.headrace.verticles.cluster.ClusterFacts;
+import io.headrace.verticles.cluster.ClockSkew;
+import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.net.Endpoint;
@@ -42,39 +42,43 @@ final class ClusterChecks {
         this.certificate = certificate;
     }
 
-    void run(String zooKeeper, Findings to) throws InterruptedException {
-        List<String> reachable = reachable(zooKeeper, to);
-        boolean hasNodes = !reachable.isEmpty() && cluster(zooKeeper, reachable, to);
-        storage(hasNodes, to);
+    void run(String zooKeeper, Findings findings) throws InterruptedException {
+        List<String> reachable = findReachable(zooKeeper, findings);
+        boolean hasNodes = !reachable.isEmpty() && checkCluster(zooKeeper, reachable, findings);
+        checkStorage(hasNodes, findings);
     }
 
     /** Checks the cluster state and returns whether there are live nodes. */
-    private boolean cluster(String zooKeeper, List<String> reachable, Findings to) throws InterruptedException {
+    private boolean checkCluster(String zooKeeper, List<String> reachable, Findings findings)
+            throws InterruptedException {
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_MILLIS)) {
             for (String server : reachable) {
-                joined(server, to);
+                checkJoinedQuorum(server, findings);
             }
-            Optional<ClusterFacts> facts = admin.facts();
-            clusterId = facts.map(ClusterFacts::id);
-            Optional<Quorums> used = facts.isEmpty() ? Optional.empty() : used(zooKeeper);
-            bookies(admin.bookies(), quorums(used, to), to);
-            missing(admin.missingBookies(), facts.isEmpty() ? Set.of() : holdingLedgers(zooKeeper, to), to);
+            Optional<ClusterMetadata> facts = admin.metadata();
+            clusterId = facts.map(ClusterMetadata::id);
+            Optional<Quorums> used = facts.isEmpty() ? Optional.empty() : findUsedQuorums(zooKeeper);
+            checkBookies(admin.bookies(), checkQuorums(used, findings), findings);
+            reportMissingBookies(
+                    admin.missingBookies(),
+                    facts.isEmpty() ? Set.of() : findMissingWithLedgers(zooKeeper, findings),
+                    findings);
             if (facts.isEmpty()) {
-                to.ok("cluster", "not initialized yet; the first node creates the cluster");
+                findings.ok("cluster", "not initialized yet; the first node creates the cluster");
                 return false;
             }
-            to.ok("cluster", "ID " + facts.get().id());
-            partitions(Settings.SEGMENTS_PARTITIONS, facts.get().segmentsPartitions(), to);
-            partitions(Settings.STREAMS_PARTITIONS, facts.get().streamsPartitions(), to);
+            findings.ok("cluster", "ID " + facts.get().id());
+            checkPartitionCount(Settings.SEGMENTS_PARTITIONS, facts.get().segmentsPartitions(), findings);
+            checkPartitionCount(Settings.STREAMS_PARTITIONS, facts.get().streamsPartitions(), findings);
             Map<String, NodeInfo> nodes = new TreeMap<>(admin.view().nodes());
-            roles(nodes, to);
-            Optional<CommandLogin> login = certificate.map(own -> CommandLogin.trusting(own.authority()));
-            nodes.values().forEach(node -> node(node, nodes.size(), login, to));
-            new TreeMap<>(admin.reports()).forEach((id, noticed) -> noticed(id, noticed, to));
-            to.reported(ClusterProblems.collect(admin));
+            checkRoles(nodes, findings);
+            Optional<CommandLogin> login = certificate.map(own -> CommandLogin.trusting(own.caFile()));
+            nodes.values().forEach(node -> checkNode(node, nodes.size(), login, findings));
+            new TreeMap<>(admin.reports()).forEach((id, report) -> checkNodeReport(id, report, findings));
+            findings.addReported(ClusterProblems.collect(admin));
             return !nodes.isEmpty();
         } catch (ClusterException e) {
-            to.problem("ZooKeeper", String.valueOf(e.getMessage()), "check the ZooKeeper log");
+            findings.problem("ZooKeeper", String.valueOf(e.getMessage()), "check the ZooKeeper log");
             return false;
         }
     }
@@ -83,32 +87,32 @@ final class ClusterChecks {
      * Checks that long-term storage is configured and readable. If nodes are running, a missing setting is only a
      * warning, because it is required to start a node but not to inspect the cluster.
      */
-    void storage(boolean hasNodes, Findings to) {
+    void checkStorage(boolean hasNodes, Findings findings) {
         String check = StorageCheck.NAME;
         String advice = "configure storage shared by all nodes with --" + Settings.TIER2.name();
         URI tier = settings.get(Settings.TIER2).orElse(Settings.NO_TIER2);
         if (!tier.equals(Settings.NO_TIER2)) {
-            StorageCheck.run(tier, clusterId, to);
+            StorageCheck.run(tier, clusterId, findings);
         } else if (hasNodes) {
-            to.warning(check, "not configured, but required to start a node", advice);
+            findings.warning(check, "not configured, but required to start a node", advice);
         } else {
-            to.problem(check, "not configured", advice);
+            findings.problem(check, "not configured", advice);
         }
     }
 
     /** Returns the ZooKeeper servers that accept connections. */
-    private static List<String> reachable(String servers, Findings to) {
+    private static List<String> findReachable(String servers, Findings findings) {
         List<String> reachable = new ArrayList<>();
         for (String server : servers.split(",", -1)) {
             String address = server.strip().replaceAll("/.*", "");
             Optional<String> failure;
             try {
-                failure = Probe.connect(Endpoint.parse(address));
+                failure = EndpointProbe.connect(Endpoint.parse(address));
             } catch (IllegalArgumentException e) {
                 failure = Optional.of(String.valueOf(e.getMessage()));
             }
             if (failure.isPresent()) {
-                to.problem(
+                findings.problem(
                         "ZooKeeper",
                         server + " is unreachable: " + failure.get(),
                         "start the server, or correct --" + Settings.ZOOKEEPER.name());
@@ -120,12 +124,12 @@ final class ClusterChecks {
     }
 
     /** Checks that a server has joined the quorum. Until then, it accepts connections but does not grant sessions. */
-    private static void joined(String server, Findings to) throws InterruptedException {
+    private static void checkJoinedQuorum(String server, Findings findings) throws InterruptedException {
         try {
             ClusterAdmin.connect(server, CONNECT_MILLIS).close();
-            to.ok("ZooKeeper", server + " is reachable");
+            findings.ok("ZooKeeper", server + " is reachable");
         } catch (ClusterException e) {
-            to.problem(
+            findings.problem(
                     "ZooKeeper",
                     server + " is not serving clients, although other servers are",
                     "do not stop another server until this one has joined the quorum; check its log"
@@ -133,8 +137,8 @@ final class ClusterChecks {
         }
     }
 
-    private Optional<Quorums> used(String zooKeeper) throws InterruptedException {
-        return UsedQuorums.find(LogOptions.of(zooKeeper).withCertificate(certificate))
+    private Optional<Quorums> findUsedQuorums(String zooKeeper) throws InterruptedException {
+        return QuorumDetector.find(LogOptions.of(zooKeeper).withCertificate(certificate))
                 .map(used -> new Quorums(used.ensembleSize(), used.writeQuorum(), used.ackQuorum()));
     }
 
@@ -144,51 +148,52 @@ final class ClusterChecks {
      *
      * @param used the quorums of the cluster's logs, or empty if there are no logs or the lookup failed
      */
-    Quorums quorums(Optional<Quorums> used, Findings to) {
-        Quorums said = settings.get(Settings.BOOKIES);
-        boolean isAssumed = settings.isDefault(Settings.BOOKIES);
+    Quorums checkQuorums(Optional<Quorums> used, Findings findings) {
+        Quorums configured = settings.get(Settings.BOOKIES);
+        boolean isDefault = settings.isDefault(Settings.BOOKIES);
         String option = "--" + Settings.BOOKIES.name();
-        String found = option + " is " + said + (isAssumed ? " by default" : "");
+        String found = option + " is " + configured + (isDefault ? " by default" : "");
         if (used.isEmpty()) {
-            to.ok("copies", found + ", and no log was found");
-        } else if (used.get().equals(said)) {
-            to.ok("copies", found + ", matching the newest log");
+            findings.ok("copies", found + ", and no log was found");
+        } else if (used.get().equals(configured)) {
+            findings.ok("copies", found + ", matching the newest log");
         } else {
-            to.warning(
+            findings.warning(
                     "copies",
                     found + ", but the newest log uses " + used.get(),
                     "start each node with the same value, such as " + option + " " + used.get());
         }
-        return isAssumed ? used.orElse(said) : said;
+        return isDefault ? used.orElse(configured) : configured;
     }
 
     /** @param quorums the quorums that the bookies must satisfy */
-    static void bookies(List<ClusterAdmin.Bookie> bookies, Quorums quorums, Findings to) {
+    static void checkBookies(List<ClusterAdmin.Bookie> bookies, Quorums quorums, Findings findings) {
         int writable = 0;
         for (ClusterAdmin.Bookie bookie : bookies) {
-            String where = bookie.address().map(Endpoint::toString).orElse(bookie.name());
-            Optional<String> failure = bookie.address().flatMap(Probe::connect);
+            String address = bookie.address().map(Endpoint::toString).orElse(bookie.name());
+            Optional<String> failure = bookie.address().flatMap(EndpointProbe::connect);
             if (failure.isPresent()) {
-                to.problem(
+                findings.problem(
                         "bookie",
-                        bookie.name() + " is unreachable at " + where + ": " + failure.get(),
+                        bookie.name() + " is unreachable at " + address + ": " + failure.get(),
                         "start the bookie if it is down; otherwise advertise an address that nodes can"
                                 + " reach, or open the port");
             } else if (bookie.isReadOnly()) {
-                to.warning("bookie", where + " is read-only", "its disk is probably full; check the bookie log");
+                findings.warning(
+                        "bookie", address + " is read-only", "its disk is probably full; check the bookie log");
             } else {
                 writable++;
-                to.ok("bookie", where + " is reachable");
+                findings.ok("bookie", address + " is reachable");
             }
         }
         int needed = quorums.ensemble();
         if (writable < needed) {
-            to.problem(
+            findings.problem(
                     "bookies",
                     writable + " writable, but " + quorums + " requires " + needed,
                     "start more bookies, or reduce the ensemble size (first number) in --" + Settings.BOOKIES.name());
         } else if (writable == needed) {
-            to.warning(
+            findings.warning(
                     "bookies",
                     "no spare bookie for " + quorums + "; writes stop if one bookie fails",
                     "start another bookie, or reduce the ensemble size (first number) in --" + Settings.BOOKIES.name());
@@ -196,27 +201,27 @@ final class ClusterChecks {
     }
 
     /** Returns the bookies that hold required ledgers but are not running. */
-    private Set<String> holdingLedgers(String zooKeeper, Findings to) throws InterruptedException {
+    private Set<String> findMissingWithLedgers(String zooKeeper, Findings findings) throws InterruptedException {
         try {
             return ReplicationReport.read(LogOptions.of(zooKeeper).withCertificate(certificate))
                     .missing();
         } catch (LogException e) {
-            to.problem("ledgers", String.valueOf(e.getMessage()), "check that the bookies use this ZooKeeper");
+            findings.problem("ledgers", String.valueOf(e.getMessage()), "check that the bookies use this ZooKeeper");
             return Set.of();
         }
     }
 
     /** Reports bookies that are not running. A missing bookie is a problem until its ledgers are re-replicated. */
-    static void missing(List<String> expected, Set<String> holdingLedgers, Findings to) {
+    static void reportMissingBookies(List<String> expected, Set<String> holdingLedgers, Findings findings) {
         for (String bookie : holdingLedgers) {
-            to.problem(
+            findings.problem(
                     "bookie",
                     bookie + " is not running, and its ledgers are under-replicated",
                     Problem.Kind.BOOKIE_MISSING.remedy());
         }
         for (String bookie : expected) {
             if (!holdingLedgers.contains(bookie)) {
-                to.warning(
+                findings.warning(
                         "bookie",
                         bookie + " is not running, but no ledger depends on it",
                         "start the bookie, or remove it with headrace cluster recover " + bookie);
@@ -224,19 +229,19 @@ final class ClusterChecks {
         }
     }
 
-    private void partitions(Setting<Integer> setting, int inForce, Findings to) {
-        if (!settings.isDefault(setting) && settings.get(setting) != inForce) {
-            to.problem(
+    private void checkPartitionCount(Setting<Integer> setting, int actual, Findings findings) {
+        if (!settings.isDefault(setting) && settings.get(setting) != actual) {
+            findings.problem(
                     setting.name().replace('-', ' '),
-                    "the cluster has " + inForce + " partitions, but the configured value is " + settings.get(setting),
+                    "the cluster has " + actual + " partitions, but the configured value is " + settings.get(setting),
                     "omit --" + setting.name() + "; the value was fixed by the first node");
         }
     }
 
-    static void roles(Map<String, NodeInfo> nodes, Findings to) {
+    static void checkRoles(Map<String, NodeInfo> nodes, Findings findings) {
         for (Role role : List.of(Role.STORE, Role.CONTROLLER)) {
             if (nodes.values().stream().noneMatch(node -> node.roles().contains(role) && node.weight() > 0)) {
-                to.problem(
+                findings.problem(
                         "nodes",
                         "no live " + role.text() + " node can own partitions",
                         "start a node with this role, or restore the weight of a drained node");
@@ -244,76 +249,79 @@ final class ClusterChecks {
         }
     }
 
-    private static void node(NodeInfo node, int nodes, Optional<CommandLogin> login, Findings to) {
-        disk(node, to);
+    private static void checkNode(NodeInfo node, int nodes, Optional<CommandLogin> login, Findings findings) {
+        checkDisk(node, findings);
         if (node.roles().contains(Role.CONTROLLER)) {
-            address(node, "controller", node.controller(), Settings.ADVERTISED_CONTROLLER.name(), nodes, to);
+            checkAddress(node, "controller", node.controller(), Settings.ADVERTISED_CONTROLLER.name(), nodes, findings);
         }
         if (node.roles().contains(Role.STORE)) {
-            store(node, nodes, login, to);
+            checkStore(node, nodes, login, findings);
         }
-        address(node, "HTTP port", node.http(), Settings.ADVERTISED_HTTP.name(), nodes, to);
-        address(node, "event bus", node.bus(), Settings.ADVERTISED_BUS.name(), nodes, to);
+        checkAddress(node, "HTTP port", node.http(), Settings.ADVERTISED_HTTP.name(), nodes, findings);
+        checkAddress(node, "event bus", node.bus(), Settings.ADVERTISED_BUS.name(), nodes, findings);
     }
 
-    static void disk(NodeInfo node, Findings to) {
-        if (!node.refused().isEmpty()) {
-            to.problem(
+    static void checkDisk(NodeInfo node, Findings findings) {
+        if (!node.rejected().isEmpty()) {
+            findings.problem(
                     node.id() + ", disk",
-                    "a disk problem prevents the node from opening " + String.join(", ", new TreeSet<>(node.refused())),
+                    "a disk problem prevents the node from opening "
+                            + String.join(", ", new TreeSet<>(node.rejected())),
                     "check the node log, repair the disk, then restart the node");
         }
     }
 
-    private static void store(NodeInfo node, int nodes, Optional<CommandLogin> login, Findings to) {
+    private static void checkStore(NodeInfo node, int nodes, Optional<CommandLogin> login, Findings findings) {
         String setting = Settings.ADVERTISED_STORE.name();
-        address(node, "store", node.store(), setting, nodes, store -> Probe.greetStore(store, login), to);
+        checkAddress(
+                node, "store", node.store(), setting, nodes, store -> EndpointProbe.probeStore(store, login), findings);
     }
 
-    static void address(NodeInfo node, String listener, Endpoint endpoint, String setting, int nodes, Findings to) {
-        address(node, listener, endpoint, setting, nodes, Probe::connect, to);
+    static void checkAddress(
+            NodeInfo node, String listener, Endpoint endpoint, String setting, int nodes, Findings findings) {
+        checkAddress(node, listener, endpoint, setting, nodes, EndpointProbe::connect, findings);
     }
 
-    private static void address(
+    private static void checkAddress(
             NodeInfo node,
             String listener,
             Endpoint endpoint,
             String setting,
             int nodes,
             Function<Endpoint, Optional<String>> probe,
-            Findings to) {
+            Findings findings) {
         if (endpoint.port() == 0) {
             return;
         }
-        String correct = "correct --" + setting + " or --" + Settings.ADVERTISED_HOST.name() + " on that node";
+        String remedy = "correct --" + setting + " or --" + Settings.ADVERTISED_HOST.name() + " on that node";
         Optional<String> failure = probe.apply(endpoint);
         String check = node.id() + ", " + listener;
         if (failure.isPresent()) {
-            to.problem(
+            findings.problem(
                     check,
                     "advertised address " + endpoint + " is unreachable: " + failure.get(),
-                    correct + ", or open the port in the firewall");
-        } else if (Probe.isLocal(endpoint.host())) {
-            to.warning(
+                    remedy + ", or open the port in the firewall");
+        } else if (EndpointProbe.isLocal(endpoint.host())) {
+            findings.warning(
                     check,
                     "the node advertises " + endpoint + ", a local address that other machines cannot reach",
-                    "unless all " + nodes + " nodes and all clients run on this machine, " + correct);
+                    "unless all " + nodes + " nodes and all clients run on this machine, " + remedy);
         } else {
-            to.ok(check, endpoint + " is reachable");
+            findings.ok(check, endpoint + " is reachable");
         }
     }
 
-    static void noticed(String id, ClusterAdmin.Noticed noticed, Findings to) {
-        if (Clocks.differ(noticed.aheadMillis())) {
-            to.problem(
+    static void checkNodeReport(String id, ClusterAdmin.ReportedStatus report, Findings findings) {
+        if (ClockSkew.exceedsTolerance(report.aheadMillis())) {
+            findings.problem(
                     id + ", clock",
-                    "the clock " + Clocks.difference(noticed.aheadMillis()),
+                    "the clock " + ClockSkew.describe(report.aheadMillis()),
                     "synchronize all machines to one time source with NTP or chrony");
         } else {
-            to.ok(id + ", clock", "in sync with ZooKeeper");
+            findings.ok(id + ", clock", "in sync with ZooKeeper");
         }
-        new TreeMap<>(noticed.unreachable())
-                .forEach((other, reason) -> to.problem(
+        new TreeMap<>(report.unreachable())
+                .forEach((other, reason) -> findings.problem(
                         id + ", event bus",
                         "cannot reach " + other + " at " + reason,
                         "correct --" + Settings.ADVERTISED_BUS.name() + " on " + other

@@ -15,124 +15,129 @@ import java.util.Set;
 
 /** Checks the data directory's permissions, file system type, free space and fsync latency. */
 final class DirectoryChecks {
-    private static final String DATA = "--" + Settings.DATA.name();
+    private static final String DATA_OPTION = "--" + Settings.DATA.name();
     private static final long MIB = 1L << 20;
 
     /** The server blocks writers when free space falls below this value. */
-    private static final long LEAST_BYTES = 640 * MIB;
+    private static final long MIN_FREE_BYTES = 640 * MIB;
 
-    private static final long FEW_BYTES = 5_120 * MIB;
+    private static final long LOW_FREE_BYTES = 5_120 * MIB;
 
-    private static final Set<String> FORGETFUL = Set.of("tmpfs", "ramfs");
-    private static final Set<String> OF_CONTAINERS = Set.of("overlay", "aufs");
-    private static final Set<String> OVER_NETWORK = Set.of("nfs", "nfs4", "cifs", "smb3", "smbfs", "fuse.sshfs");
+    private static final Set<String> IN_MEMORY_TYPES = Set.of("tmpfs", "ramfs");
+    private static final Set<String> CONTAINER_TYPES = Set.of("overlay", "aufs");
+    private static final Set<String> NETWORK_TYPES = Set.of("nfs", "nfs4", "cifs", "smb3", "smbfs", "fuse.sshfs");
 
-    private static final int SYNCS = 50;
+    private static final int MAX_SYNCS = 50;
     private static final int SYNCED_BYTES = 4_096;
-    private static final long SYNC_NANOS = 2_000_000_000;
+    private static final long MAX_MEASUREMENT_NANOS = 2_000_000_000;
     private static final long SLOW_MICROS = 10_000;
 
     private DirectoryChecks() {}
 
-    static void run(Path data, Findings to) {
+    static void run(Path data, Findings findings) {
         Path nearest = data;
         while (!Files.exists(nearest) && nearest.getParent() != null) {
             nearest = nearest.getParent();
         }
         if (!Files.isDirectory(nearest)) {
-            to.problem(
+            findings.problem(
                     "data directory",
                     nearest + " is a file",
-                    "remove the file, or choose another directory with " + DATA);
+                    "remove the file, or choose another directory with " + DATA_OPTION);
             return;
         }
         Path file;
         try {
             file = Files.createTempFile(nearest, "headrace-doctor", ".tmp");
         } catch (IOException e) {
-            to.problem(
+            findings.problem(
                     "data directory",
                     "cannot write to " + nearest,
-                    "grant write permission to the current user, or choose another directory with " + DATA);
+                    "grant write permission to the current user, or choose another directory with " + DATA_OPTION);
             return;
         }
         try {
-            to.ok("data directory", data + (nearest.equals(data) ? " is writable" : " can be created"));
+            findings.ok("data directory", data + (nearest.equals(data) ? " is writable" : " can be created"));
             FileStore store = Files.getFileStore(nearest);
-            kind(store.type(), to);
-            room(store.getUsableSpace(), to);
-            syncs(medianSyncMicros(file), to);
+            checkFileSystem(store.type(), findings);
+            checkFreeSpace(store.getUsableSpace(), findings);
+            checkSyncLatency(medianSyncMicros(file), findings);
         } catch (IOException e) {
-            to.problem("data directory", "write to " + nearest + " failed: " + e.getMessage(), "check the disk");
+            findings.problem("data directory", "write to " + nearest + " failed: " + e.getMessage(), "check the disk");
         } finally {
-            delete(file, to);
+            delete(file, findings);
         }
     }
 
-    private static void delete(Path file, Findings to) {
+    private static void delete(Path file, Findings findings) {
         try {
             Files.deleteIfExists(file);
         } catch (IOException e) {
-            to.warning("data directory", "cannot delete " + file + ": " + e.getMessage(), "delete the file manually");
+            findings.warning(
+                    "data directory", "cannot delete " + file + ": " + e.getMessage(), "delete the file manually");
         }
     }
 
-    static void kind(String type, Findings to) {
+    static void checkFileSystem(String type, Findings findings) {
         String found = "type " + type;
-        if (FORGETFUL.contains(type)) {
-            to.warning(
-                    "file system", found + ", an in-memory file system", "choose a directory on a disk with " + DATA);
-        } else if (OF_CONTAINERS.contains(type)) {
-            to.warning(
+        if (IN_MEMORY_TYPES.contains(type)) {
+            findings.warning(
+                    "file system",
+                    found + ", an in-memory file system",
+                    "choose a directory on a disk with " + DATA_OPTION);
+        } else if (CONTAINER_TYPES.contains(type)) {
+            findings.warning(
                     "file system",
                     found + "; data is lost when the container is removed",
-                    "mount a volume and select it with " + DATA);
-        } else if (OVER_NETWORK.contains(type)) {
-            to.warning(
+                    "mount a volume and select it with " + DATA_OPTION);
+        } else if (NETWORK_TYPES.contains(type)) {
+            findings.warning(
                     "file system",
                     found + ", a network file system",
-                    "choose a local disk with " + DATA + "; network storage is suitable for --"
+                    "choose a local disk with " + DATA_OPTION + "; network storage is suitable for --"
                             + Settings.TIER2.name());
         } else {
-            to.ok("file system", found);
+            findings.ok("file system", found);
         }
     }
 
-    static void room(long bytes, Findings to) {
+    static void checkFreeSpace(long bytes, Findings findings) {
         String found = bytes / MIB + " MiB free";
-        if (bytes < LEAST_BYTES) {
-            to.problem(
+        if (bytes < MIN_FREE_BYTES) {
+            findings.problem(
                     "free space",
-                    found + "; writers are blocked below " + LEAST_BYTES / MIB + " MiB",
-                    "free up disk space, or choose another directory with " + DATA);
-        } else if (bytes < FEW_BYTES) {
-            to.warning(
-                    "free space", found, "disk space is low; free up space, or choose another directory with " + DATA);
+                    found + "; writers are blocked below " + MIN_FREE_BYTES / MIB + " MiB",
+                    "free up disk space, or choose another directory with " + DATA_OPTION);
+        } else if (bytes < LOW_FREE_BYTES) {
+            findings.warning(
+                    "free space",
+                    found,
+                    "disk space is low; free up space, or choose another directory with " + DATA_OPTION);
         } else {
-            to.ok("free space", found);
+            findings.ok("free space", found);
         }
     }
 
-    static void syncs(long medianMicros, Findings to) {
+    static void checkSyncLatency(long medianMicros, Findings findings) {
         String found =
                 "median latency for small writes is " + medianMicros / 1_000 + "." + medianMicros % 1_000 / 100 + " ms";
         if (medianMicros > SLOW_MICROS) {
-            to.warning(
+            findings.warning(
                     "fsync",
                     found,
                     "every append takes at least this long; use an SSD or a disk controller with a"
                             + " protected write cache");
         } else {
-            to.ok("fsync", found);
+            findings.ok("fsync", found);
         }
     }
 
     private static long medianSyncMicros(Path file) throws IOException {
-        long[] nanos = new long[SYNCS];
+        long[] nanos = new long[MAX_SYNCS];
         int done = 0;
         long begin = System.nanoTime();
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            while (done < SYNCS && System.nanoTime() - begin < SYNC_NANOS) {
+            while (done < MAX_SYNCS && System.nanoTime() - begin < MAX_MEASUREMENT_NANOS) {
                 long start = System.nanoTime();
                 channel.write(ByteBuffer.allocate(SYNCED_BYTES));
                 channel.force(false);

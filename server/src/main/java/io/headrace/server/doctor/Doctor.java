@@ -35,8 +35,8 @@ public final class Doctor {
      */
     public Findings examine(Optional<Endpoint> controller) throws InterruptedException {
         Findings findings = new Findings();
-        settings.complaints()
-                .forEach(complaint -> findings.warning("environment", complaint, "correct or unset the variable"));
+        settings.warnings()
+                .forEach(warning -> findings.warning("environment", warning, "correct or unset the variable"));
         Optional<String> zooKeeper = settings.get(Settings.ZOOKEEPER);
         if (controller.isPresent()) {
             ClientChecks.run(controller.get(), login, findings);
@@ -47,11 +47,11 @@ public final class Doctor {
             CertificateChecks.run(settings, Instant.now(), findings);
         }
         if (zooKeeper.isPresent()) {
-            cluster(zooKeeper.get(), findings);
+            checkCluster(zooKeeper.get(), findings);
             return findings;
         }
         if (controller.isPresent()) {
-            ClientChecks.health(controller.get(), login, findings);
+            ClientChecks.checkHealth(controller.get(), login, findings);
         }
         settings.get(Settings.TIER2)
                 .filter(address -> !address.equals(Settings.NO_TIER2))
@@ -64,14 +64,14 @@ public final class Doctor {
      *
      * @param problems the problems of a standalone server; cluster problems are read from ZooKeeper
      */
-    public Findings examineFromInside(List<ReportedProblem> problems) throws InterruptedException {
+    public Findings examineRunningServer(List<ReportedProblem> problems) throws InterruptedException {
         Findings findings = examineProcess(settings);
         DirectoryChecks.run(settings.get(Settings.DATA), findings);
         Optional<String> zooKeeper = settings.get(Settings.ZOOKEEPER);
         if (zooKeeper.isPresent()) {
-            cluster(zooKeeper.get(), findings);
+            checkCluster(zooKeeper.get(), findings);
         } else {
-            findings.reported(problems);
+            findings.addReported(problems);
         }
         return findings;
     }
@@ -84,7 +84,7 @@ public final class Doctor {
         return findings;
     }
 
-    private void cluster(String zooKeeper, Findings findings) throws InterruptedException {
+    private void checkCluster(String zooKeeper, Findings findings) throws InterruptedException {
         Optional<ProcessCertificate> certificate;
         try {
             certificate = ClusterSecurity.of(settings);

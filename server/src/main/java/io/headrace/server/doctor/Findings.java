@@ -28,7 +28,7 @@ public final class Findings {
     }
 
     /** Adds the problems that running servers report. */
-    void reported(List<ReportedProblem> problems) {
+    void addReported(List<ReportedProblem> problems) {
         if (problems.isEmpty()) {
             ok("health", "no problems reported");
         }
@@ -75,15 +75,15 @@ public final class Findings {
     /**
      * Returns the findings as JSON.
      *
-     * @param shown removes sensitive data from each result text
+     * @param redactor removes sensitive data from each result text
      */
-    public JsonObject toJson(UnaryOperator<String> shown) {
+    public JsonObject toJson(UnaryOperator<String> redactor) {
         JsonArray findings = new JsonArray();
         for (Finding finding : all) {
             findings.add(new JsonObject()
                     .put("level", finding.level().name().toLowerCase(Locale.ROOT))
                     .put("check", finding.check())
-                    .put("found", shown.apply(finding.found()))
+                    .put("found", redactor.apply(finding.found()))
                     .put("advice", finding.advice()));
         }
         return new JsonObject().put("healthy", isHealthy()).put("findings", findings);

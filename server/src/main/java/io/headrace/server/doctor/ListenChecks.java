@@ -2,7 +2,7 @@
 package io.headrace.server.doctor;
 
 import io.headrace.server.StartException;
-import io.headrace.server.ports.Exposure;
+import io.headrace.server.ports.ListenerConfig;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.cluster.Role;
@@ -23,25 +23,26 @@ import java.util.Set;
 final class ListenChecks {
     private ListenChecks() {}
 
-    static void run(Settings settings, boolean ofCluster, Findings to) {
-        ports(settings, ofCluster, to);
-        Exposure exposure;
+    static void run(Settings settings, boolean isClusterNode, Findings findings) {
+        checkPorts(settings, isClusterNode, findings);
+        ListenerConfig exposure;
         try {
-            exposure = Exposure.of(settings);
+            exposure = ListenerConfig.of(settings);
         } catch (StartException e) {
-            to.problem("host", String.valueOf(e.getMessage()), "correct the settings, or the server will not start");
+            findings.problem(
+                    "host", String.valueOf(e.getMessage()), "correct the settings, or the server will not start");
             return;
         }
-        to.ok("host", "the server will listen on " + exposure.bind());
-        advertised(settings, exposure, ofCluster, to);
+        findings.ok("host", "the server will listen on " + exposure.bind());
+        checkAdvertised(settings, exposure, isClusterNode, findings);
     }
 
     /**
      * Maps each port setting to its advertised address setting. A cluster node has only the listeners required by its
      * roles.
      */
-    static Map<Setting<Integer>, Setting<Optional<Endpoint>>> listeners(Settings settings, boolean ofCluster) {
-        Set<Role> roles = ofCluster ? settings.get(Settings.ROLES) : EnumSet.allOf(Role.class);
+    static Map<Setting<Integer>, Setting<Optional<Endpoint>>> listeners(Settings settings, boolean isClusterNode) {
+        Set<Role> roles = isClusterNode ? settings.get(Settings.ROLES) : EnumSet.allOf(Role.class);
         Map<Setting<Integer>, Setting<Optional<Endpoint>>> listeners = new LinkedHashMap<>();
         if (roles.contains(Role.CONTROLLER)) {
             listeners.put(Settings.CONTROLLER_PORT, Settings.ADVERTISED_CONTROLLER);
@@ -50,20 +51,20 @@ final class ListenChecks {
             listeners.put(Settings.STORE_PORT, Settings.ADVERTISED_STORE);
         }
         listeners.put(Settings.HTTP_PORT, Settings.ADVERTISED_HTTP);
-        if (ofCluster) {
+        if (isClusterNode) {
             listeners.put(Settings.BUS_PORT, Settings.ADVERTISED_BUS);
         }
         return listeners;
     }
 
-    private static void ports(Settings settings, boolean ofCluster, Findings to) {
-        Set<Integer> others = new HashSet<>();
-        for (Setting<Integer> setting : listeners(settings, ofCluster).keySet()) {
+    private static void checkPorts(Settings settings, boolean isClusterNode, Findings findings) {
+        Set<Integer> usedPorts = new HashSet<>();
+        for (Setting<Integer> setting : listeners(settings, isClusterNode).keySet()) {
             int port = settings.get(setting);
-            if (port == 0 || others.add(port)) {
-                port(settings, setting, to);
+            if (port == 0 || usedPorts.add(port)) {
+                checkPort(settings, setting, findings);
             } else {
-                to.problem(
+                findings.problem(
                         setting.name().replace('-', ' '),
                         "port " + port + " is already assigned to another listener",
                         "choose another port with --" + setting.name());
@@ -71,20 +72,20 @@ final class ListenChecks {
         }
     }
 
-    private static void port(Settings settings, Setting<Integer> setting, Findings to) {
+    private static void checkPort(Settings settings, Setting<Integer> setting, Findings findings) {
         int port = settings.get(setting);
         String check = setting.name().replace('-', ' ');
         try {
             listen(settings.get(Settings.HOST), port);
-            to.ok(check, port == 0 ? "any free port" : port + " is free");
+            findings.ok(check, port == 0 ? "any free port" : port + " is free");
         } catch (IOException e) {
             String found = "cannot listen on " + port + ": " + e.getMessage();
-            String advice =
-                    Exposure.advice(e, setting) + "; to check a running server, pass its address with --controller";
-            if (isUp(settings)) {
-                to.warning(check, found + "; a Headrace server is already running on this machine", advice);
+            String advice = ListenerConfig.bindFailureRemedy(e, setting)
+                    + "; to check a running server, pass its address with --controller";
+            if (isServerRunning(settings)) {
+                findings.warning(check, found + "; a Headrace server is already running on this machine", advice);
             } else {
-                to.problem(check, found, advice);
+                findings.problem(check, found, advice);
             }
         }
     }
@@ -97,34 +98,35 @@ final class ListenChecks {
     }
 
     /** Returns whether a local Headrace server responds on the HTTP port and may therefore be holding the ports. */
-    private static boolean isUp(Settings settings) {
+    private static boolean isServerRunning(Settings settings) {
         InetAddress host = settings.get(Settings.HOST);
         try {
             listen(host, 0);
         } catch (IOException e) {
             return false;
         }
-        return Probe.isServer(new Endpoint(host.getHostAddress(), settings.get(Settings.HTTP_PORT)));
+        return EndpointProbe.isServer(new Endpoint(host.getHostAddress(), settings.get(Settings.HTTP_PORT)));
     }
 
-    private static void advertised(Settings settings, Exposure exposure, boolean ofCluster, Findings to) {
-        listeners(settings, ofCluster).forEach((port, setting) -> {
+    private static void checkAdvertised(
+            Settings settings, ListenerConfig exposure, boolean isClusterNode, Findings findings) {
+        listeners(settings, isClusterNode).forEach((port, setting) -> {
             Endpoint endpoint = exposure.of(setting, settings.get(port));
             String check = setting.name().replace('-', ' ');
-            boolean isOpen = !settings.get(Settings.HOST).isLoopbackAddress();
+            boolean isExposed = !settings.get(Settings.HOST).isLoopbackAddress();
             try {
                 InetAddress address = InetAddress.getByName(endpoint.host());
-                if (isOpen && (address.isLoopbackAddress() || address.isAnyLocalAddress())) {
-                    to.problem(
+                if (isExposed && (address.isLoopbackAddress() || address.isAnyLocalAddress())) {
+                    findings.problem(
                             check,
                             endpoint + " is a local address, which other machines cannot reach",
                             "specify an externally reachable address with --" + setting.name() + " or --"
                                     + Settings.ADVERTISED_HOST.name());
                 } else {
-                    to.ok(check, endpoint.toString());
+                    findings.ok(check, endpoint.toString());
                 }
             } catch (UnknownHostException e) {
-                to.problem(
+                findings.problem(
                         check,
                         "cannot resolve " + endpoint.host() + " on this machine",
                         "correct --" + setting.name() + " or --" + Settings.ADVERTISED_HOST.name() + ", or check DNS");

@@ -2,94 +2,95 @@
 package io.headrace.server.doctor;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.headrace.server.settings.EnvVariables;
 import io.headrace.server.settings.Settings;
-import io.headrace.server.settings.Variables;
 import io.netty.util.internal.PlatformDependent;
 import java.lang.management.ManagementFactory;
 
 /** Checks the Java version, available memory and open file limit on this machine. */
 final class MachineChecks {
-    private static final int OLDEST_JAVA = 17;
+    private static final int MIN_JAVA_VERSION = 17;
     private static final long MIB = 1L << 20;
 
     /** File descriptors reserved for storage: ledgers, row tables and chunks. */
-    private static final long FILES_BESIDE_CONNECTIONS = 2_048;
+    private static final long STORAGE_FILES = 2_048;
 
     private static final int PORTS = 3;
 
     /** Direct memory needed for in-flight requests, in addition to the caches. */
-    private static final long OTHER_DIRECT_BYTES = 256 * MIB;
+    private static final long REQUEST_DIRECT_BYTES = 256 * MIB;
 
     /** Native memory used by RocksDB and the JVM, in addition to heap and direct memory. */
-    private static final long OTHER_BYTES = 1_024 * MIB;
+    private static final long NATIVE_BYTES = 1_024 * MIB;
 
     private MachineChecks() {}
 
-    static void run(Settings settings, Findings to) {
-        java(Runtime.version().feature(), to);
+    static void run(Settings settings, Findings findings) {
+        checkJavaVersion(Runtime.version().feature(), findings);
         long directBytes = PlatformDependent.estimateMaxDirectMemory();
-        memory(settings.get(Settings.CACHE_MIB) * MIB, directBytes, to);
+        checkDirectMemory(settings.get(Settings.CACHE_MIB) * MIB, directBytes, findings);
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
-            allMemory(Runtime.getRuntime().maxMemory() + directBytes, system.getTotalMemorySize(), to);
-            openFiles(system.getMaxFileDescriptorCount(), settings.get(Settings.CONNECTIONS), to);
+            checkTotalMemory(Runtime.getRuntime().maxMemory() + directBytes, system.getTotalMemorySize(), findings);
+            checkOpenFiles(system.getMaxFileDescriptorCount(), settings.get(Settings.CONNECTIONS), findings);
         }
     }
 
-    static void java(int version, Findings to) {
-        if (version < OLDEST_JAVA) {
-            to.problem("java", "Java " + version, "install JDK " + OLDEST_JAVA + " or newer and set JAVA_HOME");
+    static void checkJavaVersion(int version, Findings findings) {
+        if (version < MIN_JAVA_VERSION) {
+            findings.problem(
+                    "java", "Java " + version, "install JDK " + MIN_JAVA_VERSION + " or newer and set JAVA_HOME");
         } else {
-            to.ok("java", "Java " + version);
+            findings.ok("java", "Java " + version);
         }
     }
 
-    static void memory(long cacheBytes, long directBytes, Findings to) {
+    static void checkDirectMemory(long cacheBytes, long directBytes, Findings findings) {
         String found = directBytes / MIB + " MiB of direct memory; caches may use " + cacheBytes / MIB + " MiB";
-        if (cacheBytes + OTHER_DIRECT_BYTES > directBytes) {
-            to.problem(
+        if (cacheBytes + REQUEST_DIRECT_BYTES > directBytes) {
+            findings.problem(
                     "memory",
-                    found + " and connections " + OTHER_DIRECT_BYTES / MIB + " MiB",
-                    "lower --" + Settings.CACHE_MIB.name() + ", or set " + Variables.JAVA_OPTS
-                            + " to -XX:MaxDirectMemorySize=" + (cacheBytes + OTHER_DIRECT_BYTES) / MIB + "m or more");
+                    found + " and connections " + REQUEST_DIRECT_BYTES / MIB + " MiB",
+                    "lower --" + Settings.CACHE_MIB.name() + ", or set " + EnvVariables.JAVA_OPTS
+                            + " to -XX:MaxDirectMemorySize=" + (cacheBytes + REQUEST_DIRECT_BYTES) / MIB + "m or more");
         } else {
-            to.ok("memory", found);
+            findings.ok("memory", found);
         }
     }
 
     /**
      * @param javaBytes the maximum heap plus direct memory
-     * @param thereBytes the physical memory or container limit
+     * @param availableBytes the physical memory or container limit
      */
-    static void allMemory(long javaBytes, long thereBytes, Findings to) {
-        String found = thereBytes / MIB + " MiB of memory available; the server may use up to "
-                + (javaBytes + OTHER_BYTES) / MIB + " MiB";
-        if (javaBytes + OTHER_BYTES > thereBytes) {
-            to.warning(
+    static void checkTotalMemory(long javaBytes, long availableBytes, Findings findings) {
+        String found = availableBytes / MIB + " MiB of memory available; the server may use up to "
+                + (javaBytes + NATIVE_BYTES) / MIB + " MiB";
+        if (javaBytes + NATIVE_BYTES > availableBytes) {
+            findings.warning(
                     "total memory",
                     found,
                     "the operating system may kill the server under load; add memory to the machine or"
                             + " container, or set a smaller -Xmx and -XX:MaxDirectMemorySize in"
                             + " HEADRACE_JAVA_OPTS");
         } else {
-            to.ok("total memory", found);
+            findings.ok("total memory", found);
         }
     }
 
     /** @param connections the connection limit per listener */
-    static void openFiles(long limit, int connections, Findings to) {
+    static void checkOpenFiles(long limit, int connections, Findings findings) {
         String found = "the open file limit is " + limit;
-        long needed = FILES_BESIDE_CONNECTIONS + (long) PORTS * connections;
-        if (limit < FILES_BESIDE_CONNECTIONS) {
-            to.problem(
+        long needed = STORAGE_FILES + (long) PORTS * connections;
+        if (limit < STORAGE_FILES) {
+            findings.problem(
                     "open files", found, "raise the limit to at least " + needed + " with ulimit -n or LimitNOFILE=");
         } else if (limit < needed) {
-            to.warning(
+            findings.warning(
                     "open files",
                     found,
                     "raise the limit to at least " + needed + " with ulimit -n or LimitNOFILE=, or lower --"
-                            + Settings.CONNECTIONS.name() + " to " + (limit - FILES_BESIDE_CONNECTIONS) / PORTS);
+                            + Settings.CONNECTIONS.name() + " to " + (limit - STORAGE_FILES) / PORTS);
         } else {
-            to.ok("open files", found);
+            findings.ok("open files", found);
         }
     }
 }

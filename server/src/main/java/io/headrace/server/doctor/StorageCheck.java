@@ -15,23 +15,25 @@ final class StorageCheck {
     private StorageCheck() {}
 
     /** @param cluster the ID of the cluster that should own the storage, if there is one */
-    static void run(URI address, Optional<String> cluster, Findings to) {
-        String found = address.toString();
+    static void run(URI address, Optional<String> cluster, Findings findings) {
+        String location = address.toString();
         try {
             Optional<String> owner =
                     ClusterLabel.readId(address, StorageOptions.DEFAULTS.withDeadlineMillis(DEADLINE_MILLIS));
             if (cluster.isEmpty() || owner.equals(cluster)) {
-                to.ok(NAME, found + " is readable");
+                findings.ok(NAME, location + " is readable");
             } else if (owner.isEmpty()) {
-                to.warning(NAME, found + " contains no data for this cluster", "mount the storage, or correct --tier2");
+                findings.warning(
+                        NAME, location + " contains no data for this cluster", "mount the storage, or correct --tier2");
             } else {
-                to.problem(
+                findings.problem(
                         NAME,
-                        found + " belongs to cluster " + owner.get(),
+                        location + " belongs to cluster " + owner.get(),
                         "correct --tier2; if ZooKeeper has lost its data, see headrace cluster rebuild --help");
             }
         } catch (StorageException e) {
-            to.problem(NAME, "cannot read " + found + ": " + e.getMessage(), "start the storage, or correct --tier2");
+            findings.problem(
+                    NAME, "cannot read " + location + ": " + e.getMessage(), "start the storage, or correct --tier2");
         }
     }
 }

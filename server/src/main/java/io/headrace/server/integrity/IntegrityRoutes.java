@@ -5,9 +5,9 @@ import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.security.Resource;
-import io.headrace.verticles.gateway.Body;
-import io.headrace.verticles.gateway.HttpAnswers;
-import io.headrace.verticles.gateway.Login;
+import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.gateway.JsonBody;
 import io.headrace.verticles.gateway.ProblemException;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -28,11 +28,12 @@ public final class IntegrityRoutes {
     /** Time budget per request, after which no further step is started. */
     private static final long REQUEST_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    private final ChunkChecks chunks;
-    private final CheckpointChecks checkpoints;
+    private final ChunkVerificationClient chunks;
+    private final CheckpointVerificationService checkpoints;
     private final List<String> streamsPartitions;
 
-    public IntegrityRoutes(ChunkChecks chunks, CheckpointChecks checkpoints, List<String> streamsPartitions) {
+    public IntegrityRoutes(
+            ChunkVerificationClient chunks, CheckpointVerificationService checkpoints, List<String> streamsPartitions) {
         this.chunks = chunks;
         this.checkpoints = checkpoints;
         this.streamsPartitions = List.copyOf(streamsPartitions);
@@ -48,14 +49,15 @@ public final class IntegrityRoutes {
                                 .put("streams", new JsonArray(streamsPartitions)))));
         router.get("/v1/integrity/:partition/damage")
                 .handler(request -> respond(
-                        request, chunks.damage(request.pathParam("partition")).map(IntegrityRoutes::toJson)));
+                        request,
+                        chunks.listDamage(request.pathParam("partition")).map(IntegrityRoutes::toJson)));
         router.post("/v1/integrity/:partition/chunks").handler(this::verifyChunks);
         router.post("/v1/integrity/:partition/checkpoints").handler(this::verifyCheckpoints);
         router.post("/v1/integrity/skip").handler(this::skip);
     }
 
     private void verifyChunks(RoutingContext request) {
-        Body body = Body.parse(request.body().asString()).only(Set.of("segmentId", "offset"));
+        JsonBody body = JsonBody.parse(request.body().asString()).allowOnly(Set.of("segmentId", "offset"));
         verifyFrom(
                 request,
                 new SegmentReply.Verified(
@@ -79,7 +81,7 @@ public final class IntegrityRoutes {
                 verifyFrom(request, sum, startNanos);
                 return;
             }
-            HttpAnswers.json(
+            HttpResponses.json(
                     request.request(),
                     200,
                     new JsonObject()
@@ -100,21 +102,21 @@ public final class IntegrityRoutes {
                 request,
                 checkpoints.poll(
                         partition,
-                        Body.parse(request.body().asString())
-                                .only(Set.of("run"))
+                        JsonBody.parse(request.body().asString())
+                                .allowOnly(Set.of("run"))
                                 .text("run")));
     }
 
     private void skip(RoutingContext request) {
-        Body body = Body.parse(request.body().asString()).only(Set.of("segment", "from", "to"));
+        JsonBody body = JsonBody.parse(request.body().asString()).allowOnly(Set.of("segment", "from", "to"));
         SegmentCommand.SkipDamage command = new SegmentCommand.SkipDamage(
                 body.text("segment"), body.number("from", 0, Long.MAX_VALUE), body.number("to", 0, Long.MAX_VALUE));
         Resource stream = SegmentName.parse(command.segment())
-                .map(name -> Resource.servedBy(name.scope(), name.stream()))
+                .map(name -> Resource.resolveStream(name.scope(), name.stream()))
                 .orElse(Resource.ROOT);
         respond(
                 request,
-                Login.changes(request, "skipDamage", stream, chunks.skip(command))
+                HttpAuthHandler.auditChange(request, "skipDamage", stream, chunks.skip(command))
                         .map(new JsonObject()));
     }
 
@@ -132,12 +134,12 @@ public final class IntegrityRoutes {
     }
 
     private static void respond(RoutingContext request, Future<JsonObject> body) {
-        onLoop(request, body, json -> HttpAnswers.json(request.request(), 200, json));
+        onLoop(request, body, json -> HttpResponses.json(request.request(), 200, json));
     }
 
     /** Runs the handler on the request's context, because partitions reply on their own event loops. */
     private static <T> void onLoop(RoutingContext request, Future<T> reply, Handler<T> handler) {
         Context context = request.vertx().getOrCreateContext();
-        reply.onComplete(done -> context.runOnContext(nothing -> reply.onComplete(handler, request::fail)));
+        reply.onComplete(done -> context.runOnContext(ignored -> reply.onComplete(handler, request::fail)));
     }
 }

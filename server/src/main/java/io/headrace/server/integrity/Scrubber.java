@@ -6,7 +6,7 @@ import io.headrace.engine.segments.SegmentReply;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.server.integrity.ScrubPositions.Cursor;
 import io.headrace.server.metrics.Metric;
-import io.headrace.server.metrics.Samples;
+import io.headrace.server.metrics.MetricSamples;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.host.PartitionHost;
@@ -31,7 +31,7 @@ public final class Scrubber implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
 
     /** The delay after startup or a failure, and the recheck interval. */
-    private static final long PAUSE_MILLIS = 60_000;
+    private static final long RECHECK_INTERVAL_MILLIS = 60_000;
 
     /** Minimum number of bytes charged per step, which limits the rate of small reads. */
     private static final long MIN_STEP_BYTES = 64 << 10;
@@ -40,12 +40,12 @@ public final class Scrubber implements AutoCloseable {
     private static final long CLOSE_MILLIS = 1_000;
 
     private final PartitionHost host;
-    private final ChunkChecks chunks;
+    private final ChunkVerificationClient chunks;
     private final RocksCheckpointStore checkpoints;
     private final ScrubPositions positions;
     private final long bytesPerSecond;
     private final long periodMillis;
-    private final long pauseMillis;
+    private final long recheckIntervalMillis;
     private final Thread thread = new Thread(this::run, "scrubber");
 
     private final LongAdder bytes = new LongAdder();
@@ -57,19 +57,20 @@ public final class Scrubber implements AutoCloseable {
 
     private volatile boolean closed;
 
-    private Scrubber(Settings settings, PartitionHost host, ChunkChecks chunks, RocksCheckpointStore checkpoints) {
+    private Scrubber(
+            Settings settings, PartitionHost host, ChunkVerificationClient chunks, RocksCheckpointStore checkpoints) {
         this.host = host;
         this.chunks = chunks;
         this.checkpoints = checkpoints;
         this.positions = new ScrubPositions(settings.get(Settings.DATA).resolve("scrub-positions"));
         this.bytesPerSecond = (long) settings.get(Settings.SCRUB_RATE_MIB) << 20;
         this.periodMillis = settings.get(Settings.SCRUB_PERIOD).toMillis();
-        this.pauseMillis = Math.min(PAUSE_MILLIS, periodMillis);
+        this.recheckIntervalMillis = Math.min(RECHECK_INTERVAL_MILLIS, periodMillis);
     }
 
     /** Starts the scrubber's thread, unless its rate is set to 0. */
     public static Scrubber start(
-            Settings settings, PartitionHost host, ChunkChecks chunks, RocksCheckpointStore checkpoints) {
+            Settings settings, PartitionHost host, ChunkVerificationClient chunks, RocksCheckpointStore checkpoints) {
         Scrubber scrubber = new Scrubber(settings, host, chunks, checkpoints);
         if (scrubber.bytesPerSecond > 0) {
             scrubber.thread.setDaemon(true);
@@ -79,7 +80,7 @@ public final class Scrubber implements AutoCloseable {
     }
 
     /** Adds the scrubber's metrics. Thread-safe. */
-    public void addTo(Samples samples) {
+    public void addTo(MetricSamples samples) {
         samples.add(Metric.SCRUB_BYTES, bytes.sum());
         samples.add(Metric.SCRUB_PASSES, passes.sum());
         samples.add(Metric.SCRUB_FAILURES, failures.sum());
@@ -90,11 +91,11 @@ public final class Scrubber implements AutoCloseable {
         try {
             while (!closed) {
                 if (!busy) {
-                    TimeUnit.MILLISECONDS.sleep(pauseMillis);
+                    TimeUnit.MILLISECONDS.sleep(recheckIntervalMillis);
                 }
                 failed.clear();
                 forEachPartition(this::recheck);
-                long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
+                long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(recheckIntervalMillis);
                 do {
                     busy = forEachPartition(this::step);
                 } while (busy && System.nanoTime() - end < 0);
@@ -106,18 +107,18 @@ public final class Scrubber implements AutoCloseable {
     }
 
     /** A task for one partition. Returns true if work remains. */
-    private interface Work {
-        boolean on(String partition) throws InterruptedException, ExecutionException;
+    private interface PartitionTask {
+        boolean run(String partition) throws InterruptedException, ExecutionException;
     }
 
-    private boolean forEachPartition(Work work) throws InterruptedException {
+    private boolean forEachPartition(PartitionTask task) throws InterruptedException {
         boolean more = false;
         for (HostedPartition<?, ?> partition : host.partitions()) {
             if (closed || partition.state() != HostedPartition.State.SERVING || failed.contains(partition.name())) {
                 continue;
             }
             try {
-                more |= work.on(partition.name());
+                more |= task.run(partition.name());
             } catch (ExecutionException | RuntimeException e) {
                 failed.add(partition.name());
                 failures.increment();
@@ -130,9 +131,9 @@ public final class Scrubber implements AutoCloseable {
     }
 
     private boolean step(String partition) throws InterruptedException, ExecutionException {
-        Cursor at = positions.get(partition);
-        long started = at.startedMillis();
-        if (at.segmentId() == 0) {
+        Cursor cursor = positions.get(partition);
+        long started = cursor.startedMillis();
+        if (cursor.segmentId() == 0) {
             long now = System.currentTimeMillis();
             if (now >= started && now - started < periodMillis) {
                 return false;
@@ -142,7 +143,7 @@ public final class Scrubber implements AutoCloseable {
         }
         Cursor next = new Cursor(0, 0, started);
         if (chunks.partitions().contains(partition)) {
-            SegmentReply.Verified step = verify(partition, at.segmentId(), at.offset());
+            SegmentReply.Verified step = verify(partition, cursor.segmentId(), cursor.offset());
             next = new Cursor(step.segmentId(), step.offset(), started);
         }
         positions.put(partition, next);
@@ -158,7 +159,7 @@ public final class Scrubber implements AutoCloseable {
             return false;
         }
         List<DamagedRange> ranges =
-                new ArrayList<>(await(chunks.damage(partition)).ranges());
+                new ArrayList<>(await(chunks.listDamage(partition)).ranges());
         ranges.removeIf(DamagedRange::skipped);
         Collections.shuffle(ranges);
         for (DamagedRange range : ranges.subList(0, Math.min(RECHECKED_RANGES, ranges.size()))) {

@@ -3,7 +3,7 @@ package io.headrace.server.launch;
 
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.node.ClusterSecurity;
-import io.headrace.server.settings.FileProblem;
+import io.headrace.server.settings.IoErrorMessages;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -19,22 +19,22 @@ import picocli.CommandLine.ParseResult;
  */
 final class CertificateCommand {
     static final String NAME = "certificate";
-    static final String ABOUT =
+    static final String DESCRIPTION =
             "Creates the certificate that identifies a machine's processes in a cluster with --security"
                     + " on. The first run also creates the cluster CA, an administrator account and the token"
                     + " signing keys. Keep all files except authority.pem secret.";
 
     private static final String FOLDER = "--folder";
-    private static final String SECURITY = "security";
+    private static final String DEFAULT_DIRECTORY = "security";
 
     private CertificateCommand() {}
 
-    static CommandSpec with(CommandSpec command) {
+    static CommandSpec addOptions(CommandSpec command) {
         return command.addOption(OptionSpec.builder(FOLDER)
                         .type(Path.class)
                         .paramLabel("DIR")
-                        .description("Output directory. Use the same directory for all machines. Default: ./" + SECURITY
-                                + ".")
+                        .description("Output directory. Use the same directory for all machines. Default: ./"
+                                + DEFAULT_DIRECTORY + ".")
                         .build())
                 .addPositional(PositionalParamSpec.builder()
                         .type(String[].class)
@@ -48,15 +48,16 @@ final class CertificateCommand {
     }
 
     static void run(ParseResult command, PrintStream out) {
-        Path folder = command.matchedOptionValue(FOLDER, Path.of(SECURITY));
+        Path directory = command.matchedOptionValue(FOLDER, Path.of(DEFAULT_DIRECTORY));
         List<String> hosts = List.of(command.matchedPositionalValue(0, new String[0]));
         try {
-            Path made = ClusterSecurity.prepare(folder, hosts);
-            out.println("created certificate " + made + " for " + hosts.get(0)
+            Path certificate = ClusterSecurity.prepare(directory, hosts);
+            out.println("created certificate " + certificate + " for " + hosts.get(0)
                     + "; copy it to that machine along with authority.pem, accounts and signing-keys from the"
                     + " same directory");
         } catch (IOException e) {
-            throw CommandException.failed("cannot create certificate in " + folder + ": " + FileProblem.of(e));
+            throw CommandException.failed(
+                    "cannot create certificate in " + directory + ": " + IoErrorMessages.describe(e));
         }
     }
 }

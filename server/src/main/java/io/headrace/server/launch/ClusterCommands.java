@@ -2,14 +2,14 @@
 package io.headrace.server.launch;
 
 import io.headrace.persistence.bookkeeper.LogOptions;
-import io.headrace.persistence.bookkeeper.LostBookie;
+import io.headrace.persistence.bookkeeper.LostBookieRecovery;
 import io.headrace.persistence.bookkeeper.ReplicationReport;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.health.Problem;
 import io.headrace.server.node.ClusterProblems;
-import io.headrace.server.node.Moves;
-import io.headrace.verticles.cluster.Clocks;
-import io.headrace.verticles.cluster.ClusterFacts;
+import io.headrace.server.node.PendingMoves;
+import io.headrace.verticles.cluster.ClockSkew;
+import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.ReportedProblem;
@@ -30,9 +30,9 @@ import java.util.stream.Collectors;
  * commands block.
  */
 public final class ClusterCommands {
-    private static final int MILLIS = 10_000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
     private static final int POLL_MILLIS = 200;
-    private static final long STUCK_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long STALL_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final String zooKeeper;
     private final PrintStream out;
@@ -49,16 +49,16 @@ public final class ClusterCommands {
 
     /** Prints the live nodes with their partitions and problems. */
     public void status() throws InterruptedException {
-        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, MILLIS)) {
-            ClusterFacts facts = facts(admin);
+        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
+            ClusterMetadata cluster = requireCluster(admin);
             ClusterView view = admin.view();
-            out.printf("cluster %s: %d nodes%n%n", facts.id(), view.nodes().size());
+            out.printf("cluster %s: %d nodes%n%n", cluster.id(), view.nodes().size());
             Map<String, List<String>> owned = new TreeMap<>();
             view.owners().forEach((partition, node) -> owned.computeIfAbsent(node, key -> new ArrayList<>())
                     .add(partition));
             out.printf("%-20s %-26s %6s  %-22s %s%n", "NODE", "ROLES", "WEIGHT", "CONTROLLER", "PARTITIONS");
             new TreeMap<>(view.nodes()).values().forEach(node -> print(node, owned.getOrDefault(node.id(), List.of())));
-            int partitions = facts.segmentsPartitions() + facts.streamsPartitions();
+            int partitions = cluster.segmentsPartitions() + cluster.streamsPartitions();
             out.printf("%n%d of %d partitions have an owner%n", view.owners().size(), partitions);
             List<ReportedProblem> problems = ClusterProblems.collect(admin);
             long unavailable = problems.stream()
@@ -67,11 +67,11 @@ public final class ClusterCommands {
             if (unavailable > 0) {
                 out.printf("%d of them not serving%n", unavailable);
             }
-            int moves = misplaced(facts, view).size();
+            int moves = pendingMoves(cluster, view).size();
             if (moves > 0) {
                 out.printf("%d of them not on their assigned node%n", moves);
             }
-            new TreeMap<>(view.nodes()).values().forEach(this::printRefused);
+            new TreeMap<>(view.nodes()).values().forEach(this::printDiskWarning);
             new TreeMap<>(admin.reports()).forEach(this::print);
             problems.forEach(problem -> out.printf("problem: %s: %s%n", problem.subject(), problem.message()));
         }
@@ -89,12 +89,12 @@ public final class ClusterCommands {
                 partitions.stream().sorted().collect(Collectors.joining(" ")));
     }
 
-    private void printRefused(NodeInfo node) {
-        if (!node.refused().isEmpty()) {
+    private void printDiskWarning(NodeInfo node) {
+        if (!node.rejected().isEmpty()) {
             out.printf(
                     "warning: a disk problem prevents node %s from opening %s; check its log, repair"
                             + " the disk, then restart the node%n",
-                    node.id(), String.join(" ", new TreeSet<>(node.refused())));
+                    node.id(), String.join(" ", new TreeSet<>(node.rejected())));
         }
     }
 
@@ -105,21 +105,21 @@ public final class ClusterCommands {
      * @return false if pending moves made no progress for a minute
      */
     public boolean rebalance() throws InterruptedException {
-        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, MILLIS)) {
-            ClusterFacts facts = facts(admin);
-            Map<String, String> before = Map.of();
-            long deadline = System.nanoTime() + STUCK_NANOS;
+        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
+            ClusterMetadata cluster = requireCluster(admin);
+            Map<String, String> previous = Map.of();
+            long deadline = System.nanoTime() + STALL_TIMEOUT_NANOS;
             while (true) {
-                Map<String, String> moves = misplaced(facts, admin.view());
+                Map<String, String> moves = pendingMoves(cluster, admin.view());
                 if (moves.isEmpty()) {
                     out.println("all partitions are on their assigned nodes");
                     return true;
                 }
-                if (!moves.equals(before)) {
+                if (!moves.equals(previous)) {
                     moves.forEach((partition, move) -> out.println(partition + ": " + move));
                     out.printf("%d to move%n", moves.size());
-                    before = moves;
-                    deadline = System.nanoTime() + STUCK_NANOS;
+                    previous = moves;
+                    deadline = System.nanoTime() + STALL_TIMEOUT_NANOS;
                 } else if (System.nanoTime() > deadline) {
                     out.println("no progress for one minute; check the logs of the affected nodes");
                     return false;
@@ -129,21 +129,21 @@ public final class ClusterCommands {
         }
     }
 
-    private static Map<String, String> misplaced(ClusterFacts facts, ClusterView view) {
-        return Moves.of(facts.segmentsPartitions(), facts.streamsPartitions(), view);
+    private static Map<String, String> pendingMoves(ClusterMetadata cluster, ClusterView view) {
+        return PendingMoves.of(cluster.segmentsPartitions(), cluster.streamsPartitions(), view);
     }
 
-    private ClusterFacts facts(ClusterAdmin admin) throws InterruptedException {
-        return admin.facts()
+    private ClusterMetadata requireCluster(ClusterAdmin admin) throws InterruptedException {
+        return admin.metadata()
                 .orElseThrow(() -> CommandException.failed("no cluster found in ZooKeeper at " + zooKeeper
                         + "; correct --zookeeper, or start a node with headrace server"));
     }
 
-    private void print(String node, ClusterAdmin.Noticed noticed) {
-        if (Clocks.differ(noticed.aheadMillis())) {
-            out.printf("warning: the clock of %s %s%n", node, Clocks.difference(noticed.aheadMillis()));
+    private void print(String node, ClusterAdmin.ReportedStatus report) {
+        if (ClockSkew.exceedsTolerance(report.aheadMillis())) {
+            out.printf("warning: the clock of %s %s%n", node, ClockSkew.describe(report.aheadMillis()));
         }
-        new TreeMap<>(noticed.unreachable())
+        new TreeMap<>(report.unreachable())
                 .forEach((other, reason) -> out.printf(
                         "warning: %s cannot reach %s at its advertised event bus address %s%n", node, other, reason));
     }
@@ -154,9 +154,9 @@ public final class ClusterCommands {
      * @param weight the new weight, or 0 to drain the node
      * @throws CommandException if the node is not running
      */
-    public void weigh(String node, int weight) throws InterruptedException {
-        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, MILLIS)) {
-            if (!admin.weigh(node, weight)) {
+    public void setWeight(String node, int weight) throws InterruptedException {
+        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
+            if (!admin.setWeight(node, weight)) {
                 Set<String> nodes = new TreeSet<>(admin.view().nodes().keySet());
                 throw CommandException.failed("node " + node + " not found; "
                         + (nodes.isEmpty()
@@ -180,8 +180,8 @@ public final class ClusterCommands {
      */
     boolean recover(String bookie, LogOptions logs) throws InterruptedException {
         Set<String> missing;
-        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, MILLIS)) {
-            if (admin.bookies().stream().anyMatch(there -> there.name().equals(bookie))) {
+        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
+            if (admin.bookies().stream().anyMatch(running -> running.name().equals(bookie))) {
                 throw CommandException.failed(
                         bookie + " is running and has its data; to remove it permanently, stop it first");
             }
@@ -194,7 +194,7 @@ public final class ClusterCommands {
         }
         for (String lost : bookie.isEmpty() ? missing : Set.of(bookie)) {
             out.println(lost + " is declared lost; restoring its replicas");
-            LostBookie.recover(lost, logs);
+            LostBookieRecovery.recover(lost, logs);
         }
         return printReplication(ReplicationReport.read(logs));
     }
@@ -204,7 +204,7 @@ public final class ClusterCommands {
      */
     boolean checkReplication(LogOptions logs) throws InterruptedException {
         // Fails with a clear message if ZooKeeper cannot be reached.
-        ClusterAdmin.connect(zooKeeper, MILLIS).close();
+        ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS).close();
         ReplicationReport report = ReplicationReport.read(logs);
         report.verifying().forEach(bookie -> out.println(bookie + " is still verifying its ledgers"));
         return printReplication(report) && report.isHealthy();

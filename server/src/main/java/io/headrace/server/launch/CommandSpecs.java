@@ -5,9 +5,9 @@ import io.headrace.server.Version;
 import io.headrace.server.cli.ClientCommands;
 import io.headrace.server.cli.text.Console;
 import io.headrace.server.demo.Demo;
+import io.headrace.server.settings.EnvVariables;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
-import io.headrace.server.settings.Variables;
 import io.headrace.verticles.net.Endpoint;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,13 +35,14 @@ final class CommandSpecs {
         if (ClientCommands.addOnly(root, arguments)) {
             return root;
         }
-        String asked = arguments.length == 0 ? "" : arguments[0];
+        String requested = arguments.length == 0 ? "" : arguments[0];
         BiConsumer<CommandSpec, UnaryOperator<CommandSpec>> add = (command, describe) -> root.addSubcommand(
-                command.name(), ClientCommands.isWhole(command.name(), asked) ? describe.apply(command) : command);
+                command.name(),
+                ClientCommands.needsFullSpec(command.name(), requested) ? describe.apply(command) : command);
         add.accept(
                 command(Main.STANDALONE, "Runs a standalone server in a single process."),
-                command -> configured(command, Settings.OF_STANDALONE));
-        add.accept(command("server", "Runs a cluster node."), command -> configured(command, Settings.ALL));
+                command -> withSettings(command, Settings.STANDALONE));
+        add.accept(command("server", "Runs a cluster node."), command -> withSettings(command, Settings.ALL));
         add.accept(command("bookie", "Runs a bookie, which stores part of a cluster's log."), CommandSpecs::bookie);
         add.accept(command("zookeeper", "Runs a ZooKeeper server for a cluster."), CommandSpecs::zooKeeper);
         add.accept(
@@ -50,17 +51,17 @@ final class CommandSpecs {
                         "Starts a local trial cluster, shows cluster status, moves partitions, and"
                                 + " recovers lost bookies."),
                 CommandSpecs::cluster);
-        add.accept(command("demo", Demo.ABOUT), CommandSpecs::demo);
+        add.accept(command("demo", Demo.DESCRIPTION), CommandSpecs::demo);
         add.accept(
-                command("doctor", DoctorCommand.ABOUT),
-                command -> configured(DoctorCommand.with(command), Settings.ALL));
-        add.accept(command("debug", DebugCommand.ABOUT), CommandSpecs::debug);
-        add.accept(command("generate", GenerateCommand.ABOUT), CommandSpecs::generate);
+                command("doctor", DoctorCommand.DESCRIPTION),
+                command -> withSettings(DoctorCommand.addOptions(command), Settings.ALL));
+        add.accept(command("debug", DebugCommand.DESCRIPTION), CommandSpecs::debug);
+        add.accept(command("generate", GenerateCommand.DESCRIPTION), CommandSpecs::generate);
         add.accept(command("config", "Prints a configuration file that documents every setting."), config -> config);
         CommandSpec prepare = command(Main.PREPARE, "Loads the classes to include in the class data sharing archive.");
         prepare.usageMessage().hidden(true);
         add.accept(prepare, command -> command);
-        ClientCommands.addTo(root, asked);
+        ClientCommands.addTo(root, requested);
         return root;
     }
 
@@ -73,22 +74,22 @@ final class CommandSpecs {
     }
 
     private static CommandSpec generate(CommandSpec generate) {
-        GenerateCommand.FILES.forEach((name, file) -> generate.addSubcommand(name, command(name, file.about())));
+        GenerateCommand.FILES.forEach((name, file) -> generate.addSubcommand(name, command(name, file.description())));
         return generate;
     }
 
-    private static CommandSpec configured(CommandSpec command, List<Setting<?>> settings) {
+    private static CommandSpec withSettings(CommandSpec command, List<Setting<?>> settings) {
         command.addOption(OptionSpec.builder("--config")
                 .type(Path.class)
                 .paramLabel("FILE")
-                .description("Configuration file (env: " + Variables.CONFIG + "). See headrace config.")
+                .description("Configuration file (env: " + EnvVariables.CONFIG + "). See headrace config.")
                 .build());
         for (Setting<?> setting : settings) {
             command.addOption(OptionSpec.builder("--" + setting.name())
                     .type(String.class)
                     .paramLabel(setting.label())
                     .description(
-                            setting.about(),
+                            setting.description(),
                             "Allowed: " + setting.allowed() + ".",
                             setting.defaultText().isEmpty() ? "Default: not set." : "Default: " + setting.defaultText())
                     .build());
@@ -98,16 +99,18 @@ final class CommandSpecs {
 
     private static CommandSpec debug(CommandSpec debug) {
         return debug.addSubcommand(
-                "bundle", configured(DebugCommand.with(command("bundle", DebugCommand.ABOUT_BUNDLE)), Settings.ALL));
+                "bundle",
+                withSettings(
+                        DebugCommand.addOptions(command("bundle", DebugCommand.BUNDLE_DESCRIPTION)), Settings.ALL));
     }
 
     private static CommandSpec bookie(CommandSpec bookie) {
-        bookie.addOption(port("Port to listen on.", Main.BOOKIE_PORT));
-        return configured(bookie, EnsembleCommands.settings(true));
+        bookie.addOption(portOption("Port to listen on.", Main.BOOKIE_PORT));
+        return withSettings(bookie, EnsembleCommands.settings(true));
     }
 
     private static CommandSpec zooKeeper(CommandSpec zooKeeper) {
-        zooKeeper.addOption(port("Client port.", Main.ZOOKEEPER_PORT));
+        zooKeeper.addOption(portOption("Client port.", Main.ZOOKEEPER_PORT));
         zooKeeper.addOption(OptionSpec.builder("--servers")
                 .type(String.class)
                 .paramLabel("N=HOST:PORT:PORT,...")
@@ -118,25 +121,25 @@ final class CommandSpecs {
                 .paramLabel("N")
                 .description("ID of this server in --servers.")
                 .build());
-        return configured(zooKeeper, EnsembleCommands.settings(false));
+        return withSettings(zooKeeper, EnsembleCommands.settings(false));
     }
 
-    private static OptionSpec port(String about, int byDefault) {
+    private static OptionSpec portOption(String description, int defaultPort) {
         return OptionSpec.builder("--port")
                 .type(Integer.class)
                 .paramLabel("PORT")
-                .description(about, "Default: " + byDefault)
+                .description(description, "Default: " + defaultPort)
                 .build();
     }
 
     private static CommandSpec localCluster() {
-        CommandSpec start = command("start", LocalCluster.ABOUT);
+        CommandSpec start = command("start", LocalCluster.DESCRIPTION);
         start.addOption(OptionSpec.builder("--data")
                 .type(String.class)
                 .paramLabel("DIR")
-                .description("Directory for all data and logs.", "Default: " + LocalCluster.DATA)
+                .description("Directory for all data and logs.", "Default: " + LocalCluster.DEFAULT_DATA_DIRECTORY)
                 .build());
-        return configured(start, LocalCluster.SETTINGS);
+        return withSettings(start, LocalCluster.SETTINGS);
     }
 
     private static CommandSpec cluster(CommandSpec cluster) {
@@ -151,7 +154,7 @@ final class CommandSpecs {
         weigh.addPositional(argument("1", Integer.class, "WEIGHT", "Weight from 0 to 100; 0 drains the node."));
         CommandSpec rebalance =
                 command("rebalance", "Shows pending moves until every partition is on its assigned node.");
-        CommandSpec recover = configured(
+        CommandSpec recover = withSettings(
                 command("recover", "Declares bookies lost and immediately re-replicates their ledgers."),
                 List.of(Settings.BOOKIE_RACKS));
         recover.addPositional(argument(
@@ -169,21 +172,21 @@ final class CommandSpecs {
                 .build());
         CommandSpec prune = command("prune", "Deletes the ledgers abandoned by a partition rebuild.");
         for (CommandSpec command : List.of(status, drain, weigh, rebalance, recover, prune)) {
-            command.addOption(ofCluster(Settings.ZOOKEEPER, "ZooKeeper connection string"))
-                    .addOption(ofCluster(
+            command.addOption(clusterOption(Settings.ZOOKEEPER, "ZooKeeper connection string"))
+                    .addOption(clusterOption(
                             Settings.CLUSTER_CERTIFICATE, "Cluster certificate, required if access control is enabled"))
-                    .addOption(ofCluster(
+                    .addOption(clusterOption(
                             Settings.CLUSTER_TRUST, "Cluster CA, if not authority.pem next to the certificate"));
         }
         return cluster.addSubcommand("start", localCluster())
                 .addSubcommand(
                         CertificateCommand.NAME,
-                        CertificateCommand.with(command(CertificateCommand.NAME, CertificateCommand.ABOUT)))
+                        CertificateCommand.addOptions(command(CertificateCommand.NAME, CertificateCommand.DESCRIPTION)))
                 .addSubcommand("status", status)
                 .addSubcommand(
                         RebuildCommand.NAME,
-                        configured(
-                                RebuildCommand.with(command(RebuildCommand.NAME, RebuildCommand.ABOUT)),
+                        withSettings(
+                                RebuildCommand.addOptions(command(RebuildCommand.NAME, RebuildCommand.DESCRIPTION)),
                                 RebuildCommand.SETTINGS))
                 .addSubcommand("drain", drain)
                 .addSubcommand("weigh", weigh)
@@ -192,31 +195,31 @@ final class CommandSpecs {
                 .addSubcommand("prune", prune);
     }
 
-    private static OptionSpec ofCluster(Setting<?> setting, String about) {
+    private static OptionSpec clusterOption(Setting<?> setting, String description) {
         return OptionSpec.builder("--" + setting.name())
                 .type(String.class)
                 .paramLabel(setting.label())
-                .description(about + " (env: " + setting.variable() + ").")
+                .description(description + " (env: " + setting.variable() + ").")
                 .build();
     }
 
-    private static PositionalParamSpec argument(String index, Class<?> type, String label, String about) {
+    private static PositionalParamSpec argument(String index, Class<?> type, String label, String description) {
         return PositionalParamSpec.builder()
                 .type(type)
                 .paramLabel(label)
-                .description(about)
+                .description(description)
                 .index(index)
                 .required(true)
                 .build();
     }
 
-    private static CommandSpec command(String name, String about) {
-        return command(CommandSpec.create(), name, about);
+    private static CommandSpec command(String name, String description) {
+        return command(CommandSpec.create(), name, description);
     }
 
-    private static CommandSpec command(CommandSpec command, String name, String about) {
+    private static CommandSpec command(CommandSpec command, String name, String description) {
         command.name(name).version("headrace " + Version.current()).mixinStandardHelpOptions(true);
-        command.usageMessage().description(about).sortOptions(false);
+        command.usageMessage().description(description).sortOptions(false);
         return command;
     }
 }

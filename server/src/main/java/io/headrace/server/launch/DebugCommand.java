@@ -4,8 +4,8 @@ package io.headrace.server.launch;
 import io.headrace.server.Version;
 import io.headrace.server.cli.session.CommandLogin;
 import io.headrace.server.cli.text.CommandException;
-import io.headrace.server.debug.Bundle;
-import io.headrace.server.settings.FileProblem;
+import io.headrace.server.debug.DebugBundle;
+import io.headrace.server.settings.IoErrorMessages;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.net.Endpoint;
@@ -24,8 +24,8 @@ import picocli.CommandLine.ParseResult;
 
 /** Implements {@code headrace debug bundle}, which accepts all server settings. */
 final class DebugCommand {
-    static final String ABOUT = "Collects server diagnostics into one file.";
-    static final String ABOUT_BUNDLE =
+    static final String DESCRIPTION = "Collects server diagnostics into one file.";
+    static final String BUNDLE_DESCRIPTION =
             "Collects server diagnostics into one file: settings, health, metrics, a thread dump,"
                     + " doctor findings, and file names and sizes. Run it on the server's machine with the"
                     + " server's settings. Secrets and stream data are excluded.";
@@ -37,8 +37,8 @@ final class DebugCommand {
 
     private DebugCommand() {}
 
-    static CommandSpec with(CommandSpec command) {
-        return CommandLogin.with(command)
+    static CommandSpec addOptions(CommandSpec command) {
+        return CommandLogin.addOptions(command)
                 .addOption(option(FILE, Path.class, "FILE", "Output file. Default: headrace-debug-TIME.zip."))
                 .addOption(option(LOG, Path.class, "FILE", "Server log file (the server's standard error)."))
                 .addOption(option(
@@ -50,11 +50,11 @@ final class DebugCommand {
                         option(HTTP, Endpoint.class, "HOST:PORT", "HTTP address. Default: derived from the settings."));
     }
 
-    private static OptionSpec option(String name, Class<?> type, String label, String about) {
+    private static OptionSpec option(String name, Class<?> type, String label, String description) {
         return OptionSpec.builder(name)
                 .type(type)
                 .paramLabel(label)
-                .description(about)
+                .description(description)
                 .build();
     }
 
@@ -63,18 +63,18 @@ final class DebugCommand {
             throws InterruptedException {
         String time = DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").format(LocalDateTime.now(ZoneOffset.UTC));
         Path file = command.matchedOptionValue(FILE, Path.of("headrace-debug-" + time + ".zip"));
-        Bundle.Sources sources = new Bundle.Sources(
+        DebugBundle.Sources sources = new DebugBundle.Sources(
                 endpoint(command, CONTROLLER, settings, Settings.CONTROLLER_PORT),
                 endpoint(command, HTTP, settings, Settings.HTTP_PORT),
                 command.matchedOptionValue(LOG, (Path) null),
                 CommandLogin.of(command, environment));
         try {
-            List<String> missing = new Bundle(Version.current(), settings, environment, sources).write(file);
+            List<String> missing = new DebugBundle(Version.current(), settings, environment, sources).write(file);
             out.println("wrote " + file.toAbsolutePath());
             missing.forEach(part -> out.println("omitted " + part.strip()));
         } catch (IOException e) {
-            throw CommandException.failed(
-                    "cannot write " + file + " (" + FileProblem.of(e) + "); choose another path with " + FILE);
+            throw CommandException.failed("cannot write " + file + " (" + IoErrorMessages.describe(e)
+                    + "); choose another path with " + FILE);
         }
     }
 

@@ -22,14 +22,14 @@ import ch.qos.logback.core.status.NopStatusListener;
  * <p>Logback discovers this class through {@code META-INF/services}.
  */
 public final class DefaultLog extends ContextAwareBase implements Configurator {
-    private static final String LINE = "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg";
+    private static final String PATTERN = "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg";
 
     @Override
     public ExecutionStatus configure(LoggerContext context) {
         if (System.getProperty(ClassicConstants.CONFIG_FILE_PROPERTY) != null) {
-            DefaultJoranConfigurator named = new DefaultJoranConfigurator();
-            named.setContext(context);
-            if (named.configure(context) == ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY) {
+            DefaultJoranConfigurator configurator = new DefaultJoranConfigurator();
+            configurator.setContext(context);
+            if (configurator.configure(context) == ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY) {
                 return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
             }
         }
@@ -39,25 +39,25 @@ public final class DefaultLog extends ContextAwareBase implements Configurator {
 
     static void setUp(LoggerContext context) {
         context.getStatusManager().add(new NopStatusListener());
-        BrokenConnections broken = new BrokenConnections();
+        BrokenConnectionFilter broken = new BrokenConnectionFilter();
         broken.setContext(context);
         broken.start();
         context.addTurboFilter(broken);
 
         Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);
-        root.addAppender(standardError(context, "stderr", LINE + "%n%rEx{full}"));
-        context.getLogger(Logging.OURS).setLevel(Level.INFO);
+        root.addAppender(standardError(context, "stderr", PATTERN + "%n%rEx{full}"));
+        context.getLogger(Logging.HEADRACE_LOGGER).setLevel(Level.INFO);
         // Storage libraries log without stack traces unless log-level=debug (see Logging).
-        Logger storage = context.getLogger(Logging.STORAGE);
+        Logger storage = context.getLogger(Logging.STORAGE_LOGGER);
         storage.setLevel(Level.WARN);
         storage.setAdditive(false);
-        storage.addAppender(
-                standardError(context, "stderr-brief", LINE + "%replace( %ex{short}){'[\\r\\n]+.*|^ $', ''}%n%nopex"));
+        storage.addAppender(standardError(
+                context, "stderr-brief", PATTERN + "%replace( %ex{short}){'[\\r\\n]+.*|^ $', ''}%n%nopex"));
     }
 
     private static ConsoleAppender<ILoggingEvent> standardError(LoggerContext context, String name, String pattern) {
-        KnownNoise noise = new KnownNoise();
+        LogNoiseFilter noise = new LogNoiseFilter();
         noise.setContext(context);
         noise.start();
         PatternLayoutEncoder encoder = new PatternLayoutEncoder();

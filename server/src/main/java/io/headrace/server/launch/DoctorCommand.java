@@ -16,7 +16,8 @@ import picocli.CommandLine.ParseResult;
 
 /** Implements {@code headrace doctor}, which accepts all server settings. */
 final class DoctorCommand {
-    static final String ABOUT = "Checks the configuration or a running server for problems and suggests remedies.";
+    static final String DESCRIPTION =
+            "Checks the configuration or a running server for problems and suggests remedies.";
 
     private static final String CONTROLLER = "--controller";
     private static final String OUTPUT = "--output";
@@ -25,8 +26,8 @@ final class DoctorCommand {
 
     private DoctorCommand() {}
 
-    static CommandSpec with(CommandSpec command) {
-        return CommandLogin.with(command)
+    static CommandSpec addOptions(CommandSpec command) {
+        return CommandLogin.addOptions(command)
                 .addOption(OptionSpec.builder(CONTROLLER)
                         .type(Endpoint.class)
                         .paramLabel("HOST:PORT")

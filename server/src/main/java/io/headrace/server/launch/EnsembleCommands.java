@@ -5,12 +5,12 @@ import io.headrace.persistence.ensemble.BookieMember;
 import io.headrace.persistence.ensemble.BookieOptions;
 import io.headrace.persistence.ensemble.ZooKeeperMember;
 import io.headrace.persistence.tls.ProcessCertificate;
-import io.headrace.server.FatalErrors;
+import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.node.ClusterSecurity;
-import io.headrace.server.ports.Exposure;
+import io.headrace.server.ports.ListenerConfig;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.settings.SettingsException;
@@ -39,12 +39,12 @@ public final class EnsembleCommands {
      *
      * @throws StartException if startup fails
      */
-    static Server<JsonObject> bookie(Settings settings, int port) {
+    static Server<JsonObject> startBookie(Settings settings, int port) {
         String zooKeeper = settings.get(Settings.ZOOKEEPER)
                 .orElseThrow(() -> new SettingsException(
                         "the ZooKeeper address is required; specify it with --" + Settings.ZOOKEEPER.name()));
         InetAddress host = settings.get(Settings.HOST);
-        String advertised = Exposure.of(settings).advertised();
+        String advertised = ListenerConfig.of(settings).advertised();
         BookieOptions options = new BookieOptions(
                 settings.get(Settings.DATA),
                 zooKeeper,
@@ -54,7 +54,7 @@ public final class EnsembleCommands {
                 ClusterSecurity.ofServer(settings),
                 settings.get(Settings.BOOKIE_TIMEOUT));
         return Server.start(started -> {
-            started.add("bookie", BookieMember.start(options, FatalErrors::endNow), BookieMember::close);
+            started.add("bookie", BookieMember.start(options, FatalErrorHandler::haltForRestart), BookieMember::close);
             return new JsonObject().put("bookie", new Endpoint(advertised, port).toString());
         });
     }
@@ -66,29 +66,35 @@ public final class EnsembleCommands {
      * @param servers the ensemble members as {@code 1=host:port:port,2=...}, or empty for a single server
      * @throws StartException if startup fails
      */
-    public static Server<JsonObject> zooKeeper(Settings settings, int port, int id, String servers) {
+    public static Server<JsonObject> startZooKeeper(Settings settings, int port, int id, String servers) {
         Map<Integer, String> parsed = parse(servers);
         if (!parsed.isEmpty() && !parsed.containsKey(id)) {
             throw CommandException.badUsage("--id " + id + " does not match any entry in --servers");
         }
-        InetAddress host = reachable(settings);
+        InetAddress host = requireSpecificHost(settings);
         Optional<ProcessCertificate> certificate = ClusterSecurity.ofServer(settings);
         return Server.start(started -> {
             started.add(
                     "data directory", DataDirectory.open(settings.get(Settings.DATA), "myid"), DataDirectory::close);
             ZooKeeperMember.start(
-                    settings.get(Settings.DATA), host, port, id, parsed, certificate, FatalErrors::endNow);
+                    settings.get(Settings.DATA),
+                    host,
+                    port,
+                    id,
+                    parsed,
+                    certificate,
+                    FatalErrorHandler::haltForRestart);
             return new JsonObject().put("zookeeper", new Endpoint(host.getHostAddress(), port).toString());
         });
     }
 
-    private static InetAddress reachable(Settings settings) {
+    private static InetAddress requireSpecificHost(Settings settings) {
         InetAddress host = settings.get(Settings.HOST);
         if (host.isAnyLocalAddress()) {
             throw new SettingsException(Settings.HOST.name() + " is " + host.getHostAddress()
                     + ", which other machines cannot connect to; use a specific address of this machine");
         }
-        var unused = Exposure.of(settings);
+        var unused = ListenerConfig.of(settings);
         return host;
     }
 
@@ -106,8 +112,8 @@ public final class EnsembleCommands {
     }
 
     /** Returns the settings that a command accepts in addition to its own options. */
-    static List<Setting<?>> settings(boolean ofBookie) {
-        return ofBookie
+    static List<Setting<?>> settings(boolean forBookie) {
+        return forBookie
                 ? List.of(
                         Settings.DATA,
                         Settings.HOST,

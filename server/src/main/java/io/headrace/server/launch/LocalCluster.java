@@ -3,9 +3,9 @@ package io.headrace.server.launch;
 
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
-import io.headrace.server.Started;
+import io.headrace.server.StartedComponents;
 import io.headrace.server.node.ClusterSecurity;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.vertx.core.json.JsonObject;
@@ -33,11 +33,11 @@ import org.slf4j.LoggerFactory;
  * three nodes run as separate processes, so each can be killed to observe failover. They exit with this process.
  */
 final class LocalCluster {
-    static final String ABOUT =
+    static final String DESCRIPTION =
             "Runs a local cluster with ZooKeeper, three bookies and three nodes, each in a separate" + " process.";
 
     /** Default data directory. */
-    static final String DATA = "data-cluster";
+    static final String DEFAULT_DATA_DIRECTORY = "data-cluster";
 
     /** Settings accepted by this command. */
     static final List<Setting<?>> SETTINGS = List.of(
@@ -56,33 +56,33 @@ final class LocalCluster {
     private static final int MEMBERS = 3;
 
     /** Grace period for each group of members to exit before they are killed. Killing them loses no data. */
-    private static final long END_SECONDS = 3;
+    private static final long STOP_TIMEOUT_SECONDS = 3;
 
     private static final String READY = "READY ";
     private static final String TLS = "tls://";
 
     /** System property that passes the parent process ID to members. */
-    static final String PARENT = "headrace.cluster.parent";
+    static final String PARENT_PROPERTY = "headrace.cluster.parent";
 
     /**
      * Command prefix that ignores SIGINT. Ctrl-C signals the whole process group, but members must be stopped in order.
      */
-    private static final List<String> APART = List.of("sh", "-c", "trap '' INT; exec \"$0\" \"$@\"");
+    private static final List<String> IGNORE_SIGINT = List.of("sh", "-c", "trap '' INT; exec \"$0\" \"$@\"");
 
     /** Small memory limits, because seven processes share one machine. */
-    private static final List<String> MEMORY = List.of("-Xms32m", "-Xmx384m", "-XX:MaxDirectMemorySize=384m");
+    private static final List<String> MEMORY_OPTIONS = List.of("-Xms32m", "-Xmx384m", "-XX:MaxDirectMemorySize=384m");
 
     private final Settings settings;
-    private final Started started;
+    private final StartedComponents started;
     private final Path directory;
     private final Set<Integer> ports = new HashSet<>();
 
     /** Security arguments passed to all members. */
     private List<String> security = List.of();
 
-    private volatile boolean isEnding;
+    private volatile boolean isStopping;
 
-    private LocalCluster(Settings settings, Path directory, Started started) {
+    private LocalCluster(Settings settings, Path directory, StartedComponents started) {
         this.settings = settings;
         this.started = started;
         this.directory = directory.toAbsolutePath();
@@ -94,19 +94,19 @@ final class LocalCluster {
      * @param directory the directory for all data and logs
      * @throws StartException if startup fails, after stopping any members already started
      */
-    static Server<Addresses> start(Settings settings, Path directory) {
+    static Server<ServerAddresses> start(Settings settings, Path directory) {
         return Server.start(started -> new LocalCluster(settings, directory, started).start());
     }
 
     /** Makes this member process exit when its parent exits. */
-    static void follow(long parent) {
+    static void exitWithParent(long parent) {
         var unused = ProcessHandle.of(parent)
                 .map(ProcessHandle::onExit)
                 .orElseGet(() -> CompletableFuture.completedFuture(null))
                 .thenRun(() -> System.exit(0));
     }
 
-    private Addresses start() throws IOException, InterruptedException {
+    private ServerAddresses start() throws IOException, InterruptedException {
         if (settings.get(Settings.TIER2).filter(Settings.NO_TIER2::equals).isPresent()) {
             throw new StartException("a cluster requires long-term storage; set --tier2 to a URI or omit it");
         }
@@ -116,19 +116,19 @@ final class LocalCluster {
             security = List.of("--security", "on", "--cluster-certificate", certificate.toString());
         }
         String zooKeeper = "127.0.0.1:" + freePort();
-        List<Member> ensemble = members("ZooKeeper");
-        ensemble.add(begin("zookeeper", "zookeeper", "--port", portOf(zooKeeper)));
+        List<Member> ensemble = addGroup("ZooKeeper");
+        ensemble.add(launch("zookeeper", "zookeeper", "--port", portOf(zooKeeper)));
         awaitReady(ensemble.get(0));
-        List<Member> bookies = members("bookies");
+        List<Member> bookies = addGroup("bookies");
         for (int i = 1; i <= MEMBERS; i++) {
-            bookies.add(begin("bookie-" + i, "bookie", "--port", freePort(), "--zookeeper", zooKeeper));
+            bookies.add(launch("bookie-" + i, "bookie", "--port", freePort(), "--zookeeper", zooKeeper));
         }
         for (Member bookie : bookies) {
             awaitReady(bookie);
         }
-        List<Member> nodes = members("nodes");
+        List<Member> nodes = addGroup("nodes");
         for (int i = 0; i < MEMBERS; i++) {
-            nodes.add(beginNode(i, zooKeeper));
+            nodes.add(launchNode(i, zooKeeper));
         }
         List<JsonObject> addresses = new ArrayList<>();
         for (Member node : nodes) {
@@ -136,19 +136,20 @@ final class LocalCluster {
         }
         LOG.info("Cluster ZooKeeper is at {}; data and logs are in {}", zooKeeper, directory);
         // Clients expect the scheme only before the first controller address.
-        String controllers = all("controller", addresses).replace("," + TLS, ",");
-        JsonObject more = addresses.get(0).copy();
-        List.of("controller", "store", "http").forEach(more::remove);
-        return new Addresses(controllers, all("store", addresses), all("http", addresses), more);
+        String controllers = joinAddresses("controller", addresses).replace("," + TLS, ",");
+        JsonObject extras = addresses.get(0).copy();
+        List.of("controller", "store", "http").forEach(extras::remove);
+        return new ServerAddresses(
+                controllers, joinAddresses("store", addresses), joinAddresses("http", addresses), extras);
     }
 
     /** Registers a group of members that are stopped together. */
-    private List<Member> members(String kind) {
-        return started.add(kind, new ArrayList<>(), this::end);
+    private List<Member> addGroup(String kind) {
+        return started.add(kind, new ArrayList<>(), this::stop);
     }
 
-    private Member beginNode(int index, String zooKeeper) throws IOException {
-        return begin(
+    private Member launchNode(int index, String zooKeeper) throws IOException {
+        return launch(
                 "node-" + (index + 1),
                 "server",
                 "--node",
@@ -197,7 +198,7 @@ final class LocalCluster {
         return address.substring(address.indexOf(':') + 1);
     }
 
-    private static String all(String name, List<JsonObject> addresses) {
+    private static String joinAddresses(String name, List<JsonObject> addresses) {
         return String.join(
                 ",", addresses.stream().map(each -> each.getString(name)).toList());
     }
@@ -205,13 +206,13 @@ final class LocalCluster {
     private record Member(String name, Process process, Path log) {}
 
     /** Starts a member process with its own data directory and log file. */
-    private Member begin(String name, String... arguments) throws IOException {
+    private Member launch(String name, String... arguments) throws IOException {
         Path log = directory.resolve(name + ".log");
-        List<String> command = new ArrayList<>(APART);
+        List<String> command = new ArrayList<>(IGNORE_SIGINT);
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
-        command.addAll(MEMORY);
-        command.add("-D" + PARENT + "=" + ProcessHandle.current().pid());
+        command.addAll(MEMORY_OPTIONS);
+        command.add("-D" + PARENT_PROPERTY + "=" + ProcessHandle.current().pid());
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), Main.class.getName()));
         command.addAll(List.of(arguments));
         command.addAll(List.of("--data", directory.resolve(name).toString()));
@@ -222,9 +223,9 @@ final class LocalCluster {
         // Members must not inherit this command's settings; they receive theirs as arguments.
         builder.environment().keySet().removeIf(variable -> variable.startsWith("HEADRACE_"));
         Member member = new Member(name, builder.start(), log);
-        var unused = member.process.onExit().thenAccept(ended -> {
-            if (!isEnding) {
-                LOG.warn("Process {} exited with code {}; see {}", name, ended.exitValue(), log);
+        var unused = member.process.onExit().thenAccept(exited -> {
+            if (!isStopping) {
+                LOG.warn("Process {} exited with code {}; see {}", name, exited.exitValue(), log);
             }
         });
         return member;
@@ -247,10 +248,10 @@ final class LocalCluster {
         return lines.isEmpty() ? "no log output" : lines.get(lines.size() - 1);
     }
 
-    private void end(List<Member> members) throws InterruptedException {
-        isEnding = true;
+    private void stop(List<Member> members) throws InterruptedException {
+        isStopping = true;
         members.forEach(member -> member.process.destroy());
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(END_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(STOP_TIMEOUT_SECONDS);
         for (Member member : members) {
             if (!member.process.waitFor(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
                 member.process.destroyForcibly();

@@ -15,14 +15,14 @@ import org.slf4j.LoggerFactory;
 
 /** Adjusts the logging configuration created by {@link DefaultLog}. */
 final class Logging {
-    static final String OURS = "io.headrace";
-    static final String STORAGE = "org.apache";
+    static final String HEADRACE_LOGGER = "io.headrace";
+    static final String STORAGE_LOGGER = "org.apache";
 
     private Logging() {}
 
     /** Reduces logging for client commands, which report failures themselves. */
     static void silence() {
-        level(Settings.LogLevel.ERROR);
+        setLevel(Settings.LogLevel.ERROR);
         if (LoggerFactory.getLogger("io.vertx") instanceof Logger library) {
             library.setLevel(Level.ERROR);
         }
@@ -32,15 +32,15 @@ final class Logging {
 
     /** Disables storage logging for commands that expect storage failures and report them in their output. */
     static void silenceStorage() {
-        if (LoggerFactory.getLogger(STORAGE) instanceof Logger storage) {
+        if (LoggerFactory.getLogger(STORAGE_LOGGER) instanceof Logger storage) {
             storage.detachAndStopAllAppenders();
         }
     }
 
-    static void level(Settings.LogLevel level) {
-        if (LoggerFactory.getLogger(OURS) instanceof Logger ours
-                && LoggerFactory.getLogger(STORAGE) instanceof Logger storage) {
-            ours.setLevel(Level.valueOf(level.name()));
+    static void setLevel(Settings.LogLevel level) {
+        if (LoggerFactory.getLogger(HEADRACE_LOGGER) instanceof Logger headrace
+                && LoggerFactory.getLogger(STORAGE_LOGGER) instanceof Logger storage) {
+            headrace.setLevel(Level.valueOf(level.name()));
             if (level == Settings.LogLevel.DEBUG) {
                 storage.detachAndStopAllAppenders();
                 storage.setAdditive(true);
@@ -49,10 +49,10 @@ final class Logging {
     }
 
     /** Sets the format of subsequent log messages. */
-    static void format(Settings.LogFormat format) {
+    static void setFormat(Settings.LogFormat format) {
         if (format == Settings.LogFormat.JSON
                 && LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof Logger root
-                && LoggerFactory.getLogger(STORAGE) instanceof Logger storage) {
+                && LoggerFactory.getLogger(STORAGE_LOGGER) instanceof Logger storage) {
             toJson(root.iteratorForAppenders());
             toJson(storage.iteratorForAppenders());
         }
@@ -61,13 +61,13 @@ final class Logging {
     private static void toJson(Iterator<Appender<ILoggingEvent>> appenders) {
         appenders.forEachRemaining(appender -> {
             if (appender instanceof OutputStreamAppender<ILoggingEvent> stream) {
-                stream.setEncoder(json(stream.getContext()));
+                stream.setEncoder(jsonEncoder(stream.getContext()));
             }
         });
     }
 
     /** Creates an encoder that writes each message, including any exception, as one line of JSON. */
-    static JsonEncoder json(Context context) {
+    static JsonEncoder jsonEncoder(Context context) {
         JsonEncoder encoder = new JsonEncoder();
         encoder.setContext(context);
         encoder.setWithMessage(false);

@@ -2,12 +2,12 @@
 package io.headrace.server.launch;
 
 import io.headrace.engine.log.LogException;
-import io.headrace.persistence.bookkeeper.AbandonedLedgers;
+import io.headrace.persistence.bookkeeper.AbandonedLedgerCleaner;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.tls.ProcessCertificate;
-import io.headrace.server.FatalErrors;
-import io.headrace.server.Preload;
+import io.headrace.server.FatalErrorHandler;
+import io.headrace.server.Preloader;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.cli.ClientCommands;
@@ -18,15 +18,15 @@ import io.headrace.server.doctor.Doctor;
 import io.headrace.server.doctor.Finding;
 import io.headrace.server.node.ClusterNode;
 import io.headrace.server.node.ClusterSecurity;
-import io.headrace.server.node.Faces;
-import io.headrace.server.node.Standalone;
-import io.headrace.server.ports.Addresses;
-import io.headrace.server.ports.OpenPorts;
-import io.headrace.server.settings.SampleFile;
+import io.headrace.server.node.Listeners;
+import io.headrace.server.node.StandaloneServer;
+import io.headrace.server.ports.PreboundPorts;
+import io.headrace.server.ports.ServerAddresses;
+import io.headrace.server.settings.EnvVariables;
+import io.headrace.server.settings.SampleConfigFile;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.settings.SettingsException;
-import io.headrace.server.settings.Variables;
 import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.zookeeper.ClusterException;
 import io.vertx.core.json.JsonObject;
@@ -80,12 +80,12 @@ public final class Main {
         PrintStream out = utf8(FileDescriptor.out);
         // Discard library writes to System.out so that standard output contains only command output.
         System.setOut(new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
-        Preload preload = Preloads.begin(arguments);
+        Preloader preload = CommandPreloader.start(arguments);
         Thread.setDefaultUncaughtExceptionHandler(
-                (thread, cause) -> FatalErrors.handle("thread " + thread.getName(), cause));
-        Long parent = Long.getLong(LocalCluster.PARENT);
+                (thread, cause) -> FatalErrorHandler.handle("thread " + thread.getName(), cause));
+        Long parent = Long.getLong(LocalCluster.PARENT_PROPERTY);
         if (parent != null) {
-            LocalCluster.follow(parent);
+            LocalCluster.exitWithParent(parent);
         }
         System.exit(new Main(System.in, out, utf8(FileDescriptor.err), System.getenv()).run(preload, arguments));
     }
@@ -100,15 +100,15 @@ public final class Main {
 
     /** Runs a command to completion and returns the exit code. */
     public int run(String... arguments) {
-        return run(Preload.NONE, arguments);
+        return run(Preloader.NONE, arguments);
     }
 
-    private int run(Preload preload, String... arguments) {
+    private int run(Preloader preload, String... arguments) {
         PlainArguments plain = arguments.length == 0 || !arguments[0].equals(STANDALONE)
                 ? null
-                : PlainArguments.of(List.of(arguments).subList(1, arguments.length), Settings.OF_STANDALONE);
+                : PlainArguments.of(List.of(arguments).subList(1, arguments.length), Settings.STANDALONE);
         if (plain != null) {
-            return explained(() -> standalone(Settings.resolve(plain.values(), environment, plain.file())));
+            return runReportingErrors(() -> standalone(Settings.resolve(plain.values(), environment, plain.file())));
         }
         return ClientCommands.prepare(new CommandLine(CommandSpecs.of(console, arguments)))
                 .setOut(new PrintWriter(out, true, StandardCharsets.UTF_8))
@@ -130,21 +130,21 @@ public final class Main {
                 .execute(arguments);
     }
 
-    private int execute(ParseResult parsed, Preload preload) {
+    private int execute(ParseResult parsed, Preloader preload) {
         Integer help = CommandLine.executeHelpRequest(parsed);
         if (help != null) {
             return help;
         }
         if (!parsed.hasSubcommand()) {
-            return incomplete(parsed);
+            return printUsage(parsed);
         }
-        return explained(() -> {
+        return runReportingErrors(() -> {
             preload.await();
             return execute(parsed, parsed.subcommand());
         });
     }
 
-    private int incomplete(ParseResult group) {
+    private int printUsage(ParseResult group) {
         group.commandSpec().commandLine().usage(err);
         return BAD_USAGE;
     }
@@ -158,7 +158,7 @@ public final class Main {
     private int execute(ParseResult parsed, ParseResult command) throws InterruptedException {
         if (ClientCommands.has(command.commandSpec().name())) {
             Logging.silence();
-            Variables.complaints(environment).forEach(complaint -> err.println("headrace: " + complaint));
+            EnvVariables.warnings(environment).forEach(warning -> err.println("headrace: " + warning));
             return ClientCommands.execute(parsed);
         }
         switch (command.commandSpec().name()) {
@@ -171,11 +171,12 @@ public final class Main {
             }
             case "bookie" ->
                 serve(
-                        EnsembleCommands.bookie(settings(command), command.matchedOptionValue("--port", BOOKIE_PORT)),
+                        EnsembleCommands.startBookie(
+                                settings(command), command.matchedOptionValue("--port", BOOKIE_PORT)),
                         JsonObject::encode);
             case "zookeeper" ->
                 serve(
-                        EnsembleCommands.zooKeeper(
+                        EnsembleCommands.startZooKeeper(
                                 settings(command),
                                 command.matchedOptionValue("--port", ZOOKEEPER_PORT),
                                 command.matchedOptionValue("--id", 1),
@@ -196,10 +197,10 @@ public final class Main {
             }
             case "doctor" -> {
                 Settings settings = settings(command);
-                Logging.level(Settings.LogLevel.ERROR); // Failures are reported as findings.
+                Logging.setLevel(Settings.LogLevel.ERROR); // Failures are reported as findings.
                 return DoctorCommand.run(command, settings, environment, out) ? 0 : FAILED;
             }
-            default -> out.print(SampleFile.text());
+            default -> out.print(SampleConfigFile.text());
         }
         return 0;
     }
@@ -207,13 +208,13 @@ public final class Main {
     private int standalone(Settings settings) throws InterruptedException {
         // Open the ports first because clients may be waiting. Logging setup alone takes longer than all preceding
         // steps.
-        OpenPorts ports = OpenPorts.of(settings, Faces.PORTS);
-        log(settings);
-        serve(Standalone.start(settings, ports), settings);
+        PreboundPorts ports = PreboundPorts.of(settings, Listeners.PORTS);
+        configureLogging(settings);
+        serve(StandaloneServer.start(settings, ports), settings);
         return 0;
     }
 
-    private int explained(Command command) {
+    private int runReportingErrors(Command command) {
         try {
             return command.run();
         } catch (CommandException e) {
@@ -243,14 +244,14 @@ public final class Main {
 
     private Settings settings(ParseResult command) {
         Settings settings = resolve(command);
-        log(settings);
+        configureLogging(settings);
         return settings;
     }
 
-    private static void log(Settings settings) {
-        Logging.level(settings.get(Settings.LOG_LEVEL));
-        Logging.format(settings.get(Settings.LOG_FORMAT));
-        settings.complaints().forEach(LoggerFactory.getLogger(Main.class)::warn);
+    private static void configureLogging(Settings settings) {
+        Logging.setLevel(settings.get(Settings.LOG_LEVEL));
+        Logging.setFormat(settings.get(Settings.LOG_FORMAT));
+        settings.warnings().forEach(LoggerFactory.getLogger(Main.class)::warn);
     }
 
     private Settings resolve(ParseResult command) {
@@ -264,37 +265,38 @@ public final class Main {
         return Settings.resolve(commandLine, environment, file);
     }
 
-    private void serve(Server<Addresses> server, Settings settings) throws InterruptedException {
+    private void serve(Server<ServerAddresses> server, Settings settings) throws InterruptedException {
         // Log resource warnings to help diagnose a later kill by the operating system.
         for (Finding finding : Doctor.examineProcess(settings).all()) {
             if (finding.level() != Finding.Level.OK) {
                 LoggerFactory.getLogger(Main.class).warn("{}; {}", finding.found(), finding.advice());
             }
         }
-        serve(server, Addresses::toJson);
+        serve(server, ServerAddresses::toJson);
     }
 
     private <A> void serve(Server<A> server, Function<A, String> toJson) throws InterruptedException {
-        if (Shutdown.addHook(server::endOrHalt)) {
+        if (ShutdownHooks.addHook(server::stopOrHalt)) {
             out.println("READY " + toJson.apply(server.addresses()));
             out.flush();
         }
-        server.awaitEnd();
+        server.awaitShutdown();
     }
 
     private int cluster(ParseResult group) throws InterruptedException {
         if (!group.hasSubcommand()) {
-            return incomplete(group);
+            return printUsage(group);
         }
         ParseResult command = group.subcommand();
         if (command.commandSpec().name().equals("start")) {
             serve(
                     LocalCluster.start(
-                            settings(command), Path.of(command.matchedOptionValue("--data", LocalCluster.DATA))),
-                    Addresses::toJson);
+                            settings(command),
+                            Path.of(command.matchedOptionValue("--data", LocalCluster.DEFAULT_DATA_DIRECTORY))),
+                    ServerAddresses::toJson);
             return 0;
         }
-        Logging.level(Settings.LogLevel.ERROR);
+        Logging.setLevel(Settings.LogLevel.ERROR);
         if (command.commandSpec().name().equals(CertificateCommand.NAME)) {
             CertificateCommand.run(command, out);
             return 0;
@@ -326,14 +328,14 @@ public final class Main {
             }
             case "prune" ->
                 out.println("abandoned ledgers deleted: "
-                        + AbandonedLedgers.delete(LogOptions.of(zooKeeper).withCertificate(certificate)));
-            case "drain" -> commands.weigh(command.matchedPositionalValue(0, ""), 0);
+                        + AbandonedLedgerCleaner.delete(LogOptions.of(zooKeeper).withCertificate(certificate)));
+            case "drain" -> commands.setWeight(command.matchedPositionalValue(0, ""), 0);
             default -> {
                 int weight = command.matchedPositionalValue(1, -1);
                 if (weight < 0 || weight > 100) {
                     throw CommandException.badUsage("weight must be between 0 and 100, got " + weight);
                 }
-                commands.weigh(command.matchedPositionalValue(0, ""), weight);
+                commands.setWeight(command.matchedPositionalValue(0, ""), weight);
             }
         }
         return 0;
@@ -341,7 +343,7 @@ public final class Main {
 
     private int generate(ParseResult group) {
         if (!group.hasSubcommand()) {
-            return incomplete(group);
+            return printUsage(group);
         }
         out.print(GenerateCommand.text(group.subcommand().commandSpec().name()));
         return 0;
@@ -349,18 +351,18 @@ public final class Main {
 
     private int debug(ParseResult group) throws InterruptedException {
         if (!group.hasSubcommand()) {
-            return incomplete(group);
+            return printUsage(group);
         }
         Settings settings = settings(group.subcommand());
-        Logging.level(Settings.LogLevel.ERROR); // Failures are recorded in the bundle.
+        Logging.setLevel(Settings.LogLevel.ERROR); // Failures are recorded in the bundle.
         DebugCommand.run(group.subcommand(), settings, environment, out);
         return 0;
     }
 
     /** Silently exercises common server and CLI code paths so that their classes are archived. */
     private void prepare() {
-        Logging.level(Settings.LogLevel.ERROR);
-        PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+        Logging.setLevel(Settings.LogLevel.ERROR);
+        PrintStream discard = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
         try {
             String libraries = System.getProperty("java.library.path");
             // The launcher puts the target directory first in the library path.
@@ -370,18 +372,18 @@ public final class Main {
             LoggerFactory.getLogger(Main.class)
                     .error("Failed to unpack the RocksDB library; it will be unpacked on every start", e);
         }
-        Main commands = new Main(InputStream.nullInputStream(), nowhere, nowhere, environment);
-        try (ThrowawayServer server = ThrowawayServer.start()) {
+        Main commands = new Main(InputStream.nullInputStream(), discard, discard, environment);
+        try (TemporaryServer server = TemporaryServer.start()) {
             String controller = server.addresses().controller();
-            Demo.run(Endpoint.parse(controller), nowhere);
+            Demo.run(Endpoint.parse(controller), discard);
             // Use a preload as main does, so that its classes are also archived.
-            commands.run(Preloads.begin("scope"), "scope", "list", "--controller", controller);
+            commands.run(CommandPreloader.start("scope"), "scope", "list", "--controller", controller);
             commands.run("stream", "list", Demo.SCOPE, "--controller", controller);
             var unused = Doctor.examineProcess(Settings.resolve(Map.of(), Map.of(), null));
         }
-        try (ThrowawayServer server = ThrowawayServer.startSecured()) {
-            Addresses addresses = server.addresses();
-            JsonObject login = addresses.more();
+        try (TemporaryServer server = TemporaryServer.startSecured()) {
+            ServerAddresses addresses = server.addresses();
+            JsonObject login = addresses.securityFields();
             commands.run(
                     "scope",
                     "list",
@@ -397,12 +399,12 @@ public final class Main {
     }
 
     private boolean demo(ParseResult command) {
-        Logging.level(Settings.LogLevel.WARN); // Keep the demo output readable.
+        Logging.setLevel(Settings.LogLevel.WARN); // Keep the demo output readable.
         Endpoint controller = command.matchedOptionValue("--controller", (Endpoint) null);
         if (controller != null) {
             return Demo.run(controller, out);
         }
-        try (ThrowawayServer server = ThrowawayServer.start()) {
+        try (TemporaryServer server = TemporaryServer.start()) {
             return Demo.run(Endpoint.parse(server.addresses().controller()), out);
         }
     }

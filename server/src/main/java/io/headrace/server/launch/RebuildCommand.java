@@ -14,7 +14,7 @@ import picocli.CommandLine.ParseResult;
 /** Implements {@code headrace cluster rebuild}. */
 final class RebuildCommand {
     static final String NAME = "rebuild";
-    static final String ABOUT = "Rebuilds partitions, or a whole cluster, from long-term storage.";
+    static final String DESCRIPTION = "Rebuilds partitions, or a whole cluster, from long-term storage.";
     static final List<Setting<?>> SETTINGS = List.of(
             Settings.TIER2,
             Settings.ZOOKEEPER,
@@ -30,10 +30,10 @@ final class RebuildCommand {
 
     private RebuildCommand() {}
 
-    static CommandSpec with(CommandSpec command) {
+    static CommandSpec addOptions(CommandSpec command) {
         command.usageMessage()
                 .description(
-                        ABOUT,
+                        DESCRIPTION,
                         "This is the last resort when a log or ZooKeeper's data is permanently lost: each rebuilt partition returns to its newest checkpoint."
                                 + " No data is deleted from the storage. Stop all clients and nodes first. For a whole cluster, also start ZooKeeper and the bookies with empty directories. See docs/operations/disaster-recovery.md.");
         return command.addOption(OptionSpec.builder(PARTITION)

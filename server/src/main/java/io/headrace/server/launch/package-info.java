@@ -2,7 +2,7 @@
 
 /**
  * The entry point and the server and operator commands. {@code Main} parses the arguments and runs the command on the
- * calling thread, while a {@code Preload} loads libraries in the background. Client commands are in {@code cli}.
+ * calling thread, while a {@code Preloader} loads libraries in the background. Client commands are in {@code cli}.
  *
  * <p><b>Each machine builds its own class data sharing archive</b> ({@code headrace prepare}), because a JVM accepts
  * only archives that it created. Without the archive, loading 9,000 classes took half of the startup time.

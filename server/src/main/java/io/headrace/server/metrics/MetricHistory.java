@@ -27,8 +27,8 @@ public final class MetricHistory {
     /** Maximum number of reader groups whose lag history is reported, highest lag first. */
     static final int MAX_GROUPS = 10;
 
-    private static final double MIDDLE = 0.5;
-    private static final double HIGH = 0.99;
+    private static final double MEDIAN = 0.5;
+    private static final double P99 = 0.99;
 
     /** Counters that are reported as per-second rates. */
     private static final List<Metric> RATES = List.of(
@@ -38,7 +38,7 @@ public final class MetricHistory {
             Metric.STORE_REFUSALS,
             Metric.CONTROLLER_FAILURES);
 
-    private static final List<Metric> LEVELS =
+    private static final List<Metric> GAUGES =
             List.of(Metric.STORE_CONNECTIONS, Metric.STORAGE_WAITING_BYTES, Metric.LOG_DISK_FREE_BYTES);
 
     /** The raw totals and reported values at one point in time. */
@@ -46,7 +46,7 @@ public final class MetricHistory {
             long millis,
             Map<Metric, Double> totals,
             List<Long> appends,
-            Map<String, Double> told,
+            Map<String, Double> reported,
             Map<String, Lag> groups,
             Map<String, Lag> mirrored) {}
 
@@ -63,45 +63,45 @@ public final class MetricHistory {
      * Records a point. Call every {@link #STEP_SECONDS} seconds and never concurrently. May block for a few
      * milliseconds.
      */
-    public void look(long nowMillis) {
-        List<Point> before = points;
-        Point last = before.isEmpty() ? null : before.get(before.size() - 1);
-        List<Point> next = new ArrayList<>(before.size() == MAX_POINTS ? before.subList(1, MAX_POINTS) : before);
+    public void sample(long nowMillis) {
+        List<Point> previous = points;
+        Point last = previous.isEmpty() ? null : previous.get(previous.size() - 1);
+        List<Point> next = new ArrayList<>(previous.size() == MAX_POINTS ? previous.subList(1, MAX_POINTS) : previous);
         next.add(point(nowMillis, metrics.samples(), last));
         points = next;
     }
 
-    private static Point point(long millis, Samples samples, @Nullable Point before) {
+    private static Point point(long millis, MetricSamples samples, @Nullable Point previous) {
         Map<Metric, Double> totals = new EnumMap<>(Metric.class);
-        Map<String, Double> told = new TreeMap<>();
+        Map<String, Double> reported = new TreeMap<>();
         for (Metric metric : RATES) {
             double total = samples.total(metric);
             totals.put(metric, total);
-            if (before != null) {
-                double seconds = Math.max(1, millis - before.millis) / 1e3;
-                told.put(name(metric), Math.max(0, total - before.totals.getOrDefault(metric, total)) / seconds);
+            if (previous != null) {
+                double seconds = Math.max(1, millis - previous.millis) / 1e3;
+                reported.put(name(metric), Math.max(0, total - previous.totals.getOrDefault(metric, total)) / seconds);
             }
         }
-        for (Metric metric : LEVELS) {
-            told.put(name(metric), samples.total(metric));
+        for (Metric metric : GAUGES) {
+            reported.put(name(metric), samples.total(metric));
         }
-        told.put(name(Metric.STORAGE_WAITING_SECONDS), samples.highest(Metric.STORAGE_WAITING_SECONDS));
+        reported.put(name(Metric.STORAGE_WAITING_SECONDS), samples.max(Metric.STORAGE_WAITING_SECONDS));
         List<Long> appends = samples.counts(Metric.LOG_APPEND_SECONDS);
-        if (before != null && before.appends.size() == appends.size()) {
-            long[] since = new long[appends.size()];
-            Arrays.setAll(since, i -> Math.max(0, appends.get(i) - before.appends.get(i)));
+        if (previous != null && previous.appends.size() == appends.size()) {
+            long[] deltas = new long[appends.size()];
+            Arrays.setAll(deltas, i -> Math.max(0, appends.get(i) - previous.appends.get(i)));
             double[] bounds = samples.bounds(Metric.LOG_APPEND_SECONDS);
-            told.put("append_seconds_median", quantile(MIDDLE, since, bounds));
-            told.put("append_seconds_p99", quantile(HIGH, since, bounds));
+            reported.put("append_seconds_median", quantile(MEDIAN, deltas, bounds));
+            reported.put("append_seconds_p99", quantile(P99, deltas, bounds));
         }
         Map<String, Lag> groups = lags(samples, Metric.READER_GROUP_UNREAD_BYTES, Metric.READER_GROUP_BEHIND_SECONDS);
         // Lag is measured less often than it is sampled, so reuse the previous map if unchanged.
-        Map<String, Lag> shared = before != null && before.groups.equals(groups) ? before.groups : groups;
+        Map<String, Lag> shared = previous != null && previous.groups.equals(groups) ? previous.groups : groups;
         Map<String, Lag> mirrored = lags(samples, Metric.MIRROR_MISSING_BYTES, Metric.MIRROR_BEHIND_SECONDS);
-        return new Point(millis, totals, appends, told, shared, mirrored);
+        return new Point(millis, totals, appends, reported, shared, mirrored);
     }
 
-    private static Map<String, Lag> lags(Samples samples, Metric bytes, Metric seconds) {
+    private static Map<String, Lag> lags(MetricSamples samples, Metric bytes, Metric seconds) {
         Map<String, Lag> lags = new TreeMap<>();
         Map<String, Double> behind = samples.byLabel(seconds);
         samples.byLabel(bytes)
@@ -118,14 +118,14 @@ public final class MetricHistory {
      *
      * @param bounds the upper bucket bounds, the last of which is infinite
      */
-    static double quantile(double part, long[] counts, double[] bounds) {
-        double left = part * Arrays.stream(counts).sum();
+    static double quantile(double fraction, long[] counts, double[] bounds) {
+        double remaining = fraction * Arrays.stream(counts).sum();
         for (int i = 0; i < counts.length; i++) {
-            if (counts[i] > 0 && left <= counts[i]) {
+            if (counts[i] > 0 && remaining <= counts[i]) {
                 double low = i == 0 ? 0 : bounds[i - 1];
-                return Double.isInfinite(bounds[i]) ? low : low + (bounds[i] - low) * left / counts[i];
+                return Double.isInfinite(bounds[i]) ? low : low + (bounds[i] - low) * remaining / counts[i];
             }
-            left -= counts[i];
+            remaining -= counts[i];
         }
         return 0;
     }
@@ -138,16 +138,16 @@ public final class MetricHistory {
      */
     public JsonObject toJson(long sinceMillis, String group) {
         List<Point> all = points;
-        List<Point> told =
+        List<Point> reported =
                 all.stream().filter(point -> point.millis > sinceMillis).toList();
         JsonObject series = new JsonObject();
-        told.stream()
-                .flatMap(point -> point.told.keySet().stream())
+        reported.stream()
+                .flatMap(point -> point.reported.keySet().stream())
                 .distinct()
                 .sorted()
                 .forEach(name -> {
                     JsonArray values = new JsonArray();
-                    told.forEach(point -> values.add(rounded(point.told.get(name))));
+                    reported.forEach(point -> values.add(rounded(point.reported.get(name))));
                     series.put(name, values);
                 });
         JsonArray groups = new JsonArray();
@@ -170,10 +170,10 @@ public final class MetricHistory {
                     .sorted(Comparator.comparingDouble(
                             entry -> -entry.getValue().bytes()))
                     .limit(MAX_GROUPS)
-                    .forEach(entry -> groups.add(group(entry.getKey(), told)));
+                    .forEach(entry -> groups.add(group(entry.getKey(), reported)));
         }
         JsonArray times = new JsonArray();
-        told.forEach(point -> times.add(point.millis));
+        reported.forEach(point -> times.add(point.millis));
         return new JsonObject()
                 .put("stepSeconds", STEP_SECONDS)
                 .put("times", times)
@@ -183,10 +183,10 @@ public final class MetricHistory {
                 .put("mirrored", mirrored);
     }
 
-    private static JsonObject group(String name, List<Point> told) {
+    private static JsonObject group(String name, List<Point> reported) {
         JsonArray bytes = new JsonArray();
         JsonArray seconds = new JsonArray();
-        for (Point point : told) {
+        for (Point point : reported) {
             Lag lag = point.groups.get(name);
             bytes.add(lag == null ? null : rounded(lag.bytes));
             seconds.add(lag == null ? null : rounded(lag.seconds));

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.metrics;
 
-import io.headrace.server.metrics.Samples.Source;
+import io.headrace.server.metrics.MetricSamples.Source;
 import io.micrometer.core.instrument.Clock;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -34,9 +34,9 @@ public final class Metrics implements MultiCollector, AutoCloseable {
     /** Combines the JVM metrics with the server metrics. Garbage collections are counted from its creation. */
     private static final class Registry {
         private final PrometheusMeterRegistry meters;
-        private final JvmGcMetrics collections = new JvmGcMetrics();
+        private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
 
-        Registry(MultiCollector own) {
+        Registry(MultiCollector collector) {
             PrometheusRegistry all = new PrometheusRegistry();
             meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT, all, Clock.SYSTEM);
             new JvmMemoryMetrics().bindTo(meters);
@@ -45,12 +45,12 @@ public final class Metrics implements MultiCollector, AutoCloseable {
             new ProcessorMetrics().bindTo(meters);
             new FileDescriptorMetrics().bindTo(meters);
             new UptimeMetrics().bindTo(meters);
-            collections.bindTo(meters);
-            all.register(own);
+            gcMetrics.bindTo(meters);
+            all.register(collector);
         }
 
         void close() {
-            collections.close();
+            gcMetrics.close();
             meters.close();
         }
     }
@@ -66,8 +66,8 @@ public final class Metrics implements MultiCollector, AutoCloseable {
     }
 
     /** Collects the current values, excluding JVM metrics. */
-    Samples samples() {
-        Samples samples = new Samples();
+    MetricSamples samples() {
+        MetricSamples samples = new MetricSamples();
         sources.forEach(source -> source.addTo(samples));
         return samples;
     }

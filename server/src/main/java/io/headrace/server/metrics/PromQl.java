@@ -31,9 +31,9 @@ final class PromQl {
         return "max by (instance) (" + metric.queryName() + ")";
     }
 
-    /** Returns a query for a histogram quantile on each node. {@code part} ranges from 0 to 1. */
-    static String quantile(double part, Metric metric) {
-        return "histogram_quantile(" + part + ", sum by (le, instance) (rate(" + metric.queryName() + "_bucket" + WINDOW
-                + ")))";
+    /** Returns a query for a histogram quantile on each node. {@code fraction} ranges from 0 to 1. */
+    static String quantile(double fraction, Metric metric) {
+        return "histogram_quantile(" + fraction + ", sum by (le, instance) (rate(" + metric.queryName() + "_bucket"
+                + WINDOW + ")))";
     }
 }

@@ -5,7 +5,7 @@ import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.bookkeeper.ReplicationReport;
 import io.headrace.server.health.Problem;
 import io.headrace.server.metrics.Metric;
-import io.headrace.server.metrics.Samples;
+import io.headrace.server.metrics.MetricSamples;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ final class BookieHealth {
     List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
         logs.replication().ifPresent(report -> addProblems(report, problems));
-        if (logs.space().isShort()) {
+        if (logs.space().isLowOnSpace()) {
             problems.add(new Problem(
                     Problem.Kind.BOOKIES_FULL,
                     "bookies",
@@ -61,7 +61,7 @@ final class BookieHealth {
         return "ledger " + ledgers.get(0) + (ledgers.size() > 1 ? " and " + (ledgers.size() - 1) + " more" : "");
     }
 
-    void addTo(Samples to) {
+    void addTo(MetricSamples to) {
         logs.space().freeBytes().forEach((bookie, bytes) -> to.add(Metric.BOOKIE_FREE_BYTES, bytes, bookie));
         logs.replication().ifPresent(report -> {
             to.add(Metric.BOOKIES, report.writable().size(), "writable");

@@ -5,9 +5,9 @@ import io.headrace.server.StartException;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.NodeFile;
-import io.headrace.verticles.cluster.ClusterFacts;
+import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.NodeInfo;
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.ZooKeeperRegistry;
 import java.io.IOException;
@@ -33,13 +33,13 @@ public final class ClusterMembership {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterMembership.class);
 
     /** The file in the data directory that lets a restarted node close its previous ZooKeeper session. */
-    static final String SESSION = "session";
+    static final String SESSION_FILE = "session";
 
-    private static final Duration START_LIMIT = Duration.ofSeconds(60);
-    private static final Duration END_LIMIT = Duration.ofSeconds(4);
+    private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(4);
 
-    /** The share of {@link #END_LIMIT} spent waiting for the shutdown to become visible in the cluster view. */
-    private static final Duration ANNOUNCE_LIMIT = Duration.ofSeconds(1);
+    /** The share of {@link #HANDOVER_TIMEOUT} spent waiting for the shutdown to become visible in the cluster view. */
+    private static final Duration ANNOUNCE_TIMEOUT = Duration.ofSeconds(1);
 
     /**
      * How long a node keeps its ports open after handing over its partitions. If a Pravega client writer finds them
@@ -55,7 +55,7 @@ public final class ClusterMembership {
      * @param facts the cluster ID and partition layout
      * @param node the node name
      */
-    record Member(ClusterFacts facts, String node) {}
+    record Member(ClusterMetadata facts, String node) {}
 
     private final Settings settings;
     private final String zooKeeper;
@@ -68,38 +68,38 @@ public final class ClusterMembership {
     }
 
     /** Joins the cluster, creating it if necessary, and waits until the node name is available. */
-    Member enter(Path data) throws IOException, InterruptedException {
-        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, (int) START_LIMIT.toMillis())) {
-            ClusterFacts facts =
-                    agreedUpon(admin.factsOr(layout(UUID.randomUUID().toString(), settings)));
+    Member join(Path data) throws IOException, InterruptedException {
+        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, (int) STARTUP_TIMEOUT.toMillis())) {
+            ClusterMetadata facts = validatePartitionCounts(
+                    admin.getOrCreateMetadata(layout(UUID.randomUUID().toString(), settings)));
             String node = NodeFile.readOrCreate(data, settings, facts.id()).node();
-            awaitName(admin, node, data);
+            awaitNameAvailable(admin, node, data);
             return new Member(facts, node);
         }
     }
 
     /** Returns the slot tables for a new cluster with these settings. */
-    public static ClusterFacts layout(String id, Settings settings) {
-        return new ClusterFacts(
+    public static ClusterMetadata layout(String id, Settings settings) {
+        return new ClusterMetadata(
                 id,
-                table(settings.get(Settings.SEGMENTS_PARTITIONS)),
-                table(settings.get(Settings.STREAMS_PARTITIONS)));
+                slotTable(settings.get(Settings.SEGMENTS_PARTITIONS)),
+                slotTable(settings.get(Settings.STREAMS_PARTITIONS)));
     }
 
-    private static List<Integer> table(int partitions) {
-        return Arrays.stream(Partitions.evenTable(partitions)).boxed().toList();
+    private static List<Integer> slotTable(int partitions) {
+        return Arrays.stream(PartitionRouter.evenTable(partitions)).boxed().toList();
     }
 
     /** Validates the settings against the partition counts, which are cluster-wide and immutable. */
-    private ClusterFacts agreedUpon(ClusterFacts facts) {
+    private ClusterMetadata validatePartitionCounts(ClusterMetadata facts) {
         check(Settings.SEGMENTS_PARTITIONS, facts.segmentsPartitions());
         check(Settings.STREAMS_PARTITIONS, facts.streamsPartitions());
         return facts;
     }
 
-    private void check(Setting<Integer> setting, int inForce) {
-        if (!settings.isDefault(setting) && settings.get(setting) != inForce) {
-            throw new StartException(setting.name() + " is " + inForce + " in this cluster and cannot be changed to "
+    private void check(Setting<Integer> setting, int actual) {
+        if (!settings.isDefault(setting) && settings.get(setting) != actual) {
+            throw new StartException(setting.name() + " is " + actual + " in this cluster and cannot be changed to "
                     + settings.get(setting) + ": remove the setting");
         }
     }
@@ -108,22 +108,22 @@ public final class ClusterMembership {
      * Waits until no other node uses this name. Must precede any use of the name. Returns immediately if the data
      * directory holds the session of a previous run, because that session is closed instead.
      */
-    private void awaitName(ClusterAdmin admin, String id, Path data) throws InterruptedException {
-        long deadline = System.nanoTime() + nameLimit().toNanos();
-        while (!Files.exists(data.resolve(SESSION)) && admin.view().nodes().containsKey(id)) {
+    private void awaitNameAvailable(ClusterAdmin admin, String id, Path data) throws InterruptedException {
+        long deadline = System.nanoTime() + registrationTimeout().toNanos();
+        while (!Files.exists(data.resolve(SESSION_FILE)) && admin.view().nodes().containsKey(id)) {
             if (System.nanoTime() > deadline) {
-                throw nameIsTaken(id, null);
+                throw nameInUseError(id, null);
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
     }
 
     /** Returns a timeout long enough for the session of a killed node to expire. */
-    private Duration nameLimit() {
+    private Duration registrationTimeout() {
         return Duration.ofMillis(2L * sessionMillis + 5_000);
     }
 
-    private StartException nameIsTaken(String id, @Nullable Exception cause) {
+    private StartException nameInUseError(String id, @Nullable Exception cause) {
         return new StartException(
                 "failed to register this node in ZooKeeper at " + zooKeeper + ": most likely another node named " + id
                         + " is running; stop it, or choose another name with --" + Settings.NODE.name(),
@@ -131,12 +131,14 @@ public final class ClusterMembership {
     }
 
     /** Registers this node and blocks until the registration is visible to other nodes. */
-    void announce(ZooKeeperRegistry registry, NodeInfo me) throws InterruptedException {
-        registry.announce(me);
+    void announce(ZooKeeperRegistry registry, NodeInfo self) throws InterruptedException {
+        registry.register(self);
         try {
-            registry.announced().toCompletableFuture().get(nameLimit().toMillis(), TimeUnit.MILLISECONDS);
+            registry.registered()
+                    .toCompletableFuture()
+                    .get(registrationTimeout().toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
-            throw nameIsTaken(me.id(), e);
+            throw nameInUseError(self.id(), e);
         }
     }
 
@@ -147,7 +149,7 @@ public final class ClusterMembership {
     static void awaitOwners(ClusterState state, NodePartitions partitions) throws InterruptedException {
         BooleanSupplier allOwned = () -> state.view().owners().keySet().containsAll(partitions.segmentsNames())
                 && state.view().owners().keySet().containsAll(partitions.streamsNames());
-        if (!await(allOwned, System.nanoTime() + START_LIMIT.toNanos() / 2)) {
+        if (!await(allOwned, System.nanoTime() + STARTUP_TIMEOUT.toNanos() / 2)) {
             LOG.warn("Some partitions have no owner yet; run headrace cluster status to check that every"
                     + " role has a node");
         }
@@ -159,15 +161,15 @@ public final class ClusterMembership {
      *
      * @param release starts releasing all local partitions
      */
-    static void handOver(ZooKeeperRegistry registry, NodeInfo me, Runnable release, ClusterState state)
+    static void handOver(ZooKeeperRegistry registry, NodeInfo self, Runnable release, ClusterState state)
             throws InterruptedException {
-        long deadline = System.nanoTime() + END_LIMIT.toNanos();
-        boolean hadPartitions = state.view().owners().containsValue(me.id());
-        registry.announce(me.weighing(0));
+        long deadline = System.nanoTime() + HANDOVER_TIMEOUT.toNanos();
+        boolean hadPartitions = state.view().owners().containsValue(self.id());
+        registry.register(self.withWeight(0));
         // Redirected writers query a controller immediately, and it must no longer return this node.
-        await(() -> !takesPartitions(state, me.id()), System.nanoTime() + ANNOUNCE_LIMIT.toNanos());
+        await(() -> !acceptsPartitions(state, self.id()), System.nanoTime() + ANNOUNCE_TIMEOUT.toNanos());
         release.run();
-        if (awaitHandedOver(state, me.id(), deadline)) {
+        if (awaitHandedOver(state, self.id(), deadline)) {
             // Their lookups may still be pending on this node's controller.
             await(() -> !state.isHandingOver(), deadline);
             if (hadPartitions && !state.view().owners().isEmpty()) {
@@ -176,20 +178,20 @@ public final class ClusterMembership {
         } else {
             LOG.warn("Handover timed out; other nodes will recover the remaining partitions from the log");
             registry.close();
-            state.sessionLost(); // prevents redirecting writers back to this node
+            state.onSessionLost(); // prevents redirecting writers back to this node
         }
         // The keeper's event loop stops before the session closes, so it must not receive further changes.
-        state.tell(null);
+        state.setListener(null);
     }
 
-    private static boolean takesPartitions(ClusterState state, String me) {
-        NodeInfo known = state.view().nodes().get(me);
-        return state.isCurrent() && known != null && known.weight() > 0;
+    private static boolean acceptsPartitions(ClusterState state, String self) {
+        NodeInfo info = state.view().nodes().get(self);
+        return state.isCurrent() && info != null && info.weight() > 0;
     }
 
     /** Waits until all local partitions are closed and released. Returns false on timeout. */
-    static boolean awaitHandedOver(ClusterState state, String me, long deadline) throws InterruptedException {
-        return await(() -> !state.view().owners().containsValue(me), deadline);
+    static boolean awaitHandedOver(ClusterState state, String self, long deadline) throws InterruptedException {
+        return await(() -> !state.view().owners().containsValue(self), deadline);
     }
 
     /**

@@ -10,19 +10,19 @@ import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.server.Await;
-import io.headrace.server.FatalErrors;
+import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
-import io.headrace.server.Started;
+import io.headrace.server.StartedComponents;
 import io.headrace.server.debug.DoctorRoute;
-import io.headrace.server.integrity.CheckpointChecks;
-import io.headrace.server.integrity.ChunkChecks;
+import io.headrace.server.integrity.CheckpointVerificationService;
+import io.headrace.server.integrity.ChunkVerificationClient;
 import io.headrace.server.integrity.IntegrityRoutes;
 import io.headrace.server.integrity.Scrubber;
-import io.headrace.server.ports.Addresses;
-import io.headrace.server.ports.Exposure;
-import io.headrace.server.ports.OpenPorts;
-import io.headrace.server.ports.OwnAddresses;
+import io.headrace.server.ports.AdvertisedAddresses;
+import io.headrace.server.ports.ListenerConfig;
+import io.headrace.server.ports.PreboundPorts;
+import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.DataDirectory;
@@ -31,17 +31,17 @@ import io.headrace.server.storage.NodeFile;
 import io.headrace.verticles.bus.CommandBus;
 import io.headrace.verticles.cluster.ClusteredVertx;
 import io.headrace.verticles.cluster.NodeInfo;
-import io.headrace.verticles.cluster.PartitionKeeper;
+import io.headrace.verticles.cluster.PartitionOwnershipManager;
 import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.control.ControlVerticle;
 import io.headrace.verticles.host.HostOptions;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.host.PartitionHost;
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.host.VertxLoop;
 import io.headrace.verticles.net.Endpoint;
-import io.headrace.verticles.net.Reach;
-import io.headrace.verticles.wire.Transit;
+import io.headrace.verticles.net.TcpProbe;
+import io.headrace.verticles.wire.TransitPolicy;
 import io.headrace.verticles.wire.WireNode;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.SessionFile;
@@ -68,17 +68,17 @@ import org.slf4j.LoggerFactory;
 public final class ClusterNode {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
 
-    private static final Duration START_LIMIT = Duration.ofSeconds(60);
-    private static final Duration END_LIMIT = Duration.ofSeconds(4);
-    private static final int HOLD_MILLIS = 50;
-    private static final int LOOK_MILLIS = 1_000;
+    private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(4);
+    private static final int BACKPRESSURE_CHECK_MILLIS = 50;
+    private static final int PARTITION_CHECK_MILLIS = 1_000;
 
     /** Maximum number of concurrent handovers per node. */
-    private static final int MOVES = 2;
+    private static final int MAX_CONCURRENT_HANDOVERS = 2;
 
     private final Settings settings;
-    private final Started started;
-    private final Exposure exposure;
+    private final StartedComponents started;
+    private final ListenerConfig listenerConfig;
     private final Set<Role> roles;
     private final int sessionMillis;
     private final String zooKeeper;
@@ -89,13 +89,13 @@ public final class ClusterNode {
     private final ClusterMembership membership;
     private final ClusterStorage storage;
     private final ServerSecurity security;
-    private final Faces faces;
-    private final OwnAddresses own;
+    private final Listeners listeners;
+    private final AdvertisedAddresses advertised;
 
-    private ClusterNode(Settings settings, Started started) {
+    private ClusterNode(Settings settings, StartedComponents started) {
         this.settings = settings;
         this.started = started;
-        this.exposure = Exposure.of(settings);
+        this.listenerConfig = ListenerConfig.of(settings);
         this.roles = settings.get(Settings.ROLES);
         this.sessionMillis = (int) settings.get(Settings.SESSION_TIMEOUT).toMillis();
         this.zooKeeper = settings.get(Settings.ZOOKEEPER)
@@ -106,8 +106,8 @@ public final class ClusterNode {
         this.storage = new ClusterStorage(settings, started, zooKeeper, sessionMillis, certificate);
         this.security =
                 started.add("access control", ServerSecurity.ofNode(settings, certificate), ServerSecurity::close);
-        this.faces = new Faces(settings, exposure, started, OpenPorts.none(), security);
-        this.own = new OwnAddresses(exposure);
+        this.listeners = new Listeners(settings, listenerConfig, started, PreboundPorts.none(), security);
+        this.advertised = new AdvertisedAddresses(listenerConfig);
     }
 
     /**
@@ -115,35 +115,35 @@ public final class ClusterNode {
      *
      * @throws StartException if startup fails; components that were already started are stopped
      */
-    public static Server<Addresses> start(Settings settings) {
+    public static Server<ServerAddresses> start(Settings settings) {
         return Server.start(started -> new ClusterNode(settings, started).compose());
     }
 
-    private Addresses compose() throws IOException, InterruptedException {
+    private ServerAddresses compose() throws IOException, InterruptedException {
         // Fail fast if a port is in use.
-        OpenPorts.of(settings, ports()).close();
+        PreboundPorts.of(settings, ports()).close();
         DataDirectory directory = started.add(
                 "data directory", DataDirectory.open(settings.get(Settings.DATA), NodeFile.NAME), DataDirectory::close);
         Path data = directory.path();
-        ClusterMembership.Member self = membership.enter(data);
+        ClusterMembership.Member self = membership.join(data);
         PartitionCounts counts = new PartitionCounts(
                 self.facts().segmentsPartitions(), self.facts().streamsPartitions());
 
-        LongTermStorage tier2 = storage.longTermStorage(data, counts, self.facts());
-        BookKeeperLogStore logs = started.add("logs", storage.logs(), BookKeeperLogStore::close);
+        LongTermStorage tier2 = storage.openLongTermStorage(data, counts, self.facts());
+        BookKeeperLogStore logs = started.add("logs", storage.connectLogs(), BookKeeperLogStore::close);
         RocksCheckpointStore checkpoints =
-                storage.checkpoints(data, tier2.claim().orElseThrow());
+                storage.openCheckpoints(data, tier2.claim().orElseThrow());
         ZooKeeperRegistry registry = started.add(
                 "registry",
                 ZooKeeperRegistry.start(
-                        zooKeeper, sessionMillis, new SessionFile(data.resolve(ClusterMembership.SESSION))),
+                        zooKeeper, sessionMillis, new SessionFile(data.resolve(ClusterMembership.SESSION_FILE))),
                 ZooKeeperRegistry::close);
 
         AllPartitions all = AllPartitions.of(self);
-        ClusteredVertx.Joined joined = eventLoops(self.node(), all.state);
+        ClusteredVertx.JoinResult joined = startEventLoops(self.node(), all.state);
         Vertx vertx = joined.vertx();
-        Fenced fenced = new Fenced();
-        PartitionHost host = host(vertx, fenced);
+        FencingNotifier fenced = new FencingNotifier();
+        PartitionHost host = startHost(vertx, fenced);
         NodePartitions partitions = new NodePartitions(
                 settings,
                 new PartitionOpener(host, logs, checkpoints, PartitionMemory.options(settings, counts, false)),
@@ -151,52 +151,56 @@ public final class ClusterNode {
                 all.segments,
                 all.streams);
         NodeMetrics metrics = new NodeMetrics();
-        bus(vertx, self.node(), all, metrics);
-        PartitionKeeper keeper = keeper(vertx, self.node(), registry, partitions);
-        fenced.keeper = keeper::fenced;
-        all.state.tell(keeper);
+        startCommandBuses(vertx, self.node(), all, metrics);
+        PartitionOwnershipManager keeper = createKeeper(vertx, self.node(), registry, partitions);
+        fenced.keeper = keeper::onFenced;
+        all.state.setListener(keeper);
         registry.listen(all.state);
-        vertx.setPeriodic(LOOK_MILLIS, id -> keeper.look(unopenable(host)));
+        vertx.setPeriodic(PARTITION_CHECK_MILLIS, id -> keeper.checkDiskFailures(partitionsBlockedByDisk(host)));
 
-        WireNode wire = faces.node(all.segments);
-        wire.deferRequests(new Transit(partition -> !all.state.isElsewhere(partition), HandOvers.LIMIT));
-        vertx.setPeriodic(HOLD_MILLIS, id -> wire.holdAppends(tier2.holdsWriters(logs.space()::isShort)));
-        ClusterWatch watch = watch(vertx, self.node(), counts, all.state, registry);
-        Health health = new Health(host, wire.counters(), Optional.empty(), tier2, Optional.of(watch));
+        WireNode wire = listeners.createWireNode(all.segments);
+        wire.setTransitPolicy(
+                new TransitPolicy(partition -> !all.state.isRemote(partition), HandoverTracker.DEFAULT_TIMEOUT));
+        vertx.setPeriodic(
+                BACKPRESSURE_CHECK_MILLIS,
+                id -> wire.setWritesPaused(tier2.shouldPauseWriters(logs.space()::isLowOnSpace)));
+        ClusterMonitor monitor = startMonitor(vertx, self.node(), counts, all.state, registry);
+        HealthReporter health =
+                new HealthReporter(host, wire.counters(), Optional.empty(), tier2, Optional.of(monitor));
         health.watch(checkpoints);
-        watch.reportProblems(health::reportedProblems);
+        monitor.reportProblems(health::reportedProblems);
         BookieHealth bookies =
                 new BookieHealth(logs, settings.get(Settings.BOOKIES).ensemble());
         health.addSource(bookies::problems);
         metrics.metrics().add(bookies::addTo);
-        metrics.health(health);
-        metrics.partitions(host);
-        metrics.logs(logs::numbers);
-        metrics.store(wire.counters());
-        metrics.storage(tier2);
-        metrics.cluster(watch);
-        ChunkChecks chunkChecks = new ChunkChecks(all.segments, partitions.segmentsNames());
+        metrics.addHealth(health);
+        metrics.addPartitions(host);
+        metrics.addLogs(logs::stats);
+        metrics.addStore(wire.counters());
+        metrics.addStorage(tier2);
+        metrics.addCluster(monitor);
+        ChunkVerificationClient chunkChecks = new ChunkVerificationClient(all.segments, partitions.segmentsNames());
         Scrubber scrubber =
                 started.add("scrubber", Scrubber.start(settings, host, chunkChecks, checkpoints), Scrubber::close);
         metrics.metrics().add(scrubber::addTo);
         IntegrityRoutes integrity = new IntegrityRoutes(
                 chunkChecks,
-                CheckpointChecks.start(vertx, checkpoints, self.node(), all.state::ownerOf),
+                CheckpointVerificationService.start(vertx, checkpoints, self.node(), all.state::ownerOf),
                 partitions.streamsNames());
-        NodeInfo me = startListeners(joined, self.node(), all, wire, health, metrics, integrity);
+        NodeInfo nodeInfo = startListeners(joined, self.node(), all, wire, health, metrics, integrity);
 
-        membership.announce(registry, me);
-        health.opened();
-        started.add("ownership", keeper, k -> ClusterMembership.handOver(registry, me, k::end, all.state));
-        started.add("readiness", health, Health::closing);
+        membership.announce(registry, nodeInfo);
+        health.markStarted();
+        started.add("ownership", keeper, k -> ClusterMembership.handOver(registry, nodeInfo, k::shutdown, all.state));
+        started.add("readiness", health, HealthReporter::markStopping);
         ClusterMembership.awaitOwners(all.state, partitions);
-        LOG.info("Started node {} of cluster {}", me.id(), self.facts().id());
-        own.check(vertx);
-        return new Addresses(
-                (security.tls().isOn() ? "tls://" : "") + me.controller(),
-                me.store().toString(),
-                me.http().toString(),
-                security.ready());
+        LOG.info("Started node {} of cluster {}", nodeInfo.id(), self.facts().id());
+        advertised.check(vertx);
+        return new ServerAddresses(
+                (security.tls().isEnabled() ? "tls://" : "") + nodeInfo.controller(),
+                nodeInfo.store().toString(),
+                nodeInfo.http().toString(),
+                security.readyFields());
     }
 
     /** Returns the port settings for this node's roles. */
@@ -214,33 +218,36 @@ public final class ClusterNode {
 
     /** Starts the listeners for this node's roles and returns the node information to register. */
     private NodeInfo startListeners(
-            ClusteredVertx.Joined joined,
+            ClusteredVertx.JoinResult joined,
             String id,
             AllPartitions all,
             WireNode wire,
-            Health health,
+            HealthReporter health,
             NodeMetrics metrics,
             IntegrityRoutes integrity)
             throws InterruptedException {
         Vertx vertx = joined.vertx();
-        int storePort = roles.contains(Role.STORE) ? faces.store(vertx, wire, Server.EVENT_LOOPS) : 0;
-        int controllerPort = roles.contains(Role.CONTROLLER) ? controller(vertx, all, metrics) : 0;
-        int httpPort = faces.http(
-                vertx, health::report, metrics.metrics(), gateway(vertx, id, all, controllerPort, metrics, integrity));
+        int storePort = roles.contains(Role.STORE) ? listeners.startStore(vertx, wire, Server.EVENT_LOOPS) : 0;
+        int controllerPort = roles.contains(Role.CONTROLLER) ? startController(vertx, all, metrics) : 0;
+        int httpPort = listeners.startHttp(
+                vertx,
+                health::report,
+                metrics.metrics(),
+                gatewayRoutes(vertx, id, all, controllerPort, metrics, integrity));
         return new NodeInfo(
                 id,
-                roles.contains(Role.STORE) ? own.store(storePort) : nowhere(),
-                roles.contains(Role.CONTROLLER) ? own.controller(controllerPort) : nowhere(),
-                own.http(httpPort),
-                own.bus(joined.busPort()),
+                roles.contains(Role.STORE) ? advertised.store(storePort) : disabledEndpoint(),
+                roles.contains(Role.CONTROLLER) ? advertised.controller(controllerPort) : disabledEndpoint(),
+                advertised.http(httpPort),
+                advertised.bus(joined.busPort()),
                 roles,
                 settings.get(Settings.WEIGHT));
     }
 
-    private int controller(Vertx vertx, AllPartitions all, NodeMetrics metrics) throws InterruptedException {
-        ControlVerticle control = faces.controller(vertx, all.streams, all.state);
-        metrics.controller(control.counters(), control.mirrored());
-        control.reportProblems(() -> {
+    private int startController(Vertx vertx, AllPartitions all, NodeMetrics metrics) throws InterruptedException {
+        ControlVerticle control = listeners.startController(vertx, all.streams, all.state);
+        metrics.addController(control.counters(), control.mirrorLags());
+        control.setProblemSource(() -> {
             try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, sessionMillis)) {
                 return ClusterProblems.collect(admin);
             }
@@ -253,7 +260,7 @@ public final class ClusterNode {
      *
      * @param controllerPort the local controller port, or 0 to start an internal controller for the gateway
      */
-    private Faces.Routes gateway(
+    private Listeners.Routes gatewayRoutes(
             Vertx vertx,
             String node,
             AllPartitions all,
@@ -265,19 +272,20 @@ public final class ClusterNode {
         if (!isGateway && controllerPort == 0 && security.audit().isEmpty()) {
             return (router, login) -> {};
         }
-        HeadraceClient client = faces.client(
+        HeadraceClient client = listeners.createInternalClient(
                 controllerPort == 0
-                        ? faces.ownController(vertx, all.streams, all.state)
-                        : exposure.self(controllerPort, security.tls().isOn()));
+                        ? listeners.startInternalController(vertx, all.streams, all.state)
+                        : listenerConfig.localControllerUri(
+                                controllerPort, security.tls().isEnabled()));
         if (controllerPort != 0) {
-            faces.measureGroups(all.streams, client, metrics.metrics());
+            listeners.monitorReaderGroups(all.streams, client, metrics.metrics());
         }
         if (!isGateway) {
             return (router, login) -> {};
         }
-        Faces.Routes own = faces.gateway(vertx, client, all.streams);
+        Listeners.Routes routes = listeners.gatewayRoutes(vertx, client, all.streams);
         return (router, login) -> {
-            own.mount(router, login);
+            routes.mount(router, login);
             integrity.mount(router);
             NodeRelay.mount(router, vertx, node, all.state::httpOf, security);
             DoctorRoute.mount(router, vertx, settings, List::of);
@@ -286,83 +294,90 @@ public final class ClusterNode {
     }
 
     /** Returns the placeholder address for a listener that this node does not run. */
-    private Endpoint nowhere() {
-        return new Endpoint(exposure.advertised(), 0);
+    private Endpoint disabledEndpoint() {
+        return new Endpoint(listenerConfig.advertised(), 0);
     }
 
-    private static ClusterWatch watch(
-            Vertx vertx, String me, PartitionCounts counts, ClusterState state, ZooKeeperRegistry registry) {
-        Reach reach = new Reach(vertx, ClusterWatch.LIMIT_MILLIS);
-        ClusterWatch watch = new ClusterWatch(
-                me, counts, state::view, state::isCurrent, reach::attempt, registry::report, System::currentTimeMillis);
-        lookAfterAWhile(vertx, watch);
-        return watch;
+    private static ClusterMonitor startMonitor(
+            Vertx vertx, String nodeId, PartitionCounts counts, ClusterState state, ZooKeeperRegistry registry) {
+        TcpProbe probe = new TcpProbe(vertx, ClusterMonitor.CONNECT_TIMEOUT_MILLIS);
+        ClusterMonitor monitor = new ClusterMonitor(
+                nodeId,
+                counts,
+                state::view,
+                state::isCurrent,
+                probe::probe,
+                registry::report,
+                System::currentTimeMillis);
+        scheduleCheck(vertx, monitor);
+        return monitor;
     }
 
-    private static void lookAfterAWhile(Vertx vertx, ClusterWatch watch) {
+    private static void scheduleCheck(Vertx vertx, ClusterMonitor monitor) {
         vertx.setTimer(
-                ClusterWatch.PERIOD_MILLIS, id -> watch.look().onComplete(done -> lookAfterAWhile(vertx, watch)));
+                ClusterMonitor.PERIOD_MILLIS, id -> monitor.check().onComplete(done -> scheduleCheck(vertx, monitor)));
     }
 
-    private ClusteredVertx.Joined eventLoops(String me, ClusterState state) throws InterruptedException {
+    private ClusteredVertx.JoinResult startEventLoops(String nodeId, ClusterState state) throws InterruptedException {
         VertxOptions options = Server.vertxOptions();
         int port = settings.get(Settings.BUS_PORT);
-        ClusteredVertx.Listener listener =
-                new ClusteredVertx.Listener(exposure.bind(), port, exposure.of(Settings.ADVERTISED_BUS, port));
-        ClusteredVertx.Joined joined = started.add(
+        ClusteredVertx.Listener listener = new ClusteredVertx.Listener(
+                listenerConfig.bind(), port, listenerConfig.of(Settings.ADVERTISED_BUS, port));
+        ClusteredVertx.JoinResult joined = started.add(
                 "event loops",
                 Await.result(
                         "joining the event bus",
                         ClusteredVertx.start(
                                 options,
-                                me,
+                                nodeId,
                                 state::busOf,
                                 listener,
-                                certificate.map(own -> new ClusteredVertx.Encryption(own.keys(), own.authority()))),
-                        START_LIMIT),
-                j -> Await.result("shutdown", j.vertx().close(), END_LIMIT));
-        joined.vertx().exceptionHandler(cause -> FatalErrors.handle("an event loop", cause));
+                                certificate.map(
+                                        cert -> new ClusteredVertx.TlsConfig(cert.keyManager(), cert.caFile()))),
+                        STARTUP_TIMEOUT),
+                j -> Await.result("shutdown", j.vertx().close(), SHUTDOWN_TIMEOUT));
+        joined.vertx().exceptionHandler(cause -> FatalErrorHandler.handle("an event loop", cause));
         return joined;
     }
 
-    private PartitionHost host(Vertx vertx, Fenced fenced) throws InterruptedException {
+    private PartitionHost startHost(Vertx vertx, FencingNotifier fenced) throws InterruptedException {
         return started.add(
                 "partitions",
                 Await.result(
                         "starting event loops",
                         PartitionHost.start(
-                                vertx, Server.EVENT_LOOPS, HostOptions.DEFAULT, (name, cause) -> fenced.tell(name)),
-                        START_LIMIT),
-                h -> Await.result("shutdown", h.close(), END_LIMIT));
+                                vertx, Server.EVENT_LOOPS, HostOptions.DEFAULT, (name, cause) -> fenced.onFenced(name)),
+                        STARTUP_TIMEOUT),
+                h -> Await.result("shutdown", h.close(), SHUTDOWN_TIMEOUT));
     }
 
-    private static void bus(Vertx vertx, String me, AllPartitions all, NodeMetrics metrics) {
+    private static void startCommandBuses(Vertx vertx, String nodeId, AllPartitions all, NodeMetrics metrics) {
         CommandBus<SegmentCommand, SegmentReply> toSegments = new CommandBus<>(
                 vertx,
                 "segments",
                 SegmentCommand.class,
                 SegmentReply.class,
                 number -> all.state.ownerOf(NodePartitions.segmentsName(number)),
-                CommandBus.Patience.ONCE);
-        all.segments.reachOthersBy(toSegments);
-        toSegments.listen(me, all.segments);
+                CommandBus.RetryOptions.NO_RETRY);
+        all.segments.setRemoteTransport(toSegments);
+        toSegments.listen(nodeId, all.segments);
         CommandBus<StreamCommand, StreamReply> toStreams = new CommandBus<>(
                 vertx,
                 "streams",
                 StreamCommand.class,
                 StreamReply.class,
                 number -> all.state.ownerOf(NodePartitions.streamsName(number)),
-                CommandBus.Patience.REPEATING);
-        all.streams.reachOthersBy(toStreams);
-        toStreams.listen(me, all.streams);
-        metrics.bus(toSegments);
-        metrics.bus(toStreams);
+                CommandBus.RetryOptions.IDEMPOTENT);
+        all.streams.setRemoteTransport(toStreams);
+        toStreams.listen(nodeId, all.streams);
+        metrics.addBus(toSegments);
+        metrics.addBus(toStreams);
     }
 
-    private static PartitionKeeper keeper(
-            Vertx vertx, String me, ZooKeeperRegistry registry, NodePartitions partitions) {
+    private static PartitionOwnershipManager createKeeper(
+            Vertx vertx, String nodeId, ZooKeeperRegistry registry, NodePartitions partitions) {
         VertxLoop loop = new VertxLoop(vertx.getOrCreateContext());
-        PartitionKeeper.Places places = new PartitionKeeper.Places() {
+        PartitionOwnershipManager.Lifecycle lifecycle = new PartitionOwnershipManager.Lifecycle() {
             @Override
             public void open(String partition) {
                 LOG.info("Opening partition {}", partition);
@@ -389,40 +404,40 @@ public final class ClusterNode {
             }
 
             @Override
-            public void later(long millis, Runnable task) {
+            public void schedule(long millis, Runnable task) {
                 vertx.setTimer(millis, id -> loop.execute(task));
             }
         };
         Map<Role, List<String>> kinds =
                 Map.of(Role.STORE, partitions.segmentsNames(), Role.CONTROLLER, partitions.streamsNames());
-        return new PartitionKeeper(me, kinds, registry, places, loop, MOVES);
+        return new PartitionOwnershipManager(nodeId, kinds, registry, lifecycle, loop, MAX_CONCURRENT_HANDOVERS);
     }
 
     /**
      * Returns the partitions that cannot be opened because of the local disk. Another node may be able to open them.
      */
-    private static Set<String> unopenable(PartitionHost host) {
+    private static Set<String> partitionsBlockedByDisk(PartitionHost host) {
         return host.partitions().stream()
-                .filter(HostedPartition::isDiskInTheWay)
+                .filter(HostedPartition::hasLocalDiskFailure)
                 .<String>map(HostedPartition::name)
                 .collect(Collectors.toSet());
     }
 
-    private static int[] table(List<Integer> slots) {
+    private static int[] slotTable(List<Integer> slots) {
         return slots.stream().mapToInt(Integer::intValue).toArray();
     }
 
     /** All partitions in the cluster, and their owners. */
     private record AllPartitions(
-            Partitions<SegmentCommand, SegmentReply> segments,
-            Partitions<StreamCommand, StreamReply> streams,
+            PartitionRouter<SegmentCommand, SegmentReply> segments,
+            PartitionRouter<StreamCommand, StreamReply> streams,
             ClusterState state) {
         static AllPartitions of(ClusterMembership.Member self) {
-            Partitions<SegmentCommand, SegmentReply> segments =
-                    Partitions.ofSegments(table(self.facts().segments()));
+            PartitionRouter<SegmentCommand, SegmentReply> segments =
+                    PartitionRouter.ofSegments(slotTable(self.facts().segments()));
             return new AllPartitions(
                     segments,
-                    Partitions.ofScopes(table(self.facts().streams())),
+                    PartitionRouter.ofScopes(slotTable(self.facts().streams())),
                     new ClusterState(self.node(), segments, NodePartitions.segmentsNames(segments.count())));
         }
     }
@@ -431,10 +446,10 @@ public final class ClusterNode {
      * Notifies the keeper of fenced partitions. The host needs this callback before the keeper exists, but no partition
      * is opened, or fenced, until the keeper is set.
      */
-    private static final class Fenced {
+    private static final class FencingNotifier {
         private volatile Consumer<String> keeper = name -> {};
 
-        void tell(String name) {
+        void onFenced(String name) {
             keeper.accept(name);
         }
     }

@@ -48,7 +48,7 @@ public final class ClusterProblems {
                 problem.message(),
                 problem.remedy())));
         Set<String> owned = admin.view().owners().keySet();
-        List<String> ownerless = admin.facts().map(NodePartitions::names).orElse(List.of()).stream()
+        List<String> ownerless = admin.metadata().map(NodePartitions::names).orElse(List.of()).stream()
                 .filter(partition -> !owned.contains(partition))
                 .toList();
         if (!ownerless.isEmpty()) {

@@ -3,10 +3,10 @@ package io.headrace.server.node;
 
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.security.AccessControl;
-import io.headrace.security.Certificates;
+import io.headrace.security.GeneratedCertificates;
 import io.headrace.security.Pem;
 import io.headrace.server.StartException;
-import io.headrace.server.settings.FileProblem;
+import io.headrace.server.settings.IoErrorMessages;
 import io.headrace.server.settings.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,17 +29,17 @@ public final class ClusterSecurity {
      * @return the file for {@link Settings#CLUSTER_CERTIFICATE}
      * @throws IOException if a file cannot be created
      */
-    public static Path prepare(Path folder, List<String> hosts) throws IOException {
-        Files.createDirectories(folder);
-        ServerSecurity.createAdministrator(folder.resolve(ServerSecurity.ACCOUNTS), folder);
-        Path keys = folder.resolve(ServerSecurity.SIGNING_KEYS);
+    public static Path prepare(Path directory, List<String> hosts) throws IOException {
+        Files.createDirectories(directory);
+        ServerSecurity.createAdministrator(directory.resolve(ServerSecurity.ACCOUNTS), directory);
+        Path keys = directory.resolve(ServerSecurity.SIGNING_KEYS);
         if (!Files.exists(keys)) {
             AccessControl.rotate(keys);
         }
-        List<String> names = new ArrayList<>(ServerSecurity.THIS_MACHINE);
+        List<String> names = new ArrayList<>(ServerSecurity.LOOPBACK_NAMES);
         hosts.stream().filter(host -> !names.contains(host)).forEach(names::add);
         String file = hosts.get(0).replace(':', '-') + ".pem";
-        return Certificates.ofMachine(folder, file, names).certificate();
+        return GeneratedCertificates.forMachine(directory, file, names).certificate();
     }
 
     /**
@@ -49,13 +49,13 @@ public final class ClusterSecurity {
      * @throws StartException if security is on without a certificate, or a certificate is set while security is off
      */
     public static Optional<ProcessCertificate> ofServer(Settings settings) {
-        boolean isOn = settings.get(Settings.SECURITY) == Settings.Security.ON;
+        boolean securityEnabled = settings.get(Settings.SECURITY) == Settings.Security.ON;
         String option = "--" + Settings.CLUSTER_CERTIFICATE.name();
-        if (isOn && settings.get(Settings.CLUSTER_CERTIFICATE).isEmpty()) {
+        if (securityEnabled && settings.get(Settings.CLUSTER_CERTIFICATE).isEmpty()) {
             throw new StartException("in a cluster, --security on requires " + option
                     + " for mutual authentication: create a certificate with headrace cluster certificate HOST");
         }
-        if (!isOn && settings.get(Settings.CLUSTER_CERTIFICATE).isPresent()) {
+        if (!securityEnabled && settings.get(Settings.CLUSTER_CERTIFICATE).isPresent()) {
             throw new StartException(option + " requires --security on; otherwise clients would not be authenticated");
         }
         return of(settings);
@@ -71,26 +71,27 @@ public final class ClusterSecurity {
         Optional<ProcessCertificate> certificate = settings.get(Settings.CLUSTER_CERTIFICATE)
                 .map(file -> new ProcessCertificate(
                         file,
-                        settings.get(Settings.CLUSTER_TRUST).orElse(file.resolveSibling(Certificates.AUTHORITY_FILE))));
-        certificate.ifPresent(own -> {
-            check(own);
-            own.useWithZooKeeper();
+                        settings.get(Settings.CLUSTER_TRUST)
+                                .orElse(file.resolveSibling(GeneratedCertificates.CA_FILE))));
+        certificate.ifPresent(cert -> {
+            check(cert);
+            cert.enableForZooKeeperClients();
         });
         return certificate;
     }
 
-    private static void check(ProcessCertificate own) {
-        for (Path path : List.of(own.file(), own.authority())) {
+    private static void check(ProcessCertificate cert) {
+        for (Path path : List.of(cert.file(), cert.caFile())) {
             if (!Files.isReadable(path)) {
                 throw new StartException(path + " does not exist or is not readable: check --"
                         + Settings.CLUSTER_CERTIFICATE.name() + " and --" + Settings.CLUSTER_TRUST.name());
             }
         }
         try {
-            byte[] file = Files.readAllBytes(own.file());
-            Pem.check(file, file);
+            byte[] file = Files.readAllBytes(cert.file());
+            Pem.verifyKeyPair(file, file);
         } catch (IOException e) {
-            throw new StartException(own.file() + " cannot be used: " + FileProblem.of(e), e);
+            throw new StartException(cert.file() + " cannot be used: " + IoErrorMessages.describe(e), e);
         }
     }
 }

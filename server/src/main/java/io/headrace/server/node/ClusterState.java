@@ -3,13 +3,13 @@ package io.headrace.server.node;
 
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
+import io.headrace.verticles.cluster.ClusterRegistry;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.Placement;
-import io.headrace.verticles.cluster.Registry;
 import io.headrace.verticles.cluster.Role;
-import io.headrace.verticles.control.Directory;
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.control.EndpointDirectory;
+import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.Endpoint;
 import java.time.Duration;
 import java.util.List;
@@ -25,35 +25,35 @@ import org.jspecify.annotations.Nullable;
  * partition. Client lookups return no address, because a client would fail at a stale address and then query this node
  * again.
  */
-final class ClusterState implements Registry.Listener, Directory {
-    private final String me;
-    private final Partitions<SegmentCommand, SegmentReply> segments;
+final class ClusterState implements ClusterRegistry.Listener, EndpointDirectory {
+    private final String nodeId;
+    private final PartitionRouter<SegmentCommand, SegmentReply> segments;
     private final List<String> segmentsNames;
-    private final HandOvers handOvers;
+    private final HandoverTracker handovers;
     private volatile ClusterView view = ClusterView.EMPTY;
     private volatile boolean current;
-    private volatile Registry.@Nullable Listener next;
+    private volatile ClusterRegistry.@Nullable Listener delegate;
 
-    /** @param me this node's ID */
-    ClusterState(String me, Partitions<SegmentCommand, SegmentReply> segments, List<String> segmentsNames) {
-        this(me, segments, segmentsNames, HandOvers.LIMIT);
+    /** @param nodeId this node's ID */
+    ClusterState(String nodeId, PartitionRouter<SegmentCommand, SegmentReply> segments, List<String> segmentsNames) {
+        this(nodeId, segments, segmentsNames, HandoverTracker.DEFAULT_TIMEOUT);
     }
 
-    /** @param handOverLimit the maximum time that clients wait for a handover */
+    /** @param handoverTimeout the maximum time that clients wait for a handover */
     ClusterState(
-            String me,
-            Partitions<SegmentCommand, SegmentReply> segments,
+            String nodeId,
+            PartitionRouter<SegmentCommand, SegmentReply> segments,
             List<String> segmentsNames,
-            Duration handOverLimit) {
-        this.me = me;
+            Duration handoverTimeout) {
+        this.nodeId = nodeId;
         this.segments = segments;
         this.segmentsNames = segmentsNames;
-        this.handOvers = new HandOvers(segmentsNames, handOverLimit);
+        this.handovers = new HandoverTracker(segmentsNames, handoverTimeout);
     }
 
     /** Sets the listener that receives changes, or removes it if null. */
-    void tell(Registry.@Nullable Listener listener) {
-        next = listener;
+    void setListener(ClusterRegistry.@Nullable Listener listener) {
+        delegate = listener;
     }
 
     ClusterView view() {
@@ -70,14 +70,14 @@ final class ClusterState implements Registry.Listener, Directory {
 
     /** Returns whether a handover in progress may delay segment lookups on this node. */
     boolean isHandingOver() {
-        return !handOvers.haveEnded();
+        return !handovers.allSettled();
     }
 
     /** Returns whether another node is known to own the segments partition with this index. */
-    boolean isElsewhere(int partition) {
+    boolean isRemote(int partition) {
         return current
                 && view.ownerOf(segmentsNames.get(partition))
-                        .filter(owner -> !owner.id().equals(me))
+                        .filter(owner -> !owner.id().equals(nodeId))
                         .isPresent();
     }
 
@@ -87,9 +87,9 @@ final class ClusterState implements Registry.Listener, Directory {
      */
     @Nullable
     String ownerOf(String partition) {
-        ClusterView now = view;
-        return now.nodes().containsKey(me)
-                ? now.ownerOf(partition).map(NodeInfo::id).orElse(null)
+        ClusterView snapshot = view;
+        return snapshot.nodes().containsKey(nodeId)
+                ? snapshot.ownerOf(partition).map(NodeInfo::id).orElse(null)
                 : null;
     }
 
@@ -108,29 +108,29 @@ final class ClusterState implements Registry.Listener, Directory {
     }
 
     @Override
-    public void changed(ClusterView newView) {
+    public void onViewChanged(ClusterView newView) {
         view = newView;
         current = true;
-        handOvers.changed(newView);
-        Registry.Listener told = next;
-        if (told != null) {
-            told.changed(newView);
+        handovers.onViewChanged(newView);
+        ClusterRegistry.Listener listener = delegate;
+        if (listener != null) {
+            listener.onViewChanged(newView);
         }
     }
 
     @Override
-    public void sessionLost() {
+    public void onSessionLost() {
         current = false;
-        handOvers.changed(ClusterView.EMPTY);
-        Registry.Listener told = next;
-        if (told != null) {
-            told.sessionLost();
+        handovers.onViewChanged(ClusterView.EMPTY);
+        ClusterRegistry.Listener listener = delegate;
+        if (listener != null) {
+            listener.onSessionLost();
         }
     }
 
     @Override
     public List<Endpoint> controllers() {
-        return view.nodesThatAre(Role.CONTROLLER).stream()
+        return view.nodesWithRole(Role.CONTROLLER).stream()
                 .map(NodeInfo::controller)
                 .sorted((one, other) -> one.toString().compareTo(other.toString()))
                 .toList();
@@ -139,7 +139,7 @@ final class ClusterState implements Registry.Listener, Directory {
     @Override
     public CompletionStage<Optional<Endpoint>> storeOf(String segment) {
         String partition = NodePartitions.segmentsName(segments.indexOf(segment));
-        return handOvers.endOf(partition).thenApply(ended -> storeOfPartition(partition));
+        return handovers.whenSettled(partition).thenApply(ended -> storeOfPartition(partition));
     }
 
     /**
@@ -150,13 +150,15 @@ final class ClusterState implements Registry.Listener, Directory {
         if (!current) {
             return Optional.empty(); // the client tries another controller
         }
-        ClusterView now = view;
-        return now.ownerOf(partition).or(() -> nextOwner(now, partition)).map(NodeInfo::store);
+        ClusterView snapshot = view;
+        return snapshot.ownerOf(partition)
+                .or(() -> nextOwner(snapshot, partition))
+                .map(NodeInfo::store);
     }
 
-    private Optional<NodeInfo> nextOwner(ClusterView now, String partition) {
-        return Optional.ofNullable(Placement.of(segmentsNames, now.nodesThatAre(Role.STORE))
+    private Optional<NodeInfo> nextOwner(ClusterView snapshot, String partition) {
+        return Optional.ofNullable(Placement.assign(segmentsNames, snapshot.nodesWithRole(Role.STORE))
                         .get(partition))
-                .map(now.nodes()::get);
+                .map(snapshot.nodes()::get);
     }
 }

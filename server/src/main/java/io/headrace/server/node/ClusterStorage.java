@@ -9,7 +9,7 @@ import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.rocksdb.RocksOptions;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.server.StartException;
-import io.headrace.server.Started;
+import io.headrace.server.StartedComponents;
 import io.headrace.server.settings.Quorums;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.ClusterLabel;
@@ -18,7 +18,7 @@ import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.claim.StorageClaim;
-import io.headrace.verticles.cluster.ClusterFacts;
+import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.io.IOException;
@@ -37,13 +37,13 @@ import org.slf4j.LoggerFactory;
 public final class ClusterStorage {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterStorage.class);
 
-    private static final Duration START_LIMIT = Duration.ofSeconds(60);
+    private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(60);
 
     /** Delay between attempts to write to the bookies. */
-    private static final int BOOKIES_MILLIS = 500;
+    private static final int BOOKIE_RETRY_MILLIS = 500;
 
     private final Settings settings;
-    private final Started started;
+    private final StartedComponents started;
     private final String zooKeeper;
     private final int sessionMillis;
     private final Optional<ProcessCertificate> certificate;
@@ -55,7 +55,7 @@ public final class ClusterStorage {
      */
     ClusterStorage(
             Settings settings,
-            Started started,
+            StartedComponents started,
             String zooKeeper,
             int sessionMillis,
             Optional<ProcessCertificate> certificate) {
@@ -75,7 +75,7 @@ public final class ClusterStorage {
      * the node would acquire partitions that it cannot open. It also fails if the storage belongs to another cluster or
      * is newer than the ZooKeeper data.
      */
-    LongTermStorage longTermStorage(Path data, PartitionCounts counts, ClusterFacts facts)
+    LongTermStorage openLongTermStorage(Path data, PartitionCounts counts, ClusterMetadata facts)
             throws IOException, InterruptedException {
         ZooKeeperTokenIssuer issuer = started.add(
                 "storage tokens", new ZooKeeperTokenIssuer(logOptions(), facts.id()), ZooKeeperTokenIssuer::close);
@@ -85,7 +85,7 @@ public final class ClusterStorage {
                         settings,
                         data,
                         counts.segmentsPartitions(),
-                        PartitionMemory.blocks(settings),
+                        PartitionMemory.blockCacheBytes(settings),
                         Optional.empty(),
                         storage -> issuer),
                 LongTermStorage::close);
@@ -96,8 +96,8 @@ public final class ClusterStorage {
         } catch (StorageException e) {
             throw new StartException("cannot read the long-term storage " + tier + ": " + e.getMessage(), e);
         }
-        String identity = tier2.identity(START_LIMIT);
-        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, (int) START_LIMIT.toMillis())) {
+        String identity = tier2.identity(STARTUP_TIMEOUT);
+        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, (int) STARTUP_TIMEOUT.toMillis())) {
             admin.verifyStorage(identity);
         }
         label.write(facts);
@@ -108,12 +108,12 @@ public final class ClusterStorage {
      * Connects to the log store. Waits for the bookies, which may start later than this node when the whole cluster
      * starts.
      */
-    BookKeeperLogStore logs() throws InterruptedException {
-        long deadline = System.nanoTime() + START_LIMIT.toNanos();
-        boolean isTold = false;
+    BookKeeperLogStore connectLogs() throws InterruptedException {
+        long deadline = System.nanoTime() + STARTUP_TIMEOUT.toNanos();
+        boolean logged = false;
         while (true) {
             try {
-                return writableLogs();
+                return connectAndVerifyLogs();
             } catch (LogException e) {
                 if (System.nanoTime() > deadline) {
                     throw new StartException(
@@ -122,12 +122,12 @@ public final class ClusterStorage {
                                     + " bookies",
                             e);
                 }
-                if (!isTold) {
+                if (!logged) {
                     LOG.info("Waiting for the bookies: {}", e.getMessage());
-                    isTold = true;
+                    logged = true;
                 }
             }
-            TimeUnit.MILLISECONDS.sleep(BOOKIES_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(BOOKIE_RETRY_MILLIS);
         }
     }
 
@@ -135,7 +135,7 @@ public final class ClusterStorage {
      * Connects and verifies that the bookies are writable. Otherwise a node that reaches only ZooKeeper would acquire
      * partitions that it cannot open. Gateway-only nodes skip the check.
      */
-    private BookKeeperLogStore writableLogs() throws InterruptedException {
+    private BookKeeperLogStore connectAndVerifyLogs() throws InterruptedException {
         BookKeeperLogStore logs = BookKeeperLogStore.connect(logOptions());
         try {
             if (settings.get(Settings.ROLES).contains(Role.STORE)
@@ -152,7 +152,7 @@ public final class ClusterStorage {
 
     /** Returns the location of a cluster's checkpoints within its long-term storage. */
     public static URI checkpointAddress(URI longTermStorage) {
-        return LongTermStorage.below(longTermStorage, "checkpoints");
+        return LongTermStorage.resolve(longTermStorage, "checkpoints");
     }
 
     /** Returns the log options for a cluster, with the default session timeout. */
@@ -168,11 +168,11 @@ public final class ClusterStorage {
         return logOptions(settings, zooKeeper, certificate)
                 // Losing this session is harmless, and a short timeout limits how long logs wait for an unresponsive
                 // server.
-                .withSession(sessionMillis);
+                .withSessionTimeout(sessionMillis);
     }
 
     /** Opens the checkpoint store in long-term storage, where a partition's next owner can read it. */
-    RocksCheckpointStore checkpoints(Path data, StorageClaim claim) throws IOException {
+    RocksCheckpointStore openCheckpoints(Path data, StorageClaim claim) throws IOException {
         ChunkStorage chunks = started.add("chunks", ChunkStorages.open(checkpointAddress(tier)), ChunkStorage::close);
         return started.add(
                 "rows",

@@ -3,14 +3,14 @@ package io.headrace.server.node;
 
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.server.Version;
-import io.headrace.server.debug.DebugPages;
+import io.headrace.server.debug.DebugRoutes;
 import io.headrace.server.metrics.Metrics;
-import io.headrace.verticles.gateway.HttpAnswers;
+import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.data.DataApi;
 import io.headrace.verticles.gateway.data.DataOptions;
 import io.headrace.verticles.net.Channels;
-import io.headrace.verticles.net.ConnectionLimit;
-import io.headrace.verticles.net.UnsentBytes;
+import io.headrace.verticles.net.ConnectionLimiter;
+import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpConnection;
@@ -26,7 +26,7 @@ import java.util.function.Supplier;
 /**
  * Serves the health and diagnostic endpoints. {@code GET /health} returns 200 if the server is healthy and 503
  * otherwise, with details as JSON. {@code /health/ready} returns the same status without details, and
- * {@code /health/live} always returns 200. {@code /metrics} exposes all metrics, {@link PravegaHealth} adds the
+ * {@code /health/live} always returns 200. {@code /metrics} exposes all metrics, {@link PravegaHealthRoutes} adds the
  * Pravega-compatible paths, and {@code /debug} provides JVM diagnostics to local clients.
  */
 final class HealthServer {
@@ -37,13 +37,13 @@ final class HealthServer {
     private static final int MAX_HEADER_BYTES = 64 << 10;
 
     /** Exceeds the writer's per-event timeout, so that the client still receives the error. */
-    private static final int IDLE_SECONDS = 90;
+    private static final int IDLE_TIMEOUT_SECONDS = 90;
 
     /**
      * Limit on unsent bytes across all connections, above which stalled clients are disconnected. Large events are
      * limited separately, to half of this value.
      */
-    private static final long UNSENT_BYTES = 128L << 20;
+    private static final long MAX_UNSENT_BYTES = 128L << 20;
 
     /**
      * The {@code /health} response.
@@ -64,9 +64,9 @@ final class HealthServer {
             if (disk.getBoolean("writersWait", false)) {
                 problems.add("the disk is nearly full");
             }
-            long unanswered = disk.getLong("unansweredSeconds", 0L);
-            if (unanswered >= Health.SILENT_SECONDS) {
-                problems.add("the disk has not responded for " + unanswered + " s");
+            long stalledSeconds = disk.getLong("unansweredSeconds", 0L);
+            if (stalledSeconds >= HealthReporter.DISK_STALL_SECONDS) {
+                problems.add("the disk has not responded for " + stalledSeconds + " s");
             }
             JsonObject storage = details.getJsonObject("longTermStorage", new JsonObject());
             if (!storage.getString("problem", "").isEmpty()) {
@@ -88,7 +88,7 @@ final class HealthServer {
                 // With HTTP/2 enabled, a connection would not be counted until its first bytes reveal the protocol
                 // version.
                 .setHttp2ClearTextEnabled(false)
-                .setIdleTimeout(IDLE_SECONDS)
+                .setIdleTimeout(IDLE_TIMEOUT_SECONDS)
                 .setMaxHeaderSize(MAX_HEADER_BYTES)
                 .setMaxInitialLineLength(MAX_HEADER_BYTES)
                 .setWebSocketSubProtocols(DataApi.SUB_PROTOCOLS)
@@ -100,7 +100,7 @@ final class HealthServer {
     /**
      * Starts the HTTP server.
      *
-     * @param connections the connection limit; further connections are rejected
+     * @param maxConnections the connection limit; further connections are rejected
      * @param router contains the other routes
      * @param report called on the event loop for each request; must not block
      * @param metrics renders all metrics as text; called on a worker thread
@@ -108,54 +108,54 @@ final class HealthServer {
     static Future<HttpServer> listen(
             Vertx vertx,
             HttpServerOptions options,
-            int connections,
+            int maxConnections,
             Router router,
             Supplier<Report> report,
             Supplier<String> metrics) {
-        ConnectionLimit limit = new ConnectionLimit("HTTP", connections);
-        UnsentBytes unsent = new UnsentBytes(new ByteBudget(UNSENT_BYTES));
+        ConnectionLimiter limit = new ConnectionLimiter("HTTP", maxConnections);
+        UnsentBytesLimiter unsent = new UnsentBytesLimiter(new ByteBudget(MAX_UNSENT_BYTES));
         router.get("/health").handler(context -> {
-            Report now = report.get();
-            HttpAnswers.json(context.request(), now.healthy() ? 200 : 503, now.details());
+            Report current = report.get();
+            HttpResponses.json(context.request(), current.healthy() ? 200 : 503, current.details());
         });
         router.get("/health/ready").handler(context -> {
             boolean ready = report.get().healthy();
-            HttpAnswers.json(
+            HttpResponses.json(
                     context.request(),
                     ready ? 200 : 503,
                     new JsonObject().put("status", ready ? "ready" : "not ready"));
         });
         router.get("/health/live")
-                .handler(context -> HttpAnswers.json(context.request(), 200, new JsonObject().put("status", "live")));
+                .handler(context -> HttpResponses.json(context.request(), 200, new JsonObject().put("status", "live")));
         router.get("/metrics").handler(context -> vertx.executeBlocking(metrics::get)
                 .onSuccess(text -> {
                     context.response().putHeader(HttpHeaders.CONTENT_TYPE, Metrics.CONTENT_TYPE);
-                    var unused = HttpAnswers.end(context.request(), text);
+                    var unused = HttpResponses.end(context.request(), text);
                 })
                 .onFailure(context::fail));
-        PravegaHealth.mount(router, () -> report.get().healthy());
-        DebugPages.mount(router, vertx, Version.current());
+        PravegaHealthRoutes.mount(router, () -> report.get().healthy());
+        DebugRoutes.mount(router, vertx, Version.current());
         router.errorHandler(
-                404, context -> HttpAnswers.problem(context.request(), 404, "no resource exists at this path"));
+                404, context -> HttpResponses.problem(context.request(), 404, "no resource exists at this path"));
         router.errorHandler(
                 405,
-                context -> HttpAnswers.problem(
+                context -> HttpResponses.problem(
                         context.request(),
                         405,
                         "method " + context.request().method() + " is not allowed for this path"));
         router.errorHandler(
-                400, context -> HttpAnswers.problem(context.request(), 400, "cannot decode the request path"));
+                400, context -> HttpResponses.problem(context.request(), 400, "cannot decode the request path"));
         return vertx.createHttpServer(options)
                 .connectionHandler(connection -> accept(connection, limit, unsent))
                 .requestHandler(router)
                 .listen();
     }
 
-    private static void accept(HttpConnection connection, ConnectionLimit limit, UnsentBytes unsent) {
+    private static void accept(HttpConnection connection, ConnectionLimiter limit, UnsentBytesLimiter unsent) {
         if (limit.tryReserve(connection.remoteAddress())) {
-            Channels.readLittleAtATime(connection);
+            Channels.limitReadBatch(connection);
             Channels.copyInput(connection);
-            unsent.watch(Channels.of(connection));
+            unsent.register(Channels.of(connection));
             Channels.of(connection).closeFuture().addListener(closed -> limit.release());
         } else {
             var unused = connection.close();

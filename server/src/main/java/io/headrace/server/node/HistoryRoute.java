@@ -3,7 +3,7 @@ package io.headrace.server.node;
 
 import io.headrace.server.metrics.MetricHistory;
 import io.headrace.server.metrics.Metrics;
-import io.headrace.verticles.gateway.HttpAnswers;
+import io.headrace.verticles.gateway.HttpResponses;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
@@ -20,20 +20,20 @@ final class HistoryRoute {
     /** Registers the route and starts sampling. */
     static void mount(Router router, Vertx vertx, Metrics metrics) {
         MetricHistory history = new MetricHistory(metrics);
-        look(vertx, history);
-        router.get("/metrics/history").handler(context -> answer(vertx, context, history));
+        sample(vertx, history);
+        router.get("/metrics/history").handler(context -> handle(vertx, context, history));
     }
 
-    private static void look(Vertx vertx, MetricHistory history) {
+    private static void sample(Vertx vertx, MetricHistory history) {
         vertx.executeBlocking(() -> {
-                    history.look(System.currentTimeMillis());
+                    history.sample(System.currentTimeMillis());
                     return history;
                 })
                 .onComplete(done -> vertx.setTimer(
-                        TimeUnit.SECONDS.toMillis(MetricHistory.STEP_SECONDS), timer -> look(vertx, history)));
+                        TimeUnit.SECONDS.toMillis(MetricHistory.STEP_SECONDS), timer -> sample(vertx, history)));
     }
 
-    private static void answer(Vertx vertx, RoutingContext context, MetricHistory history) {
+    private static void handle(Vertx vertx, RoutingContext context, MetricHistory history) {
         String since =
                 context.queryParams().contains("since") ? context.queryParams().get("since") : "0";
         String group =
@@ -42,14 +42,14 @@ final class HistoryRoute {
         try {
             sinceMillis = Long.parseLong(since);
         } catch (NumberFormatException e) {
-            HttpAnswers.problem(
+            HttpResponses.problem(
                     context.request(),
                     400,
                     "since must be a time in milliseconds since the Unix epoch, got \"" + since + "\"");
             return;
         }
         vertx.<JsonObject>executeBlocking(() -> history.toJson(sinceMillis, group))
-                .onSuccess(json -> HttpAnswers.json(context.request(), 200, json))
+                .onSuccess(json -> HttpResponses.json(context.request(), 200, json))
                 .onFailure(context::fail);
     }
 }

@@ -2,7 +2,7 @@
 package io.headrace.server.node;
 
 import io.headrace.server.metrics.Metric;
-import io.headrace.server.metrics.Samples;
+import io.headrace.server.metrics.MetricSamples;
 import io.vertx.ext.web.RoutingContext;
 import java.util.concurrent.atomic.AtomicLongArray;
 
@@ -19,11 +19,11 @@ final class HttpCounters {
      */
     void count(RoutingContext context) {
         context.addHeadersEndHandler(
-                nothing -> responses.incrementAndGet(context.response().getStatusCode() / PER_CLASS % CLASSES));
+                ignored -> responses.incrementAndGet(context.response().getStatusCode() / PER_CLASS % CLASSES));
         context.next();
     }
 
-    void addTo(Samples samples) {
+    void addTo(MetricSamples samples) {
         for (int i = 1; i < CLASSES; i++) {
             long count = responses.get(i);
             if (count > 0) {

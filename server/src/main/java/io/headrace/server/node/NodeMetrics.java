@@ -1,17 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
-import io.headrace.engine.log.LogNumbers;
+import io.headrace.engine.log.LogAppendStats;
 import io.headrace.engine.segments.tier.TierStatus;
-import io.headrace.persistence.disk.DiskSpace;
+import io.headrace.persistence.disk.DiskSpaceMonitor;
 import io.headrace.server.health.Problem;
 import io.headrace.server.metrics.Metric;
+import io.headrace.server.metrics.MetricSamples;
 import io.headrace.server.metrics.Metrics;
-import io.headrace.server.metrics.Samples;
 import io.headrace.server.storage.LongTermStorage;
 import io.headrace.verticles.bus.CommandBus;
 import io.headrace.verticles.control.ControlCounters;
-import io.headrace.verticles.control.MirroredStreams;
+import io.headrace.verticles.control.MirrorLagTracker;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.host.PartitionHost;
 import io.headrace.verticles.wire.WireCounters;
@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 
 /** Registers the metrics of a server's components. */
 final class NodeMetrics {
-    private static final double NANOS = 1e9;
-    private static final double MILLIS = 1e3;
+    private static final double NANOS_PER_SECOND = 1e9;
+    private static final double MILLIS_PER_SECOND = 1e3;
 
     private final Metrics metrics = new Metrics();
 
@@ -30,119 +30,120 @@ final class NodeMetrics {
         return metrics;
     }
 
-    void partitions(PartitionHost host) {
-        metrics.add(to -> {
+    void addPartitions(PartitionHost host) {
+        metrics.add(samples -> {
             List<Long> lags = host.lagMillis();
             for (int i = 0; i < lags.size(); i++) {
-                to.add(Metric.LOOP_LAG_SECONDS, lags.get(i) / MILLIS, Integer.toString(i));
+                samples.add(Metric.LOOP_LAG_SECONDS, lags.get(i) / MILLIS_PER_SECOND, Integer.toString(i));
             }
-            host.partitions().forEach(partition -> partition(partition, to));
+            host.partitions().forEach(partition -> addPartition(partition, samples));
         });
     }
 
-    private static void partition(HostedPartition<?, ?> partition, Samples to) {
+    private static void addPartition(HostedPartition<?, ?> partition, MetricSamples samples) {
         String name = partition.name();
         HostedPartition.Sample sample = partition.sample();
-        to.add(Metric.PARTITION_SERVING, partition.state() == HostedPartition.State.SERVING, name);
-        to.add(Metric.PARTITION_ATTEMPTS, sample.attempts(), name);
-        to.add(Metric.PARTITION_RECOVERY_SECONDS, sample.recoveryNanos() / NANOS, name);
-        to.add(Metric.PARTITION_HELD_OUTPUTS, sample.heldOutputs(), name);
-        to.add(Metric.PARTITION_CACHE_BYTES, sample.cacheBytes(), name);
-        if (!NodePartitions.isOfSegments(name)) {
-            to.add(Metric.PARTITION_HEAP_RATIO, sample.heapTaken(), name);
+        samples.add(Metric.PARTITION_SERVING, partition.state() == HostedPartition.State.SERVING, name);
+        samples.add(Metric.PARTITION_ATTEMPTS, sample.attempts(), name);
+        samples.add(Metric.PARTITION_RECOVERY_SECONDS, sample.recoveryNanos() / NANOS_PER_SECOND, name);
+        samples.add(Metric.PARTITION_HELD_OUTPUTS, sample.heldOutputs(), name);
+        samples.add(Metric.PARTITION_CACHE_BYTES, sample.cacheBytes(), name);
+        if (!NodePartitions.isSegmentsPartition(name)) {
+            samples.add(Metric.PARTITION_HEAP_RATIO, sample.heapUsage(), name);
         }
     }
 
-    /** @param numbers supplies the append statistics of each open log */
-    void logs(Supplier<List<LogNumbers>> numbers) {
-        double[] bounds = LogNumbers.boundsInSeconds();
-        metrics.add(to -> numbers.get().forEach(log -> {
+    /** @param stats supplies the append statistics of each open log */
+    void addLogs(Supplier<List<LogAppendStats>> stats) {
+        double[] bounds = LogAppendStats.boundsInSeconds();
+        metrics.add(samples -> stats.get().forEach(log -> {
             String name = log.partition();
-            to.add(Metric.LOG_APPEND_SECONDS, bounds, log.buckets(), log.seconds(), name);
-            to.add(Metric.LOG_APPENDED_BYTES, log.bytes(), name);
-            to.add(Metric.LOG_PENDING_FRAMES, log.pendingFrames(), name);
-            to.add(Metric.LOG_PENDING_BYTES, log.pendingBytes(), name);
+            samples.add(Metric.LOG_APPEND_SECONDS, bounds, log.buckets(), log.seconds(), name);
+            samples.add(Metric.LOG_APPENDED_BYTES, log.bytes(), name);
+            samples.add(Metric.LOG_PENDING_FRAMES, log.pendingFrames(), name);
+            samples.add(Metric.LOG_PENDING_BYTES, log.pendingBytes(), name);
         }));
     }
 
-    void disk(DiskSpace disk) {
-        metrics.add(to -> to.add(Metric.LOG_DISK_FREE_BYTES, disk.freeBytes()));
+    void addDisk(DiskSpaceMonitor disk) {
+        metrics.add(samples -> samples.add(Metric.LOG_DISK_FREE_BYTES, disk.freeBytes()));
     }
 
-    void store(WireCounters store) {
-        metrics.add(to -> {
-            to.add(Metric.STORE_CONNECTIONS, store.open());
-            to.add(Metric.STORE_CLOSED_BY_ERROR, store.closedByError());
-            to.add(Metric.STORE_RECEIVED_BYTES, store.bytesReceived());
-            to.add(Metric.STORE_SENT_BYTES, store.bytesSent());
-            to.add(Metric.STORE_PAUSES, store.pauses());
-            to.add(Metric.STORE_APPENDS, store.appends());
-            to.add(Metric.STORE_EVENTS, store.events());
-            to.add(Metric.STORE_APPENDED_BYTES, store.appendedBytes());
-            to.add(Metric.STORE_READS, store.reads());
-            to.add(Metric.STORE_READ_BYTES, store.readBytes());
-            store.refusals().forEach((reply, count) -> to.add(Metric.STORE_REFUSALS, count, reply));
+    void addStore(WireCounters store) {
+        metrics.add(samples -> {
+            samples.add(Metric.STORE_CONNECTIONS, store.openConnections());
+            samples.add(Metric.STORE_CLOSED_BY_ERROR, store.closedByError());
+            samples.add(Metric.STORE_RECEIVED_BYTES, store.bytesReceived());
+            samples.add(Metric.STORE_SENT_BYTES, store.bytesSent());
+            samples.add(Metric.STORE_PAUSES, store.pauses());
+            samples.add(Metric.STORE_APPENDS, store.appends());
+            samples.add(Metric.STORE_EVENTS, store.events());
+            samples.add(Metric.STORE_APPENDED_BYTES, store.appendedBytes());
+            samples.add(Metric.STORE_READS, store.reads());
+            samples.add(Metric.STORE_READ_BYTES, store.readBytes());
+            store.rejections().forEach((reply, count) -> samples.add(Metric.STORE_REFUSALS, count, reply));
         });
     }
 
-    void controller(ControlCounters controller, MirroredStreams mirrored) {
-        metrics.add(to -> {
-            to.add(Metric.CONTROLLER_CALLS, controller.calls());
-            controller.failures().forEach((status, count) -> to.add(Metric.CONTROLLER_FAILURES, count, status));
+    void addController(ControlCounters controller, MirrorLagTracker mirrored) {
+        metrics.add(samples -> {
+            samples.add(Metric.CONTROLLER_CALLS, controller.calls());
+            controller.failures().forEach((status, count) -> samples.add(Metric.CONTROLLER_FAILURES, count, status));
             mirrored.lags().forEach(lag -> {
-                to.add(Metric.MIRROR_MISSING_BYTES, lag.missingBytes(), lag.stream());
-                to.add(Metric.MIRROR_BEHIND_SECONDS, lag.behindSeconds(), lag.stream());
+                samples.add(Metric.MIRROR_MISSING_BYTES, lag.missingBytes(), lag.stream());
+                samples.add(Metric.MIRROR_BEHIND_SECONDS, lag.lagSeconds(), lag.stream());
             });
         });
     }
 
-    void storage(LongTermStorage storage) {
-        metrics.add(to -> {
-            to.add(Metric.STORAGE_HOLDS_WRITERS, storage.writersWait());
-            storage.calls().addTo(to);
-            storage.statuses().forEach((partition, status) -> storage(partition, status, to));
+    void addStorage(LongTermStorage storage) {
+        metrics.add(samples -> {
+            samples.add(Metric.STORAGE_HOLDS_WRITERS, storage.isThrottlingWriters());
+            storage.calls().addTo(samples);
+            storage.statuses().forEach((partition, status) -> addStorage(partition, status, samples));
         });
     }
 
-    private static void storage(String partition, TierStatus status, Samples to) {
-        to.add(Metric.STORAGE_WAITING_BYTES, status.logBytes(), partition);
-        to.add(Metric.STORAGE_WAITING_SECONDS, status.waitingMillis() / MILLIS, partition);
-        to.add(Metric.STORAGE_CHUNKS, status.chunks(), partition);
-        to.add(
+    private static void addStorage(String partition, TierStatus status, MetricSamples samples) {
+        samples.add(Metric.STORAGE_WAITING_BYTES, status.logBytes(), partition);
+        samples.add(Metric.STORAGE_WAITING_SECONDS, status.waitingMillis() / MILLIS_PER_SECOND, partition);
+        samples.add(Metric.STORAGE_CHUNKS, status.chunks(), partition);
+        samples.add(
                 Metric.STORAGE_DAMAGED_BYTES,
                 status.damage().stream()
                         .mapToLong(range -> range.to() - range.from())
                         .sum(),
                 partition);
-        to.add(Metric.STORAGE_CACHE_HITS, status.hits(), partition);
-        to.add(Metric.STORAGE_CACHE_MISSES, status.misses(), partition);
-        boolean fails = status.state() == TierStatus.State.FAILING || status.state() == TierStatus.State.WRONG_STORAGE;
-        to.add(Metric.STORAGE_FAILING, fails, partition);
+        samples.add(Metric.STORAGE_CACHE_HITS, status.hits(), partition);
+        samples.add(Metric.STORAGE_CACHE_MISSES, status.misses(), partition);
+        boolean failing =
+                status.state() == TierStatus.State.FAILING || status.state() == TierStatus.State.WRONG_STORAGE;
+        samples.add(Metric.STORAGE_FAILING, failing, partition);
     }
 
-    void cluster(ClusterWatch watch) {
-        metrics.add(to -> {
-            to.add(Metric.CLUSTER_NODES, watch.nodes());
-            to.add(Metric.CLUSTER_UNREACHABLE_NODES, watch.unreachableNodes());
-            to.add(Metric.CLUSTER_CLOCK_AHEAD_SECONDS, watch.clockAheadMillis() / MILLIS);
+    void addCluster(ClusterMonitor monitor) {
+        metrics.add(samples -> {
+            samples.add(Metric.CLUSTER_NODES, monitor.nodes());
+            samples.add(Metric.CLUSTER_UNREACHABLE_NODES, monitor.unreachableNodes());
+            samples.add(Metric.CLUSTER_CLOCK_AHEAD_SECONDS, monitor.clockAheadMillis() / MILLIS_PER_SECOND);
         });
     }
 
-    void bus(CommandBus<?, ?> bus) {
-        metrics.add(to -> {
-            to.add(Metric.BUS_SENT, bus.sent(), bus.kind());
-            to.add(Metric.BUS_DELAYED, bus.delayed(), bus.kind());
-            to.add(Metric.BUS_LOST, bus.lost(), bus.kind());
-            to.add(Metric.BUS_UNDER_WAY_BYTES, bus.bytesUnderWay(), bus.kind());
+    void addBus(CommandBus<?, ?> bus) {
+        metrics.add(samples -> {
+            samples.add(Metric.BUS_SENT, bus.sent(), bus.kind());
+            samples.add(Metric.BUS_DELAYED, bus.delayed(), bus.kind());
+            samples.add(Metric.BUS_LOST, bus.lost(), bus.kind());
+            samples.add(Metric.BUS_UNDER_WAY_BYTES, bus.inFlightBytes(), bus.kind());
         });
     }
 
-    void health(Health health) {
-        metrics.add(to -> to.add(Metric.NODE_READY, health.report().healthy()));
-        metrics.add(to -> {
+    void addHealth(HealthReporter health) {
+        metrics.add(samples -> samples.add(Metric.NODE_READY, health.report().healthy()));
+        metrics.add(samples -> {
             List<Problem> problems = health.problems();
             for (Problem.Kind kind : Problem.Kind.values()) {
-                to.add(
+                samples.add(
                         Metric.PROBLEMS,
                         problems.stream()
                                 .filter(problem -> problem.kind() == kind)

@@ -4,8 +4,8 @@ package io.headrace.server.node;
 import io.headrace.engine.partition.Loop;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.LoadOptions;
-import io.headrace.engine.segments.LoadReports;
 import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.SegmentLoadListener;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsMachine;
 import io.headrace.engine.streams.StreamsMachine;
@@ -16,8 +16,8 @@ import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.LongTermStorage;
-import io.headrace.verticles.cluster.ClusterFacts;
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.cluster.ClusterMetadata;
+import io.headrace.verticles.host.PartitionRouter;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -33,8 +33,8 @@ public final class NodePartitions {
     private final Settings settings;
     private final PartitionOpener opener;
     private final LongTermStorage tier2;
-    private final Partitions<SegmentCommand, SegmentReply> segments;
-    private final Partitions<StreamCommand, StreamReply> streams;
+    private final PartitionRouter<SegmentCommand, SegmentReply> segments;
+    private final PartitionRouter<StreamCommand, StreamReply> streams;
 
     /**
      * Creates an instance without opening any partition.
@@ -46,8 +46,8 @@ public final class NodePartitions {
             Settings settings,
             PartitionOpener opener,
             LongTermStorage tier2,
-            Partitions<SegmentCommand, SegmentReply> segments,
-            Partitions<StreamCommand, StreamReply> streams) {
+            PartitionRouter<SegmentCommand, SegmentReply> segments,
+            PartitionRouter<StreamCommand, StreamReply> streams) {
         this.settings = settings;
         this.opener = opener;
         this.tier2 = tier2;
@@ -55,12 +55,12 @@ public final class NodePartitions {
         this.streams = streams;
     }
 
-    static String segmentsName(int number) {
-        return SEGMENTS + "-" + number;
+    static String segmentsName(int index) {
+        return SEGMENTS + "-" + index;
     }
 
-    static String streamsName(int number) {
-        return STREAMS + "-" + number;
+    static String streamsName(int index) {
+        return STREAMS + "-" + index;
     }
 
     public static List<String> segmentsNames(int count) {
@@ -80,7 +80,7 @@ public final class NodePartitions {
     }
 
     /** Returns the names of all partitions in a cluster. */
-    public static List<String> names(ClusterFacts facts) {
+    public static List<String> names(ClusterMetadata facts) {
         return Stream.concat(
                         segmentsNames(facts.segmentsPartitions()).stream(),
                         streamsNames(facts.streamsPartitions()).stream())
@@ -97,11 +97,21 @@ public final class NodePartitions {
 
     /** Starts opening a partition. Commands may be submitted immediately. */
     void open(String name) {
-        int number = number(name);
-        if (isOfSegments(name)) {
-            segments.place(number, opener.open(name, (loop, self) -> segments(name, loop, self), Partitions::bytesOf));
+        int index = indexOf(name);
+        if (isSegmentsPartition(name)) {
+            segments.setLocal(
+                    index,
+                    opener.open(
+                            name,
+                            (loop, self) -> createSegmentsMachine(name, loop, self),
+                            PartitionRouter::estimateBytes));
         } else {
-            streams.place(number, opener.open(name, (loop, self) -> streams(number, loop, self), Partitions::bytesOf));
+            streams.setLocal(
+                    index,
+                    opener.open(
+                            name,
+                            (loop, self) -> createStreamsMachine(index, loop, self),
+                            PartitionRouter::estimateBytes));
         }
     }
 
@@ -115,54 +125,54 @@ public final class NodePartitions {
 
     /** Closes a partition. The future completes when the partition has been unloaded. */
     Future<Void> close(String name) {
-        displace(name);
-        return opener.close(name).onComplete(done -> tier2.forget(name));
+        unregister(name);
+        return opener.close(name).onComplete(done -> tier2.removeStatus(name));
     }
 
     /** Drops a partition as if the process had crashed. The future completes when the partition has been unloaded. */
     Future<Void> abandon(String name, String reason) {
-        displace(name);
-        return opener.abandon(name, reason).onComplete(done -> tier2.forget(name));
+        unregister(name);
+        return opener.abandon(name, reason).onComplete(done -> tier2.removeStatus(name));
     }
 
-    private void displace(String name) {
-        int number = number(name);
-        if (isOfSegments(name)) {
-            segments.place(number, null);
+    private void unregister(String name) {
+        int index = indexOf(name);
+        if (isSegmentsPartition(name)) {
+            segments.setLocal(index, null);
         } else {
-            streams.place(number, null);
+            streams.setLocal(index, null);
         }
     }
 
-    static boolean isOfSegments(String name) {
+    static boolean isSegmentsPartition(String name) {
         return name.startsWith(SEGMENTS);
     }
 
-    private static int number(String name) {
+    private static int indexOf(String name) {
         return Integer.parseInt(name.substring(name.lastIndexOf('-') + 1));
     }
 
-    private SegmentsMachine segments(String name, Loop loop, Consumer<SegmentCommand> self) {
+    private SegmentsMachine createSegmentsMachine(String name, Loop loop, Consumer<SegmentCommand> self) {
         return new SegmentsMachine(
                 PooledByteBufAllocator.DEFAULT,
                 LoadOptions.atPace(settings.get(Settings.SCALING_PACE)),
                 loadReports(loop),
-                tier2.of(name, loop, self),
-                PartitionMemory.ofSegments(segments.count()));
+                tier2.createTier(name, loop, self),
+                PartitionMemory.segmentMemory(segments.count()));
     }
 
     /**
      * Sends load reports to the owning streams partitions. A lost report is superseded by the next. Each is sent in a
      * separate turn, because the receiver may share this event loop.
      */
-    private LoadReports loadReports(Loop loop) {
+    private SegmentLoadListener loadReports(Loop loop) {
         return (segment, load) -> ReportLoad.of(segment, load)
                 .ifPresent(report -> loop.execute(() -> streams.submit(report.scope(), report, ReplyTo.none())));
     }
 
-    private StreamsMachine streams(int number, Loop loop, Consumer<StreamCommand> self) {
+    private StreamsMachine createStreamsMachine(int index, Loop loop, Consumer<StreamCommand> self) {
         return new StreamsMachine(
-                StreamsOptions.of(number, streams.count())
+                StreamsOptions.of(index, streams.count())
                         .withScaling(ScaleLimits.atPace(settings.get(Settings.SCALING_PACE)))
                         .withRetentionMillis(
                                 settings.get(Settings.RETENTION_PERIOD).toMillis())
@@ -172,7 +182,7 @@ public final class NodePartitions {
                                 settings.get(Settings.TRANSACTION_LIFE).toMillis())
                         .withLeaseMillis(
                                 settings.get(Settings.TRANSACTION_LEASE).toMillis())
-                        .withHeapBytes(PartitionMemory.ofStreams(streams.count())),
+                        .withHeapBytes(PartitionMemory.streamsHeapBytes(streams.count())),
                 // Submit in a separate turn, even if the target partition shares this event loop.
                 (command, replyTo) -> loop.execute(() -> segments.submit(command.segment(), command, replyTo)),
                 (command, replyTo) -> loop.execute(() -> streams.submit(command.scope(), command, replyTo)),

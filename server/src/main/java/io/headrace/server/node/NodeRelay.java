@@ -2,7 +2,7 @@
 package io.headrace.server.node;
 
 import io.headrace.client.Credentials;
-import io.headrace.verticles.gateway.HttpAnswers;
+import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -29,22 +29,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class NodeRelay {
     private static final List<String> PATHS = List.of("/health", "/metrics/history", "/v1/doctor");
-    private static final int LIMIT_MILLIS = 5_000;
+    private static final int TIMEOUT_MILLIS = 5_000;
     private static final String NODE = "node";
 
-    private final String me;
+    private final String nodeId;
     private final Function<String, @Nullable Endpoint> httpOf;
-    private final Optional<Credentials> own;
+    private final Optional<Credentials> nodeCredentials;
     private final HttpClient client;
 
-    private NodeRelay(Vertx vertx, String me, Function<String, @Nullable Endpoint> httpOf, ServerSecurity security) {
-        this.me = me;
+    private NodeRelay(
+            Vertx vertx, String nodeId, Function<String, @Nullable Endpoint> httpOf, ServerSecurity security) {
+        this.nodeId = nodeId;
         this.httpOf = httpOf;
-        this.own = security.own();
+        this.nodeCredentials = security.internalCredentials();
         HttpClientOptions options = new HttpClientOptions()
-                .setConnectTimeout(LIMIT_MILLIS)
-                .setSsl(security.tls().isOn());
-        security.authority()
+                .setConnectTimeout(TIMEOUT_MILLIS)
+                .setSsl(security.tls().isEnabled());
+        security.caFile()
                 .map(Path::toString)
                 .ifPresent(file -> options.setTrustOptions(new PemTrustOptions().addCertPath(file)));
         this.client = vertx.createHttpClient(options);
@@ -53,44 +54,44 @@ final class NodeRelay {
     /**
      * Registers the routes. Call before mounting the local handlers for the same paths.
      *
-     * @param me this node's ID
+     * @param nodeId this node's ID
      * @param httpOf returns a node's HTTP address, or null if the node is not live
      */
     static void mount(
             Router router,
             Vertx vertx,
-            String me,
+            String nodeId,
             Function<String, @Nullable Endpoint> httpOf,
             ServerSecurity security) {
-        NodeRelay relay = new NodeRelay(vertx, me, httpOf, security);
-        PATHS.forEach(path -> router.get(path).handler(relay::answer));
+        NodeRelay relay = new NodeRelay(vertx, nodeId, httpOf, security);
+        PATHS.forEach(path -> router.get(path).handler(relay::handle));
     }
 
-    private void answer(RoutingContext context) {
+    private void handle(RoutingContext context) {
         String node = context.queryParams().get(NODE);
-        if (node == null || node.equals(me)) {
+        if (node == null || node.equals(nodeId)) {
             context.next();
             return;
         }
-        Endpoint there = httpOf.apply(node);
-        if (there == null || there.port() == 0) {
-            HttpAnswers.problem(context.request(), 404, "node " + node + " is not running or has no HTTP listener");
+        Endpoint target = httpOf.apply(node);
+        if (target == null || target.port() == 0) {
+            HttpResponses.problem(context.request(), 404, "node " + node + " is not running or has no HTTP listener");
             return;
         }
-        ask(there, context)
-                .onSuccess(json -> HttpAnswers.json(context.request(), 200, json))
-                .onFailure(cause -> HttpAnswers.problem(
+        forward(target, context)
+                .onSuccess(json -> HttpResponses.json(context.request(), 200, json))
+                .onFailure(cause -> HttpResponses.problem(
                         context.request(), 503, "request to node " + node + " failed: " + cause.getMessage()));
     }
 
-    private Future<JsonObject> ask(Endpoint there, RoutingContext context) {
+    private Future<JsonObject> forward(Endpoint target, RoutingContext context) {
         RequestOptions options = new RequestOptions()
                 .setMethod(HttpMethod.GET)
-                .setHost(there.host())
-                .setPort(there.port())
+                .setHost(target.host())
+                .setPort(target.port())
                 .setURI(context.request().uri())
-                .setTimeout(LIMIT_MILLIS);
-        own.ifPresent(credentials -> options.putHeader("Authorization", credentials.authorization()));
+                .setTimeout(TIMEOUT_MILLIS);
+        nodeCredentials.ifPresent(credentials -> options.putHeader("Authorization", credentials.authorization()));
         // Ignore the status: a node that is not ready responds with 503, and the caller needs the reason in the body.
         return client.request(options)
                 .compose(HttpClientRequest::send)

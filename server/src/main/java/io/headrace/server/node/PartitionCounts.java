@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
-import io.headrace.persistence.disk.WholeFile;
+import io.headrace.persistence.disk.AtomicFileWriter;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
@@ -43,7 +43,7 @@ public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
             created.write(file);
             return created;
         } catch (IllegalArgumentException e) {
-            throw damaged(file, "format", properties); // malformed escape sequence
+            throw corruptFileError(file, "format", properties); // malformed escape sequence
         }
         String format = properties.getProperty("format", "");
         if (!FORMAT.equals(format)) {
@@ -51,19 +51,19 @@ public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
                 throw new StartException(file.getParent()
                         + " was written by a newer version of Headrace: use that version; no data was modified");
             }
-            throw damaged(file, "format", properties);
+            throw corruptFileError(file, "format", properties);
         }
         return new PartitionCounts(
-                number(file, properties, Settings.SEGMENTS_PARTITIONS, settings),
-                number(file, properties, Settings.STREAMS_PARTITIONS, settings));
+                readCount(file, properties, Settings.SEGMENTS_PARTITIONS, settings),
+                readCount(file, properties, Settings.STREAMS_PARTITIONS, settings));
     }
 
-    private static int number(Path file, Properties properties, Setting<Integer> setting, Settings settings) {
+    private static int readCount(Path file, Properties properties, Setting<Integer> setting, Settings settings) {
         int recorded;
         try {
             recorded = setting.parser().apply(properties.getProperty(setting.name(), ""));
         } catch (IllegalArgumentException e) {
-            throw damaged(file, setting.name(), properties);
+            throw corruptFileError(file, setting.name(), properties);
         }
         if (!settings.isDefault(setting) && settings.get(setting) != recorded) {
             throw new StartException(
@@ -73,7 +73,7 @@ public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
         return recorded;
     }
 
-    private static StartException damaged(Path file, String name, Properties properties) {
+    private static StartException corruptFileError(Path file, String name, Properties properties) {
         return new StartException(file + " is corrupt (" + name + "=" + properties.getProperty(name)
                 + "): restore it from a backup; no data was modified");
     }
@@ -85,6 +85,6 @@ public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
         properties.setProperty(Settings.STREAMS_PARTITIONS.name(), Integer.toString(streamsPartitions));
         StringWriter text = new StringWriter();
         properties.store(text, "Written by Headrace when this directory was first used. Do not edit.");
-        WholeFile.write(file, text.toString().getBytes(StandardCharsets.UTF_8));
+        AtomicFileWriter.write(file, text.toString().getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -2,7 +2,7 @@
 package io.headrace.server.node;
 
 import io.headrace.engine.partition.PartitionOptions;
-import io.headrace.engine.segments.SegmentMemory;
+import io.headrace.engine.segments.SegmentMemoryLimits;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
 
@@ -24,11 +24,11 @@ final class PartitionMemory {
     private PartitionMemory() {}
 
     /** Returns the size of the shared block cache for long-term storage reads: one sixth of the cache memory. */
-    static long blocks(Settings settings) {
+    static long blockCacheBytes(Settings settings) {
         return settings.get(Settings.CACHE_MIB) * MIB / 6;
     }
 
-    private static long share(Settings settings, PartitionCounts counts) {
+    private static long bytesPerPartition(Settings settings, PartitionCounts counts) {
         return settings.get(Settings.CACHE_MIB) * MIB / (counts.segmentsPartitions() + counts.streamsPartitions());
     }
 
@@ -42,7 +42,7 @@ final class PartitionMemory {
      */
     static PartitionOptions options(Settings settings, PartitionCounts counts, boolean soleOwner) {
         int partitions = counts.segmentsPartitions() + counts.streamsPartitions();
-        long share = share(settings, counts);
+        long share = bytesPerPartition(settings, counts);
         long tail = share / 3 * 2;
         long read = share / 6;
         if (tail < MIN_TAIL_BYTES || read < MIN_READ_BYTES) {
@@ -50,16 +50,16 @@ final class PartitionMemory {
                     + partitions * MIN_TAIL_BYTES / 2 * 3 / MIB + " for the " + partitions + " partitions in "
                     + settings.get(Settings.DATA) + ", got " + settings.get(Settings.CACHE_MIB));
         }
-        PartitionOptions usual = PartitionOptions.DEFAULT;
+        PartitionOptions defaults = PartitionOptions.DEFAULT;
         return new PartitionOptions(
-                soleOwner ? JOURNAL_FRAMES_IN_FLIGHT : usual.maxFramesInFlight(),
+                soleOwner ? JOURNAL_FRAMES_IN_FLIGHT : defaults.maxFramesInFlight(),
                 MIN_TAIL_BYTES,
-                PartitionOptions.moreTail(partitions * (tail - MIN_TAIL_BYTES), partitions),
+                PartitionOptions.sharedTailBudget(partitions * (tail - MIN_TAIL_BYTES), partitions),
                 read,
-                usual.checkpointBytes(),
-                usual.checkpointFrames(),
-                Math.min(usual.checkpointRowBytes(), ofChangedRows(counts.segmentsPartitions())),
-                usual.checkpointMillis(),
+                defaults.checkpointBytes(),
+                defaults.checkpointFrames(),
+                Math.min(defaults.checkpointRowBytes(), rowFlushThreshold(counts.segmentsPartitions())),
+                defaults.checkpointMillis(),
                 soleOwner);
     }
 
@@ -67,20 +67,20 @@ final class PartitionMemory {
      * Returns the per-partition heap threshold for flushing changed rows. They can take four times as much while the
      * disk lags.
      */
-    private static long ofChangedRows(int partitions) {
+    private static long rowFlushThreshold(int partitions) {
         return Math.max(MIB, Runtime.getRuntime().maxMemory() / 8 / partitions);
     }
 
     /** Returns the per-partition heap limits for segments. */
-    static SegmentMemory ofSegments(int partitions) {
-        return SegmentMemory.share(Runtime.getRuntime().maxMemory(), partitions);
+    static SegmentMemoryLimits segmentMemory(int partitions) {
+        return SegmentMemoryLimits.perPartition(Runtime.getRuntime().maxMemory(), partitions);
     }
 
     /**
      * Returns the per-partition heap limit for scopes and streams. All streams partitions together get half of the
      * heap.
      */
-    static long ofStreams(int partitions) {
+    static long streamsHeapBytes(int partitions) {
         return Math.max(1, Runtime.getRuntime().maxMemory() / 2 / partitions);
     }
 }

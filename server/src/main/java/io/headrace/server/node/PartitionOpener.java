@@ -31,7 +31,7 @@ final class PartitionOpener {
     private static final int POLL_MILLIS = 10;
 
     /** Interval between progress messages during a slow startup. */
-    private static final long TELL_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long PROGRESS_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final PartitionHost host;
     private final LogStore logs;
@@ -48,7 +48,7 @@ final class PartitionOpener {
 
     /** Creates state machines. */
     @FunctionalInterface
-    interface Machines<C, R> {
+    interface StateMachineFactory<C, R> {
         /**
          * Creates a new state machine. Called once per attempt to open a partition.
          *
@@ -64,8 +64,9 @@ final class PartitionOpener {
      *
      * @param bytesOf returns the memory held by a queued command, in bytes
      */
-    <C, R> HostedPartition<C, R> open(String name, Machines<C, R> machines, ToLongFunction<? super C> bytesOf) {
-        return host.open(name, (same, loop, listener) -> create(name, loop, machines, listener), bytesOf);
+    <C, R> HostedPartition<C, R> open(
+            String name, StateMachineFactory<C, R> factory, ToLongFunction<? super C> bytesOf) {
+        return host.open(name, (ignored, loop, listener) -> create(name, loop, factory, listener), bytesOf);
     }
 
     /**
@@ -86,11 +87,12 @@ final class PartitionOpener {
         return host.abandon(name, reason);
     }
 
-    private <C, R> Partition<C, R> create(String name, Loop loop, Machines<C, R> machines, PartitionListener listener) {
-        Self<C, R> self = new Self<>(loop);
+    private <C, R> Partition<C, R> create(
+            String name, Loop loop, StateMachineFactory<C, R> factory, PartitionListener listener) {
+        SelfSubmitter<C, R> self = new SelfSubmitter<>(loop);
         Partition<C, R> partition = new Partition<>(
                 name,
-                machines.create(loop, self),
+                factory.create(loop, self),
                 logs,
                 checkpoints,
                 loop,
@@ -106,12 +108,12 @@ final class PartitionOpener {
      * Submits a state machine's internal commands to its partition instance, never to a later instance with the same
      * name.
      */
-    private static final class Self<C, R> implements Consumer<C>, ReplyTo<R> {
+    private static final class SelfSubmitter<C, R> implements Consumer<C>, ReplyTo<R> {
         private final Loop loop;
         // Set before the partition starts; accessed only on its event loop.
         private @Nullable Partition<C, R> partition;
 
-        Self(Loop loop) {
+        SelfSubmitter(Loop loop) {
             this.loop = loop;
         }
 
@@ -132,17 +134,18 @@ final class PartitionOpener {
     }
 
     /** Waits until all partitions are serving. */
-    void awaitServing(Duration limit) throws InterruptedException {
-        long deadline = System.nanoTime() + limit.toNanos();
-        long telling = System.nanoTime() + TELL_NANOS;
+    void awaitServing(Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        long nextLogNanos = System.nanoTime() + PROGRESS_INTERVAL_NANOS;
         for (List<String> missing = notServing(); !missing.isEmpty(); missing = notServing()) {
-            if (System.nanoTime() > telling) {
+            if (System.nanoTime() > nextLogNanos) {
                 LOG.info("Waiting for {} to recover", String.join(", ", missing));
-                telling += TELL_NANOS;
+                nextLogNanos += PROGRESS_INTERVAL_NANOS;
             }
             if (System.nanoTime() > deadline) {
-                throw new StartException("failed to open " + String.join(", ", missing) + " within " + limit.toSeconds()
-                        + " s: see the log for the cause; no data was deleted, and it is safe to restart");
+                throw new StartException(
+                        "failed to open " + String.join(", ", missing) + " within " + timeout.toSeconds()
+                                + " s: see the log for the cause; no data was deleted, and it is safe to restart");
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }

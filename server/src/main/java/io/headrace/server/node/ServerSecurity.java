@@ -3,18 +3,18 @@ package io.headrace.server.node;
 
 import io.headrace.client.Credentials;
 import io.headrace.persistence.tls.ProcessCertificate;
-import io.headrace.security.Access;
 import io.headrace.security.AccessControl;
 import io.headrace.security.AccessOptions;
+import io.headrace.security.AccessService;
 import io.headrace.security.AccountFile;
-import io.headrace.security.Certificates;
+import io.headrace.security.GeneratedCertificates;
 import io.headrace.security.Level;
 import io.headrace.security.SecretFiles;
 import io.headrace.server.StartException;
 import io.headrace.server.audit.AuditLog;
-import io.headrace.server.ports.Exposure;
+import io.headrace.server.ports.ListenerConfig;
 import io.headrace.server.settings.Settings;
-import io.headrace.verticles.net.Tls;
+import io.headrace.verticles.net.ListenerTls;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -43,76 +43,77 @@ final class ServerSecurity implements AutoCloseable {
     static final String SIGNING_KEYS = "signing-keys";
 
     /** The host names and addresses used by local clients. */
-    static final List<String> THIS_MACHINE = List.of("localhost", "127.0.0.1", "0:0:0:0:0:0:0:1");
+    static final List<String> LOOPBACK_NAMES = List.of("localhost", "127.0.0.1", "0:0:0:0:0:0:0:1");
 
     /** The instance used when security is off. */
     static final ServerSecurity NONE = new ServerSecurity();
 
     private final @Nullable AccessControl control;
     private final Optional<AuditLog> audit;
-    private final Tls tls;
-    private final Optional<Path> authority;
-    private final JsonObject ready;
-    private final @Nullable ScheduledExecutorService watch;
+    private final ListenerTls tls;
+    private final Optional<Path> caFile;
+    private final JsonObject readyFields;
+    private final @Nullable ScheduledExecutorService reloader;
 
     private ServerSecurity() {
         this.control = null;
         this.audit = Optional.empty();
-        this.tls = Tls.OFF;
-        this.authority = Optional.empty();
-        this.ready = new JsonObject();
-        this.watch = null;
+        this.tls = ListenerTls.OFF;
+        this.caFile = Optional.empty();
+        this.readyFields = new JsonObject();
+        this.reloader = null;
     }
 
     /**
      * Loads all security files.
      *
-     * @param folder the default location of files that are not configured explicitly
-     * @param own the listeners' certificate
+     * @param directory the default location of files that are not configured explicitly
+     * @param certificates the listeners' certificate
      */
-    private ServerSecurity(Settings settings, Path folder, Certificates own) throws IOException {
-        AuditLog log = new AuditLog(Exposure.of(settings).advertised());
+    private ServerSecurity(Settings settings, Path directory, GeneratedCertificates certificates) throws IOException {
+        AuditLog log = new AuditLog(ListenerConfig.of(settings).advertised());
         this.audit = Optional.of(log);
-        Path users = settings.get(Settings.USERS_TRUST).orElse(folder.resolve(Certificates.USERS_FILE));
+        Path users = settings.get(Settings.USERS_TRUST).orElse(directory.resolve(GeneratedCertificates.USER_CA_FILE));
         this.control = AccessControl.open(
                 new AccessOptions(
-                        settings.get(Settings.ACCOUNTS).orElse(folder.resolve(ACCOUNTS)),
+                        settings.get(Settings.ACCOUNTS).orElse(directory.resolve(ACCOUNTS)),
                         users,
-                        settings.get(Settings.SIGNING_KEYS).orElse(folder.resolve(SIGNING_KEYS)),
+                        settings.get(Settings.SIGNING_KEYS).orElse(directory.resolve(SIGNING_KEYS)),
                         settings.get(Settings.TOKEN_LIFE),
                         settings.get(Settings.READERS_NEED),
-                        provider(settings)),
+                        oidcProvider(settings)),
                 log);
-        TlsFiles files = new TlsFiles(own, users);
-        this.tls = Tls.of(files.material());
-        this.authority = Optional.of(own.authority());
-        this.ready = new JsonObject().put("trust", own.authority().toString());
-        Path password = folder.resolve(ADMIN_PASSWORD);
+        TlsFiles files = new TlsFiles(certificates, users);
+        this.tls = ListenerTls.of(files.material());
+        this.caFile = Optional.of(certificates.ca());
+        this.readyFields = new JsonObject().put("trust", certificates.ca().toString());
+        Path password = directory.resolve(ADMIN_PASSWORD);
         if (Files.exists(password)) {
-            ready.put("user", ADMIN).put("passwordFile", password.toString());
+            readyFields.put("user", ADMIN).put("passwordFile", password.toString());
         }
-        this.watch = Executors.newSingleThreadScheduledExecutor(task -> {
+        this.reloader = Executors.newSingleThreadScheduledExecutor(task -> {
             Thread thread = new Thread(task, "security-reloader");
             thread.setDaemon(true);
             return thread;
         });
-        var unused = watch.scheduleWithFixedDelay(() -> look(files), 1, 1, TimeUnit.SECONDS);
+        var unused = reloader.scheduleWithFixedDelay(() -> reloadIfChanged(files), 1, 1, TimeUnit.SECONDS);
     }
 
     /** @throws StartException if a file is missing or corrupt, or the settings are incomplete */
-    static ServerSecurity of(Settings settings, Exposure exposure, Path data) {
+    static ServerSecurity of(Settings settings, ListenerConfig listenerConfig, Path data) {
         if (settings.get(Settings.SECURITY) != Settings.Security.ON) {
             return NONE;
         }
         try {
-            Path folder = Files.createDirectories(data.resolve("security"));
-            createAdministrator(settings.get(Settings.ACCOUNTS).orElse(folder.resolve(ACCOUNTS)), folder);
-            Certificates own = settings.get(Settings.TLS_CERTIFICATE).isPresent()
-                    ? given(settings)
-                    : Certificates.in(folder, names(exposure));
-            return new ServerSecurity(settings, folder, own);
+            Path directory = Files.createDirectories(data.resolve("security"));
+            createAdministrator(settings.get(Settings.ACCOUNTS).orElse(directory.resolve(ACCOUNTS)), directory);
+            GeneratedCertificates certificates =
+                    settings.get(Settings.TLS_CERTIFICATE).isPresent()
+                            ? configuredCertificates(settings)
+                            : GeneratedCertificates.loadOrGenerate(directory, hostNames(listenerConfig));
+            return new ServerSecurity(settings, directory, certificates);
         } catch (IOException e) {
-            throw cannotBegin(e);
+            throw initializationError(e);
         }
     }
 
@@ -128,10 +129,10 @@ final class ServerSecurity implements AutoCloseable {
             return NONE;
         }
         ProcessCertificate process = certificate.get();
-        Path folder = process.file().resolveSibling("");
+        Path directory = process.file().resolveSibling("");
         for (Path shared : List.of(
-                settings.get(Settings.ACCOUNTS).orElse(folder.resolve(ACCOUNTS)),
-                settings.get(Settings.SIGNING_KEYS).orElse(folder.resolve(SIGNING_KEYS)))) {
+                settings.get(Settings.ACCOUNTS).orElse(directory.resolve(ACCOUNTS)),
+                settings.get(Settings.SIGNING_KEYS).orElse(directory.resolve(SIGNING_KEYS)))) {
             if (!Files.exists(shared)) {
                 throw new StartException(
                         shared + " does not exist: copy it from the directory created by headrace cluster certificate;"
@@ -141,51 +142,51 @@ final class ServerSecurity implements AutoCloseable {
         try {
             return new ServerSecurity(
                     settings,
-                    folder,
+                    directory,
                     settings.get(Settings.TLS_CERTIFICATE).isPresent()
-                            ? given(settings)
-                            : new Certificates(process.authority(), process.file(), process.file()));
+                            ? configuredCertificates(settings)
+                            : new GeneratedCertificates(process.caFile(), process.file(), process.file()));
         } catch (IOException e) {
-            throw cannotBegin(e);
+            throw initializationError(e);
         }
     }
 
-    private static StartException cannotBegin(IOException cause) {
+    private static StartException initializationError(IOException cause) {
         return new StartException("failed to initialize access control: " + cause.getMessage(), cause);
     }
 
     /**
      * Creates the accounts file with an administrator, unless it exists, and writes the generated password to
-     * {@code folder}.
+     * {@code directory}.
      */
-    static void createAdministrator(Path accounts, Path folder) throws IOException {
+    static void createAdministrator(Path accounts, Path directory) throws IOException {
         if (Files.exists(accounts)) {
             return;
         }
-        Path passwordFile = folder.resolve(ADMIN_PASSWORD);
+        Path passwordFile = directory.resolve(ADMIN_PASSWORD);
         String password = AccountFile.randomPassword();
         SecretFiles.replace(passwordFile, (password + "\n").getBytes(StandardCharsets.UTF_8));
         AccountFile file = new AccountFile(accounts);
-        file.addRandom(ADMIN, password);
+        file.addWithRandomPassword(ADMIN, password);
         file.grant(ADMIN, "prn::*", Level.READ_UPDATE);
         LOG.info("Created administrator account {}; the password is in {}", ADMIN, passwordFile);
     }
 
-    private static Certificates given(Settings settings) throws IOException {
+    private static GeneratedCertificates configuredCertificates(Settings settings) throws IOException {
         Path certificate = settings.get(Settings.TLS_CERTIFICATE).orElseThrow();
         Path key = settings.get(Settings.TLS_KEY)
                 .orElseThrow(() -> new IOException("--tls-certificate requires a private key: set --tls-key"));
-        return new Certificates(settings.get(Settings.TLS_TRUST).orElse(certificate), certificate, key);
+        return new GeneratedCertificates(settings.get(Settings.TLS_TRUST).orElse(certificate), certificate, key);
     }
 
     /** Returns the host names that local and remote clients use to reach the listeners. */
-    private static Set<String> names(Exposure exposure) {
-        Set<String> names = new LinkedHashSet<>(THIS_MACHINE);
-        names.addAll(exposure.hosts());
+    private static Set<String> hostNames(ListenerConfig listenerConfig) {
+        Set<String> names = new LinkedHashSet<>(LOOPBACK_NAMES);
+        names.addAll(listenerConfig.hosts());
         return names;
     }
 
-    private static Optional<AccessOptions.Provider> provider(Settings settings) throws IOException {
+    private static Optional<AccessOptions.Provider> oidcProvider(Settings settings) throws IOException {
         Optional<String> issuer = settings.get(Settings.OIDC_ISSUER);
         if (issuer.isEmpty()) {
             return Optional.empty();
@@ -202,20 +203,20 @@ final class ServerSecurity implements AutoCloseable {
                 settings.get(Settings.OIDC_RULES).get()));
     }
 
-    private void look(TlsFiles files) {
+    private void reloadIfChanged(TlsFiles files) {
         try {
             if (control != null) {
-                control.look();
+                control.reloadChangedFiles();
             }
-            if (files.look()) {
-                renew(files);
+            if (files.reloadIfChanged()) {
+                reloadCertificate(files);
             }
         } catch (RuntimeException e) {
             LOG.error("Failed to reload the access control files", e);
         }
     }
 
-    private void renew(TlsFiles files) {
+    private void reloadCertificate(TlsFiles files) {
         try {
             tls.renew(files.material())
                     .onSuccess(done ->
@@ -226,8 +227,8 @@ final class ServerSecurity implements AutoCloseable {
         }
     }
 
-    Access access() {
-        return control == null ? Access.OPEN : control;
+    AccessService access() {
+        return control == null ? AccessService.OPEN : control;
     }
 
     /** Returns the audit log, or empty if security is off. */
@@ -235,30 +236,30 @@ final class ServerSecurity implements AutoCloseable {
         return audit;
     }
 
-    Tls tls() {
+    ListenerTls tls() {
         return tls;
     }
 
     /** Returns the credentials of the internal client, which has all permissions. */
-    Optional<Credentials> own() {
-        AccessControl present = control;
-        return present == null ? Optional.empty() : Optional.of(present::nodeCredentials);
+    Optional<Credentials> internalCredentials() {
+        AccessControl current = control;
+        return current == null ? Optional.empty() : Optional.of(current::nodeCredentials);
     }
 
     /** Returns the CA file that clients use to verify the server. */
-    Optional<Path> authority() {
-        return authority;
+    Optional<Path> caFile() {
+        return caFile;
     }
 
     /** Returns the security-related fields of the {@code READY} line. */
-    JsonObject ready() {
-        return ready;
+    JsonObject readyFields() {
+        return readyFields;
     }
 
     @Override
     public void close() {
-        if (watch != null) {
-            watch.shutdownNow();
+        if (reloader != null) {
+            reloader.shutdownNow();
         }
         if (control != null) {
             control.close();

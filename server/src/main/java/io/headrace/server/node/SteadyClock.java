@@ -10,9 +10,9 @@ import java.util.function.LongSupplier;
  * this clock runs at half speed until the wall clock catches up. Not thread-safe.
  */
 final class SteadyClock implements Clock {
-    private final LongSupplier timeOfDay;
+    private final LongSupplier wallClock;
     private final LongSupplier nanoTime;
-    private long askedNanos;
+    private long lastReadNanos;
     private long nowNanos;
 
     SteadyClock() {
@@ -20,21 +20,21 @@ final class SteadyClock implements Clock {
     }
 
     /**
-     * @param timeOfDay milliseconds since the Unix epoch
+     * @param wallClock milliseconds since the Unix epoch
      * @param nanoTime monotonic nanoseconds since an arbitrary origin
      */
-    SteadyClock(LongSupplier timeOfDay, LongSupplier nanoTime) {
-        this.timeOfDay = timeOfDay;
+    SteadyClock(LongSupplier wallClock, LongSupplier nanoTime) {
+        this.wallClock = wallClock;
         this.nanoTime = nanoTime;
-        this.askedNanos = nanoTime.getAsLong();
+        this.lastReadNanos = nanoTime.getAsLong();
     }
 
     @Override
     public long millis() {
-        long asked = nanoTime.getAsLong();
-        long steady = nowNanos + (asked - askedNanos) / 2;
-        askedNanos = asked;
-        nowNanos = Math.max(TimeUnit.MILLISECONDS.toNanos(timeOfDay.getAsLong()), steady);
+        long readNanos = nanoTime.getAsLong();
+        long steady = nowNanos + (readNanos - lastReadNanos) / 2;
+        lastReadNanos = readNanos;
+        nowNanos = Math.max(TimeUnit.MILLISECONDS.toNanos(wallClock.getAsLong()), steady);
         return TimeUnit.NANOSECONDS.toMillis(nowNanos);
     }
 }

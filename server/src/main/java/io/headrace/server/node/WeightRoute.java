@@ -2,8 +2,8 @@
 package io.headrace.server.node;
 
 import io.headrace.security.Resource;
-import io.headrace.verticles.gateway.Body;
-import io.headrace.verticles.gateway.Login;
+import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.JsonBody;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.vertx.core.Future;
@@ -17,8 +17,8 @@ import java.util.Set;
  * {@code headrace cluster weigh}.
  */
 final class WeightRoute {
-    private static final int MILLIS = 5_000;
-    private static final int MOST = 100;
+    private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
+    private static final int MAX_WEIGHT = 100;
     private static final String WEIGHT = "weight";
 
     private final Vertx vertx;
@@ -31,27 +31,28 @@ final class WeightRoute {
 
     /** Registers the route. Call after mounting the gateway routes, which read request bodies. */
     static void mount(Router router, Vertx vertx, String zooKeeper) {
-        router.put("/v1/nodes/:node").handler(new WeightRoute(vertx, zooKeeper)::answer);
+        router.put("/v1/nodes/:node").handler(new WeightRoute(vertx, zooKeeper)::handle);
     }
 
-    private void answer(RoutingContext context) {
+    private void handle(RoutingContext context) {
         String node = context.pathParam("node");
-        int weight =
-                (int) Body.parse(context.body().asString()).only(Set.of(WEIGHT)).number(WEIGHT, 0, MOST);
+        int weight = (int) JsonBody.parse(context.body().asString())
+                .allowOnly(Set.of(WEIGHT))
+                .number(WEIGHT, 0, MAX_WEIGHT);
         Future<Boolean> done = vertx.executeBlocking(() -> {
-            if (!weigh(node, weight)) {
+            if (!setWeight(node, weight)) {
                 throw new ProblemException(404, "node " + node + " is not running");
             }
             return true;
         });
-        Login.changes(context, "weighNode", Resource.ROOT, done)
-                .onSuccess(weighed -> context.response().setStatusCode(204).end())
+        HttpAuthHandler.auditChange(context, "weighNode", Resource.ROOT, done)
+                .onSuccess(ignored -> context.response().setStatusCode(204).end())
                 .onFailure(context::fail);
     }
 
-    private boolean weigh(String node, int weight) throws InterruptedException {
-        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, MILLIS)) {
-            return admin.weigh(node, weight);
+    private boolean setWeight(String node, int weight) throws InterruptedException {
+        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
+            return admin.setWeight(node, weight);
         }
     }
 }

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Server wiring: {@code Standalone} runs a standalone server and {@code ClusterNode} a cluster member. Both are built
- * from {@code NodePartitions}, {@code ServerSecurity}, {@code Faces} and the {@code storage} and {@code ports}
+ * Server wiring: {@code StandaloneServer} runs a standalone server and {@code ClusterNode} a cluster member. Both are built
+ * from {@code NodePartitions}, {@code ServerSecurity}, {@code Listeners} and the {@code storage} and {@code ports}
  * packages.
  *
  * <p><b>Startup.</b> A standalone server runs its storage in-process and owns all partitions. A cluster node discovers
  * bookies and other nodes through ZooKeeper, and owns the partitions that placement assigns to it. Once all partitions
- * are serving, the listeners accept clients and the server prints {@code READY}. {@code ClusterWatch} probes the event
+ * are serving, the listeners accept clients and the server prints {@code READY}. {@code ClusterMonitor} probes the event
  * buses of the other nodes every few seconds.
  *
  * <p>Startup and shutdown run on threads that may block. The HTTP listener ({@code HealthServer}) runs on event loops

@@ -8,7 +8,7 @@ import io.headrace.persistence.bookkeeper.LogReplacer;
 import io.headrace.persistence.bookkeeper.ZooKeeperTokenIssuer;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.rocksdb.RocksOptions;
-import io.headrace.server.Started;
+import io.headrace.server.StartedComponents;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.node.ClusterMembership;
 import io.headrace.server.node.ClusterSecurity;
@@ -24,7 +24,7 @@ import io.headrace.tiering.SyncChunkClient;
 import io.headrace.tiering.claim.ClaimToken;
 import io.headrace.tiering.claim.GuardedStorage;
 import io.headrace.tiering.claim.StorageClaim;
-import io.headrace.verticles.cluster.ClusterFacts;
+import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -43,13 +43,13 @@ import org.jspecify.annotations.Nullable;
 /** Checks the preconditions for a rebuild, opens the required storage, and runs the rebuild. */
 public final class ClusterRebuild {
     private static final int CONNECT_MILLIS = 30_000;
-    private static final long WATCH_SECONDS = 2 * StorageClaim.PERIOD.toSeconds();
+    private static final long WATCH_SECONDS = 2 * StorageClaim.RENEWAL_INTERVAL.toSeconds();
 
     private final Settings settings;
     private final Set<String> selected;
     private final boolean apply;
     private final PrintStream out;
-    private final Started started = new Started();
+    private final StartedComponents started = new StartedComponents();
 
     /**
      * Creates a rebuild.
@@ -75,7 +75,7 @@ public final class ClusterRebuild {
         } catch (IOException | StorageException e) {
             throw CommandException.failed("the rebuild failed: " + e.getMessage());
         } finally {
-            started.end();
+            started.stop();
         }
         out.printf(
                 "%n%s%n",
@@ -94,7 +94,7 @@ public final class ClusterRebuild {
                         address + " contains no cluster data: mount it, or correct --tier2. Storage used"
                                 + " only by version 0.1.0 does not support rebuilds"));
         ChunkStorage storage = open(address);
-        ClusterFacts facts = new ClusterLabel(storage).layout().orElseGet(() -> layoutFromSettings(id, address));
+        ClusterMetadata facts = new ClusterLabel(storage).layout().orElseGet(() -> layoutFromSettings(id, address));
         List<String> all = NodePartitions.names(facts);
         if (!all.containsAll(selected)) {
             throw CommandException.badUsage(
@@ -125,7 +125,7 @@ public final class ClusterRebuild {
             requireNoLogs(replacer, all);
             requireUnusedStorage(storage, id, newest);
             issuer.takeOver(newest.map(ClaimToken::generation).orElse(0L));
-        } else if (!admin.facts().equals(Optional.of(facts))
+        } else if (!admin.metadata().equals(Optional.of(facts))
                 || !newest.map(issuer::hasIssued).orElse(true)) {
             throw CommandException.failed("ZooKeeper at " + zooKeeper
                     + " does not have this cluster's current metadata: correct --zookeeper, or omit"
@@ -138,16 +138,18 @@ public final class ClusterRebuild {
 
         // A conflict needs no handler: it makes the guarded storage fail.
         StorageClaim claim = started.add(
-                "claim", new StorageClaim(storage, issuer, StorageClaim.PERIOD, reason -> {}), StorageClaim::close);
+                "claim",
+                new StorageClaim(storage, issuer, StorageClaim.RENEWAL_INTERVAL, reason -> {}),
+                StorageClaim::close);
         RebuildPlan plan = prepare(facts, storage, address, claim::guard, logs);
         requireStoppedNodes(admin);
         plan.commit(replacer);
         // Must be last: nodes cannot start on a partially rebuilt cluster while its ID is missing from ZooKeeper.
-        admin.replaceFacts(facts);
+        admin.replaceMetadata(facts);
     }
 
     private RebuildPlan prepare(
-            ClusterFacts facts,
+            ClusterMetadata facts,
             ChunkStorage storage,
             URI address,
             UnaryOperator<ChunkStorage> guard,
@@ -175,12 +177,12 @@ public final class ClusterRebuild {
         return started.add("long-term storage", ChunkStorages.open(address), ChunkStorage::close);
     }
 
-    private ClusterFacts layoutFromSettings(String id, URI address) {
+    private ClusterMetadata layoutFromSettings(String id, URI address) {
         if (settings.isDefault(Settings.SEGMENTS_PARTITIONS) || settings.isDefault(Settings.STREAMS_PARTITIONS)) {
             throw CommandException.failed("the file cluster-layout in long-term storage is missing or corrupt:"
                     + " pass the cluster's --segments-partitions and --streams-partitions");
         }
-        ClusterFacts facts = ClusterMembership.layout(id, settings);
+        ClusterMetadata facts = ClusterMembership.layout(id, settings);
         Set<String> stored = RocksCheckpointStore.storedPartitions(open(ClusterStorage.checkpointAddress(address)));
         if (!stored.equals(Set.copyOf(NodePartitions.names(facts)))) {
             throw CommandException.failed("the storage has checkpoints for " + stored

@@ -8,7 +8,7 @@ import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.LogStore;
 import io.headrace.engine.log.PartitionCheckpoints;
 import io.headrace.engine.log.PartitionLog;
-import io.headrace.engine.partition.Recovery;
+import io.headrace.engine.partition.PartitionRecovery;
 import io.headrace.engine.partition.StateMachine;
 import io.headrace.engine.state.LayeredState;
 import io.headrace.engine.state.LoadedRows;
@@ -55,7 +55,7 @@ final class OfflinePartition implements AutoCloseable {
     void load(Consumer<String> report) {
         PartitionLog intact = log;
         if (intact != null) {
-            loop.<Done>await(recovered -> Recovery.offline(name, machine, intact, store, recovered));
+            loop.<Done>await(recovered -> PartitionRecovery.recoverOffline(name, machine, intact, store, recovered));
             frame = intact.nextFrame() - 1;
             report.accept("keeps its log");
             return;
@@ -101,15 +101,15 @@ final class OfflinePartition implements AutoCloseable {
         if (rows.changedBytes() > MAX_CHANGED_ROW_BYTES) {
             writeRows();
         }
-        LoadedRows loaded = rows.missing();
+        LoadedRows loaded = rows.newLoadedRows();
         while (true) {
-            rows.use(loaded);
+            rows.setLoadedRows(loaded);
             try {
                 return step.get();
             } catch (NotInMemory missing) {
                 loop.<LoadedRows>await(done -> rows.base().load(missing.reads(), loaded, done));
             } finally {
-                rows.use(null);
+                rows.setLoadedRows(null);
             }
         }
     }
@@ -126,7 +126,7 @@ final class OfflinePartition implements AutoCloseable {
         LayeredState rows = machine.rows();
         if (rows != null) {
             loop.<Done>await(written -> store.write(rows.freeze(), written));
-            rows.written();
+            rows.markWritten();
         }
     }
 

@@ -7,8 +7,8 @@ import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.LogStore;
 import io.headrace.engine.partition.StateMachine;
 import io.headrace.engine.segments.LoadOptions;
-import io.headrace.engine.segments.LoadReports;
-import io.headrace.engine.segments.SegmentMemory;
+import io.headrace.engine.segments.SegmentLoadListener;
+import io.headrace.engine.segments.SegmentMemoryLimits;
 import io.headrace.engine.segments.SegmentsMachine;
 import io.headrace.engine.segments.SegmentsRepair;
 import io.headrace.engine.streams.SegmentInventory;
@@ -21,7 +21,7 @@ import io.headrace.server.cli.text.Units;
 import io.headrace.server.node.NodePartitions;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.SyncChunkClient;
-import io.headrace.verticles.cluster.ClusterFacts;
+import io.headrace.verticles.cluster.ClusterMetadata;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.PrintStream;
 import java.security.SecureRandom;
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 final class RebuildPlan implements AutoCloseable {
     private static final long SEGMENT_CACHE_BYTES = 1 << 20;
 
-    private final ClusterFacts facts;
+    private final ClusterMetadata facts;
     private final Set<String> rebuilt;
     private final SyncChunkClient storage;
     private final RocksCheckpointStore checkpoints;
@@ -58,7 +58,7 @@ final class RebuildPlan implements AutoCloseable {
      * @param logs the logs of the remaining partitions; may be null if all are rebuilt
      */
     RebuildPlan(
-            ClusterFacts facts,
+            ClusterMetadata facts,
             Set<String> rebuilt,
             ChunkStorage storage,
             RocksCheckpointStore checkpoints,
@@ -120,9 +120,9 @@ final class RebuildPlan implements AutoCloseable {
         SegmentsMachine machine = new SegmentsMachine(
                 ByteBufAllocator.DEFAULT,
                 LoadOptions.DEFAULT,
-                LoadReports.NONE,
+                SegmentLoadListener.NONE,
                 null,
-                new SegmentMemory(SEGMENT_CACHE_BYTES, SEGMENT_CACHE_BYTES));
+                new SegmentMemoryLimits(SEGMENT_CACHE_BYTES, SEGMENT_CACHE_BYTES));
         OfflinePartition partition = load(name, machine);
         boolean isRebuilt = rebuilt.contains(name);
         SegmentsRepair repair = new SegmentsRepair(
@@ -135,7 +135,7 @@ final class RebuildPlan implements AutoCloseable {
         Set<String> unreferenced = new HashSet<>(stored);
         for (long next = partition.call(() -> repair.nextSegment(0)); next != 0; ) {
             long id = next;
-            partition.run(() -> repair.setAsideIf(id, segment -> isOrphan(segment, isRebuilt)));
+            partition.run(() -> repair.renameIfOrphaned(id, segment -> isOrphan(segment, isRebuilt)));
             if (isRebuilt) {
                 partition.run(() -> repair.discardLog(id, chunk -> {
                     unreferenced.remove(chunk);
@@ -175,7 +175,7 @@ final class RebuildPlan implements AutoCloseable {
                 .filter(name -> !name.scope().isEmpty() && segment.startsWith(name.qualified()))
                 .map(name -> facts.streams().get(Slots.ofScope(name.scope())))
                 .filter(index -> (isRebuilt || rebuilt.contains(streamsNames.get(index)))
-                        && !inventories.get(index).knows(segment))
+                        && !inventories.get(index).contains(segment))
                 .isPresent();
     }
 

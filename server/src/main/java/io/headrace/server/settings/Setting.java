@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
  * @param label the value placeholder in help text, such as {@code PORT}
  * @param defaultText the default value, parsed like any other value
  * @param allowed a description of the valid values, including units
- * @param about a short description of the setting
+ * @param description a short description of the setting
  * @param parser parses a value, throwing {@link IllegalArgumentException} if it is invalid
  */
 public record Setting<T>(
-        String name, String label, String defaultText, String allowed, String about, Function<String, T> parser) {
+        String name, String label, String defaultText, String allowed, String description, Function<String, T> parser) {
 
     private static final Pattern ORIGIN = Pattern.compile("https?://[^/,\\s]+");
     private static final Pattern RACK = Pattern.compile("([^=;\\s]+)=([\\w.-]+(?:/[\\w.-]+)?)");
@@ -72,19 +72,19 @@ public record Setting<T>(
     /**
      * Returns a copy that accepts {@code text} as an alias for the default value, for compatibility with other systems.
      */
-    Setting<T> withDefaultFor(String text) {
+    Setting<T> withDefaultAlias(String text) {
         return new Setting<>(
                 name,
                 label,
                 defaultText,
                 allowed + "; " + text + " selects the default",
-                about,
+                description,
                 value -> parser.apply(value.equals(text) ? defaultText : value));
     }
 
-    static Setting<Integer> number(String name, String label, int min, int max, int byDefault, String about) {
+    static Setting<Integer> number(String name, String label, int min, int max, int defaultValue, String description) {
         String allowed = "an integer from " + min + " to " + max;
-        return new Setting<>(name, label, Integer.toString(byDefault), allowed, about, text -> {
+        return new Setting<>(name, label, Integer.toString(defaultValue), allowed, description, text -> {
             int value;
             try {
                 value = Integer.parseInt(text);
@@ -98,7 +98,7 @@ public record Setting<T>(
         });
     }
 
-    /** Units accepted by {@link #time}, smallest first. */
+    /** Units accepted by {@link #duration}, smallest first. */
     private enum Unit {
         MS(1),
         S(1_000),
@@ -112,10 +112,11 @@ public record Setting<T>(
         }
     }
 
-    static Setting<Duration> time(String name, Duration min, Duration max, Duration byDefault, String about) {
+    static Setting<Duration> duration(
+            String name, Duration min, Duration max, Duration defaultValue, String description) {
         String allowed =
                 "a duration from " + text(min) + " to " + text(max) + ", as an integer followed by ms, s, min or h";
-        return new Setting<>(name, "TIME", text(byDefault), allowed, about, text -> {
+        return new Setting<>(name, "TIME", text(defaultValue), allowed, description, text -> {
             Matcher matcher = TIME.matcher(text);
             if (!matcher.matches()) {
                 throw new IllegalArgumentException();
@@ -130,7 +131,7 @@ public record Setting<T>(
         });
     }
 
-    /** Formats a duration for {@link #time}, using the largest unit that divides it evenly. */
+    /** Formats a duration for {@link #duration}, using the largest unit that divides it evenly. */
     private static String text(Duration time) {
         String text = "";
         for (Unit unit : Unit.values()) {
@@ -141,19 +142,19 @@ public record Setting<T>(
         return text;
     }
 
-    static Setting<Integer> port(String name, int byDefault, String about) {
-        Setting<Integer> port = number(name, "PORT", 0, 65_535, byDefault, about);
+    static Setting<Integer> port(String name, int defaultValue, String description) {
+        Setting<Integer> port = number(name, "PORT", 0, 65_535, defaultValue, description);
         return new Setting<>(
                 name,
                 port.label,
                 port.defaultText,
                 port.allowed + "; 0 selects a free port and reports it",
-                about,
+                description,
                 port.parser);
     }
 
-    static Setting<Path> directory(String name, String byDefault, String about) {
-        return new Setting<>(name, "DIR", byDefault, "a directory path", about, text -> {
+    static Setting<Path> directory(String name, String defaultValue, String description) {
+        return new Setting<>(name, "DIR", defaultValue, "a directory path", description, text -> {
             if (text.isEmpty()) {
                 throw new IllegalArgumentException();
             }
@@ -165,8 +166,8 @@ public record Setting<T>(
         });
     }
 
-    static Setting<Optional<Path>> file(String name, String about) {
-        return new Setting<>(name, "FILE", "", "a file path, or empty", about, text -> {
+    static Setting<Optional<Path>> file(String name, String description) {
+        return new Setting<>(name, "FILE", "", "a file path, or empty", description, text -> {
             try {
                 return text.isEmpty()
                         ? Optional.empty()
@@ -177,51 +178,53 @@ public record Setting<T>(
         });
     }
 
-    static Setting<InetAddress> host(String name, String byDefault, String about) {
-        return new Setting<>(name, "HOST", byDefault, "a host name or IP address of this machine", about, text -> {
-            if (text.isEmpty()) {
-                throw new IllegalArgumentException();
-            }
-            try {
-                return InetAddress.getAllByName(text)[0];
-            } catch (UnknownHostException e) {
-                throw new IllegalArgumentException("unknown host");
-            }
-        });
+    static Setting<InetAddress> host(String name, String defaultValue, String description) {
+        return new Setting<>(
+                name, "HOST", defaultValue, "a host name or IP address of this machine", description, text -> {
+                    if (text.isEmpty()) {
+                        throw new IllegalArgumentException();
+                    }
+                    try {
+                        return InetAddress.getAllByName(text)[0];
+                    } catch (UnknownHostException e) {
+                        throw new IllegalArgumentException("unknown host");
+                    }
+                });
     }
 
-    static Setting<Optional<String>> text(String name, String label, String allowed, String about) {
+    static Setting<Optional<String>> text(String name, String label, String allowed, String description) {
         return new Setting<>(
                 name,
                 label,
                 "",
                 allowed + ", or empty",
-                about,
+                description,
                 text -> text.isEmpty() ? Optional.empty() : Optional.of(text));
     }
 
     /** Creates a setting for the advertised address of a listener. */
-    static Setting<Optional<Endpoint>> endpoint(String name, String about) {
-        return new Setting<>(name, "HOST:PORT", "", "a host and a port from 1 to 65535, or empty", about, text -> {
-            if (text.isEmpty()) {
-                return Optional.empty();
-            }
-            Endpoint endpoint = Endpoint.parse(text);
-            if (endpoint.port() == 0) {
-                throw new IllegalArgumentException();
-            }
-            return Optional.of(endpoint);
-        });
+    static Setting<Optional<Endpoint>> endpoint(String name, String description) {
+        return new Setting<>(
+                name, "HOST:PORT", "", "a host and a port from 1 to 65535, or empty", description, text -> {
+                    if (text.isEmpty()) {
+                        return Optional.empty();
+                    }
+                    Endpoint endpoint = Endpoint.parse(text);
+                    if (endpoint.port() == 0) {
+                        throw new IllegalArgumentException();
+                    }
+                    return Optional.of(endpoint);
+                });
     }
 
     /** Creates a setting that maps hosts to racks, each with an optional region. */
-    static Setting<Map<String, String>> racks(String name, String about) {
+    static Setting<Map<String, String>> racks(String name, String description) {
         return new Setting<>(
                 name,
                 "RACKS",
                 "",
                 "host=rack pairs such as 10.0.0.1=a,10.0.0.2=b or 10.0.0.1=east/a, or empty",
-                about,
+                description,
                 text -> {
                     Map<String, String> racks = new TreeMap<>();
                     for (String part : text.isEmpty() ? new String[0] : text.split(",", -1)) {
@@ -236,9 +239,14 @@ public record Setting<T>(
     }
 
     /** Creates a setting for web origins, each consisting of a scheme, a host and an optional non-default port. */
-    static Setting<Set<String>> origins(String name, String about) {
+    static Setting<Set<String>> origins(String name, String description) {
         return new Setting<>(
-                name, "ORIGINS", "", "comma-separated origins such as https://shop.example, or empty", about, text -> {
+                name,
+                "ORIGINS",
+                "",
+                "comma-separated origins such as https://shop.example, or empty",
+                description,
+                text -> {
                     Set<String> origins = Arrays.stream(text.split(","))
                             .map(String::strip)
                             .filter(origin -> !origin.isEmpty())
@@ -251,9 +259,9 @@ public record Setting<T>(
     }
 
     /** @param none a keyword accepted instead of a URI, such as {@code none} */
-    static Setting<Optional<URI>> uri(String name, List<String> schemes, URI none, String about) {
+    static Setting<Optional<URI>> uri(String name, List<String> schemes, URI none, String description) {
         String allowed = "a URI that starts with " + String.join(":, ", schemes) + ":, or " + none + ", or empty";
-        return new Setting<>(name, "URI", "", allowed, about, text -> {
+        return new Setting<>(name, "URI", "", allowed, description, text -> {
             if (text.isEmpty()) {
                 return Optional.empty();
             }
@@ -270,14 +278,14 @@ public record Setting<T>(
     }
 
     /** Creates a setting for a URL whose content must be protected from tampering in transit. */
-    static Setting<Optional<URI>> https(String name, String about) {
-        return new Setting<>(name, "URL", "", "an https URL, an http URL on localhost, or empty", about, text -> {
+    static Setting<Optional<URI>> https(String name, String description) {
+        return new Setting<>(name, "URL", "", "an https URL, an http URL on localhost, or empty", description, text -> {
             if (text.isEmpty()) {
                 return Optional.empty();
             }
             URI url = URI.create(text);
-            boolean isHere = "127.0.0.1".equals(url.getHost()) || "localhost".equals(url.getHost());
-            boolean isSafe = "https".equals(url.getScheme()) || (isHere && "http".equals(url.getScheme()));
+            boolean isLocal = "127.0.0.1".equals(url.getHost()) || "localhost".equals(url.getHost());
+            boolean isSafe = "https".equals(url.getScheme()) || (isLocal && "http".equals(url.getScheme()));
             if (url.getHost() == null || !isSafe) {
                 throw new IllegalArgumentException();
             }
@@ -285,30 +293,31 @@ public record Setting<T>(
         });
     }
 
-    static <E extends Enum<E>> Setting<E> choice(String name, Set<E> choices, E byDefault, String about) {
+    static <E extends Enum<E>> Setting<E> choice(String name, Set<E> choices, E defaultValue, String description) {
         String allowed = choices.stream().map(Setting::lowerCase).collect(Collectors.joining(" or "));
-        return new Setting<>(name, "NAME", lowerCase(byDefault), allowed, about, text -> Arrays.stream(
+        return new Setting<>(name, "NAME", lowerCase(defaultValue), allowed, description, text -> Arrays.stream(
                         choices.toArray(new Enum<?>[0]))
                 .filter(choice -> lowerCase(choice).equals(text))
                 .findFirst()
-                .map(byDefault.getDeclaringClass()::cast)
+                .map(defaultValue.getDeclaringClass()::cast)
                 .orElseThrow(IllegalArgumentException::new));
     }
 
     /** Creates a setting for a non-empty set of enum constants. */
-    static <E extends Enum<E>> Setting<Set<E>> choices(String name, Class<E> of, String about) {
-        List<E> all = List.of(of.getEnumConstants());
+    static <E extends Enum<E>> Setting<Set<E>> choices(String name, Class<E> type, String description) {
+        List<E> all = List.of(type.getEnumConstants());
         String names = all.stream().map(Setting::lowerCase).collect(Collectors.joining(","));
-        return new Setting<>(name, "NAMES", names, "a comma-separated list of one or more of " + names, about, text -> {
-            Set<E> chosen = EnumSet.noneOf(of);
-            for (String part : text.split(",", -1)) {
-                chosen.add(all.stream()
-                        .filter(constant -> lowerCase(constant).equals(part.strip()))
-                        .findFirst()
-                        .orElseThrow(IllegalArgumentException::new));
-            }
-            return chosen;
-        });
+        return new Setting<>(
+                name, "NAMES", names, "a comma-separated list of one or more of " + names, description, text -> {
+                    Set<E> chosen = EnumSet.noneOf(type);
+                    for (String part : text.split(",", -1)) {
+                        chosen.add(all.stream()
+                                .filter(constant -> lowerCase(constant).equals(part.strip()))
+                                .findFirst()
+                                .orElseThrow(IllegalArgumentException::new));
+                    }
+                    return chosen;
+                });
     }
 
     private static String lowerCase(Enum<?> choice) {

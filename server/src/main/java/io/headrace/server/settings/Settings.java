@@ -5,7 +5,7 @@ import io.headrace.engine.segments.LoadOptions;
 import io.headrace.security.Level;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.Role;
-import io.headrace.verticles.net.ConnectionLimit;
+import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.Endpoint;
 import java.io.IOException;
 import java.io.Reader;
@@ -112,13 +112,13 @@ public final class Settings {
                     + " Cluster nodes need identical copies and default to signing-keys next to"
                     + " cluster-certificate.");
 
-    public static final Setting<Duration> TOKEN_LIFE = Setting.time(
+    public static final Setting<Duration> TOKEN_LIFE = Setting.duration(
                     "token-life",
                     Duration.ofSeconds(6),
                     Duration.ofHours(24),
                     Duration.ofMinutes(10),
                     "With security=on: TTL of segment store tokens, after which clients obtain a new" + " token.")
-            .withDefaultFor("-1");
+            .withDefaultAlias("-1");
 
     public static final Setting<Level> READERS_NEED = Setting.choice(
             "readers-need",
@@ -160,7 +160,7 @@ public final class Settings {
             "File that maps access token claims to permissions, one rule per line:"
                     + " claim=value:resource,LEVEL;resource,LEVEL.");
 
-    public static final Setting<Duration> AUDIT_LIFE = Setting.time(
+    public static final Setting<Duration> AUDIT_LIFE = Setting.duration(
             "audit-life",
             Duration.ofHours(1),
             Duration.ofDays(3650),
@@ -178,7 +178,7 @@ public final class Settings {
             "N",
             1,
             1_000_000,
-            ConnectionLimit.DEFAULT,
+            ConnectionLimiter.DEFAULT,
             "Maximum number of concurrent connections per listener. Further connections are rejected. A"
                     + " busy connection may use a few hundred kilobytes of direct memory.");
 
@@ -255,7 +255,7 @@ public final class Settings {
                     + " Each append counts an additional 256 bytes. Writers are blocked while the backlog exceeds"
                     + " this limit. Data retained in the journal because of journal-mib is not counted.");
 
-    public static final Setting<Duration> TIER2_DELAY = Setting.time(
+    public static final Setting<Duration> TIER2_DELAY = Setting.duration(
             "tier2-delay",
             Duration.ofMillis(1),
             Duration.ofHours(1),
@@ -274,14 +274,14 @@ public final class Settings {
             "Maximum rate at which each node verifies chunks and checkpoints in the background, in MiB per second."
                     + " 0 disables the scrubber; reads still verify checksums.");
 
-    public static final Setting<Duration> SCRUB_PERIOD = Setting.time(
+    public static final Setting<Duration> SCRUB_PERIOD = Setting.duration(
             "scrub-period",
             Duration.ofSeconds(1),
             Duration.ofDays(365),
             Duration.ofHours(24),
             "Minimum time between the starts of two scrubber passes over a partition.");
 
-    public static final Setting<Duration> RETENTION_PERIOD = Setting.time(
+    public static final Setting<Duration> RETENTION_PERIOD = Setting.duration(
             "retention-period",
             Duration.ofSeconds(1),
             Duration.ofHours(24),
@@ -290,14 +290,14 @@ public final class Settings {
                     + " an earlier check, or at the position of its subscribers, so data may be kept one interval"
                     + " longer than the policy specifies.");
 
-    public static final Setting<Duration> WATERMARK_PERIOD = Setting.time(
+    public static final Setting<Duration> WATERMARK_PERIOD = Setting.duration(
             "watermark-period",
             Duration.ofSeconds(1),
             Duration.ofHours(1),
             Duration.ofSeconds(10),
             "Interval at which watermarks are written for streams whose writers report timestamps.");
 
-    public static final Setting<Duration> TRANSACTION_LIFE = Setting.time(
+    public static final Setting<Duration> TRANSACTION_LIFE = Setting.duration(
             "transaction-life",
             Duration.ofSeconds(10),
             Duration.ofDays(30),
@@ -305,7 +305,7 @@ public final class Settings {
             "Maximum lifetime of a transaction, further limited to 1000 times its initial lease. After"
                     + " this time the transaction is aborted, even if its lease is still being renewed.");
 
-    public static final Setting<Duration> TRANSACTION_LEASE = Setting.time(
+    public static final Setting<Duration> TRANSACTION_LEASE = Setting.duration(
             "transaction-lease",
             Duration.ofSeconds(10),
             Duration.ofDays(30),
@@ -335,7 +335,7 @@ public final class Settings {
             "",
             "up to 64 letters, digits, dots, _ and -, or empty",
             "Cluster only: unique node name. By default, a name is generated and stored in the data" + " directory.",
-            Settings::nodeName);
+            Settings::parseNodeName);
 
     public static final Setting<Set<Role>> ROLES = Setting.choices(
             "roles",
@@ -363,7 +363,7 @@ public final class Settings {
             "Cluster only: rack, or region and rack, of each bookie host. Replicas are placed in"
                     + " different racks where possible. Use the same value on all nodes.");
 
-    public static final Setting<Duration> BOOKIE_TIMEOUT = Setting.time(
+    public static final Setting<Duration> BOOKIE_TIMEOUT = Setting.duration(
             "bookie-timeout",
             Duration.ofSeconds(2),
             Duration.ofMinutes(10),
@@ -382,7 +382,7 @@ public final class Settings {
             "PEM file with the CA that signs all cluster certificates. This CA must not sign any other"
                     + " certificates. Defaults to authority.pem next to cluster-certificate.");
 
-    public static final Setting<Duration> SESSION_TIMEOUT = Setting.time(
+    public static final Setting<Duration> SESSION_TIMEOUT = Setting.duration(
             "session-timeout",
             Duration.ofSeconds(2),
             Duration.ofMinutes(1),
@@ -473,7 +473,7 @@ public final class Settings {
             LOG_FORMAT);
 
     /** Settings that apply only to clusters. */
-    public static final List<Setting<?>> OF_CLUSTER = List.of(
+    public static final List<Setting<?>> CLUSTER_ONLY = List.of(
             ZOOKEEPER,
             NODE,
             ROLES,
@@ -488,8 +488,8 @@ public final class Settings {
             ADVERTISED_BUS);
 
     /** Settings that apply to a standalone server. */
-    public static final List<Setting<?>> OF_STANDALONE =
-            ALL.stream().filter(setting -> !OF_CLUSTER.contains(setting)).toList();
+    public static final List<Setting<?>> STANDALONE =
+            ALL.stream().filter(setting -> !CLUSTER_ONLY.contains(setting)).toList();
 
     private record Value(Object value, String text, boolean isDefault) {}
 
@@ -511,8 +511,9 @@ public final class Settings {
      */
     public static Settings resolve(
             Map<String, String> commandLine, Map<String, String> environment, @Nullable Path file) {
-        String named = environment.get(Variables.CONFIG);
-        Path source = file == null && named != null && !named.isBlank() ? Path.of(named) : file;
+        String configVariable = environment.get(EnvVariables.CONFIG);
+        Path source =
+                file == null && configVariable != null && !configVariable.isBlank() ? Path.of(configVariable) : file;
         Map<String, String> fromFile = source == null ? Map.of() : read(source);
         Map<Setting<?>, Value> values = new HashMap<>();
         for (Setting<?> setting : ALL) {
@@ -532,7 +533,7 @@ public final class Settings {
             return new Value(setting.parse(text.strip(), "--" + setting.name()), text.strip(), false);
         }
         text = environment.get(setting.variable());
-        if (text != null && !Variables.isOfKubernetes(setting.variable(), text)) {
+        if (text != null && !EnvVariables.isSetByKubernetes(setting.variable(), text)) {
             return new Value(
                     setting.parse(text.strip(), "environment variable " + setting.variable()), text.strip(), false);
         }
@@ -544,8 +545,8 @@ public final class Settings {
     }
 
     /** Validates the node name early because it is stored permanently in the data directory. */
-    private static Optional<String> nodeName(String text) {
-        if (!text.isEmpty() && !NodeInfo.isId(text)) {
+    private static Optional<String> parseNodeName(String text) {
+        if (!text.isEmpty() && !NodeInfo.isValidId(text)) {
             throw new IllegalArgumentException();
         }
         return text.isEmpty() ? Optional.empty() : Optional.of(text);
@@ -557,9 +558,10 @@ public final class Settings {
             properties.load(reader);
         } catch (NoSuchFileException e) {
             throw new SettingsException(
-                    "configuration file " + file + " does not exist; check --config or " + Variables.CONFIG);
+                    "configuration file " + file + " does not exist; check --config or " + EnvVariables.CONFIG);
         } catch (IOException e) {
-            throw new SettingsException("configuration file " + file + " cannot be read: " + FileProblem.of(e));
+            throw new SettingsException(
+                    "configuration file " + file + " cannot be read: " + IoErrorMessages.describe(e));
         } catch (IllegalArgumentException e) {
             throw new SettingsException("configuration file " + file + " cannot be read: " + e.getMessage()
                     + " (backslashes must be doubled)");
@@ -569,7 +571,7 @@ public final class Settings {
         properties.stringPropertyNames().forEach(name -> texts.put(name, properties.getProperty(name)));
         for (String name : texts.keySet()) {
             if (!known.contains(name)) {
-                String hint = Nearest.name(name, known)
+                String hint = NameSuggester.closest(name, known)
                         .map(near -> "; did you mean \"" + near + "\"?")
                         .orElse("; valid settings are " + String.join(", ", known));
                 throw new SettingsException("configuration file " + file + ": unknown setting \"" + name + "\"" + hint);
@@ -593,8 +595,8 @@ public final class Settings {
      * Returns a warning for each unrecognized environment variable that appears to be intended for Headrace. These are
      * not errors because other programs may have set them.
      */
-    public List<String> complaints() {
-        return Variables.complaints(environment);
+    public List<String> warnings() {
+        return EnvVariables.warnings(environment);
     }
 
     /** Returns true if the setting was not set explicitly. */

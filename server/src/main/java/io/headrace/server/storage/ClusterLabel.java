@@ -9,7 +9,7 @@ import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.SyncChunkClient;
 import io.headrace.tiering.claim.GuardedStorage;
-import io.headrace.verticles.cluster.ClusterFacts;
+import io.headrace.verticles.cluster.ClusterMetadata;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * cluster          the ID of the cluster
- * cluster-layout   the CRC32C of the next line in hexadecimal, then its {@link ClusterFacts} as JSON; since 0.2.0
+ * cluster-layout   the CRC32C of the next line in hexadecimal, then its {@link ClusterMetadata} as JSON; since 0.2.0
  * </pre>
  */
 public final class ClusterLabel {
@@ -62,11 +62,11 @@ public final class ClusterLabel {
     }
 
     /** Returns the cluster's slot tables, or empty if they are missing or corrupt. */
-    public Optional<ClusterFacts> layout() {
+    public Optional<ClusterMetadata> layout() {
         return storage.read(LAYOUT)
                 .map(text -> text.split("\n", 2))
                 .filter(lines -> lines.length == 2 && lines[0].equals(checksum(lines[1])))
-                .map(lines -> ClusterFacts.fromJson(new JsonObject(lines[1])));
+                .map(lines -> ClusterMetadata.fromJson(new JsonObject(lines[1])));
     }
 
     /**
@@ -90,7 +90,7 @@ public final class ClusterLabel {
      *
      * @throws StartException if the storage belongs to another cluster
      */
-    public void write(ClusterFacts facts) {
+    public void write(ClusterMetadata facts) {
         try {
             if (!verify(facts.id())) {
                 storage.put(ID, facts.id());

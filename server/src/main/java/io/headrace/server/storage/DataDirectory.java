@@ -2,7 +2,7 @@
 package io.headrace.server.storage;
 
 import io.headrace.server.StartException;
-import io.headrace.server.settings.FileProblem;
+import io.headrace.server.settings.IoErrorMessages;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -49,11 +49,11 @@ public final class DataDirectory implements AutoCloseable {
                     "the data directory " + path + " is a file: remove it, or choose another with --data", e);
         } catch (IOException e) {
             close(lockFile, e);
-            if (StartException.isFull(e)) {
+            if (StartException.isDiskFull(e)) {
                 throw StartException.of(e);
             }
             throw new StartException(
-                    "cannot write to the data directory " + path + " (" + FileProblem.of(e)
+                    "cannot write to the data directory " + path + " (" + IoErrorMessages.describe(e)
                             + "): grant this user write permission, or choose another directory with --data",
                     e);
         } catch (StartException e) {
@@ -83,11 +83,11 @@ public final class DataDirectory implements AutoCloseable {
         if (!Files.notExists(path.resolve(marker))) {
             return;
         }
-        List<String> ours = List.of(LOCK, marker + ".new");
+        List<String> expectedFiles = List.of(LOCK, marker + ".new");
         try (Stream<Path> files = Files.list(path)) {
-            boolean strange = files.map(file -> Objects.toString(file.getFileName()))
-                    .anyMatch(name -> !ours.contains(name) && !name.equals("lost+found"));
-            if (strange) {
+            boolean hasUnknownFiles = files.map(file -> Objects.toString(file.getFileName()))
+                    .anyMatch(name -> !expectedFiles.contains(name) && !name.equals("lost+found"));
+            if (hasUnknownFiles) {
                 throw new StartException("directory " + path + " is not empty and has no " + marker
                         + ": if it is a Headrace data directory, restore that file; otherwise choose another"
                         + " directory with --data");

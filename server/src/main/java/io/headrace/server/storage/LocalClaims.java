@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
-import io.headrace.server.FatalErrors;
+import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.StartException;
-import io.headrace.server.Started;
+import io.headrace.server.StartedComponents;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.StorageException;
@@ -25,7 +25,7 @@ public final class LocalClaims {
      *
      * @throws StartException if the journal is older than the checkpoints
      */
-    public static ChunkStorage openCheckpoints(Path data, Started started) {
+    public static ChunkStorage openCheckpoints(Path data, StartedComponents started) {
         try {
             ChunkStorage checkpoints = started.add(
                     "chunks",
@@ -45,7 +45,8 @@ public final class LocalClaims {
                             + file);
             ChunkStorage guarded = started.add(
                             "checkpoint claim",
-                            new StorageClaim(checkpoints, issuer, StorageClaim.PERIOD, FatalErrors::halt),
+                            new StorageClaim(
+                                    checkpoints, issuer, StorageClaim.RENEWAL_INTERVAL, FatalErrorHandler::halt),
                             StorageClaim::close)
                     .guard(checkpoints);
             new SyncChunkClient(guarded).identity();

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
-import io.headrace.persistence.disk.DiskSpace;
-import io.headrace.persistence.disk.WholeFile;
-import io.headrace.persistence.journal.DamagedException;
+import io.headrace.persistence.disk.AtomicFileWriter;
+import io.headrace.persistence.disk.DiskSpaceMonitor;
+import io.headrace.persistence.journal.CorruptJournalException;
 import io.headrace.persistence.journal.JournalLogStore;
-import io.headrace.persistence.journal.JournalLogStore.Space;
+import io.headrace.persistence.journal.JournalLogStore.SpaceStatus;
 import io.headrace.persistence.journal.JournalOptions;
-import io.headrace.server.FatalErrors;
+import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
 import java.io.IOException;
@@ -23,7 +23,7 @@ import java.util.function.LongSupplier;
  * @param disk monitors the free disk space
  * @param budgetBytes the size at which the journal starts reclaiming space
  */
-public record LocalJournal(JournalLogStore logs, DiskSpace disk, long budgetBytes) implements AutoCloseable {
+public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, long budgetBytes) implements AutoCloseable {
     /** The checkpoint directory, a sibling of the journal directory. It is created after the journal. */
     public static final String CHECKPOINTS = "chunks";
 
@@ -33,7 +33,7 @@ public record LocalJournal(JournalLogStore logs, DiskSpace disk, long budgetByte
     private static final long RESERVE_BYTES = 128 * MIB;
 
     /** Space required for startup plus a few deletions. */
-    private static final long START_BYTES = 16 * MIB;
+    private static final long MIN_STARTUP_BYTES = 16 * MIB;
 
     /**
      * When disk space is low, data is moved only if this many journal files fit into the free space and as many can be
@@ -42,10 +42,10 @@ public record LocalJournal(JournalLogStore logs, DiskSpace disk, long budgetByte
     private static final int RECLAIM_FILES = 2;
 
     /** Limits the journal to one tenth of the disk, unless its size is configured. */
-    private static final int DISK_PART = 10;
+    private static final int DISK_SIZE_DIVISOR = 10;
 
     /** The directory in which builds before 0.1.0 stored BookKeeper and ZooKeeper data. */
-    private static final String FORMER = "storage";
+    private static final String LEGACY_DIRECTORY = "storage";
 
     /**
      * Opens or creates the journal. Blocks while reading it.
@@ -55,7 +55,7 @@ public record LocalJournal(JournalLogStore logs, DiskSpace disk, long budgetByte
      *     format
      */
     public static LocalJournal open(Path data, Settings settings) throws IOException {
-        if (Files.exists(data.resolve(FORMER))) {
+        if (Files.exists(data.resolve(LEGACY_DIRECTORY))) {
             throw new StartException("the data directory " + data + " was written by a build of Headrace from before"
                     + " 0.1.0 (commit 37e8916c or older), which kept its log in BookKeeper: only that build can read it."
                     + " Choose another directory with --data");
@@ -67,20 +67,21 @@ public record LocalJournal(JournalLogStore logs, DiskSpace disk, long budgetByte
                         + " has been used before: mount or restore the journal; no data was modified");
             }
             Files.createDirectories(directory);
-            WholeFile.syncNames(data);
+            AtomicFileWriter.syncDirectory(data);
         }
         FileStore store = Files.getFileStore(directory);
         long budgetBytes = budgetBytes(settings, store.getTotalSpace());
-        JournalOptions options = JournalOptions.in(directory, budgetBytes);
-        if (store.getUsableSpace() < START_BYTES) {
+        JournalOptions options = JournalOptions.of(directory, budgetBytes);
+        if (store.getUsableSpace() < MIN_STARTUP_BYTES) {
             JournalLogStore.deleteSpares(options);
         }
         long free = store.getUsableSpace();
-        if (free < START_BYTES) {
-            throw new StartException("the disk of " + data + " is full (" + free / MIB + " MiB left, at least "
-                    + START_BYTES / MIB + " MiB needed): free some space, or choose another directory with --data");
+        if (free < MIN_STARTUP_BYTES) {
+            throw new StartException(
+                    "the disk of " + data + " is full (" + free / MIB + " MiB left, at least " + MIN_STARTUP_BYTES / MIB
+                            + " MiB needed): free some space, or choose another directory with --data");
         }
-        return new LocalJournal(logs(options), DiskSpace.watching(store, RESERVE_BYTES), budgetBytes);
+        return new LocalJournal(logs(options), DiskSpaceMonitor.start(store, RESERVE_BYTES), budgetBytes);
     }
 
     /**
@@ -88,31 +89,31 @@ public record LocalJournal(JournalLogStore logs, DiskSpace disk, long budgetByte
      *
      * @param liveBytes supplies the size of the live data that exists only in the journal; called from any thread
      */
-    public void yieldSpace(LongSupplier liveBytes) {
+    public void reclaimOnLowSpace(LongSupplier liveBytes) {
         long fileBytes = JournalOptions.fileBytes(budgetBytes);
-        disk.alsoLook(() -> {
-            if (!disk.isShort()) {
-                logs.spaceIs(Space.ENOUGH);
+        disk.schedulePeriodic(() -> {
+            if (!disk.isLow()) {
+                logs.updateSpaceStatus(SpaceStatus.SUFFICIENT);
                 return;
             }
             // Moved data temporarily exists twice on the disk, and must not fill it.
-            boolean hasRoom = disk.freeBytes() > START_BYTES + RECLAIM_FILES * fileBytes;
-            boolean gains = logs.bytes() - liveBytes.getAsLong() > RECLAIM_FILES * fileBytes;
-            logs.spaceIs(hasRoom && gains ? Space.RECLAIM : Space.SHORT);
+            boolean hasSpace = disk.freeBytes() > MIN_STARTUP_BYTES + RECLAIM_FILES * fileBytes;
+            boolean worthReclaiming = logs.bytes() - liveBytes.getAsLong() > RECLAIM_FILES * fileBytes;
+            logs.updateSpaceStatus(hasSpace && worthReclaiming ? SpaceStatus.RECLAIM : SpaceStatus.LOW);
         });
     }
 
     private static JournalLogStore logs(JournalOptions options) throws IOException {
         try {
-            return JournalLogStore.open(options, FatalErrors::endNow);
-        } catch (DamagedException e) {
+            return JournalLogStore.open(options, FatalErrorHandler::haltForRestart);
+        } catch (CorruptJournalException e) {
             throw new StartException(e.getMessage() + "; no data was modified", e);
         }
     }
 
     private static long budgetBytes(Settings settings, long diskBytes) {
-        long most = settings.get(Settings.JOURNAL_MIB) * MIB;
-        return settings.isDefault(Settings.JOURNAL_MIB) ? Math.min(most, diskBytes / DISK_PART) : most;
+        long maxBytes = settings.get(Settings.JOURNAL_MIB) * MIB;
+        return settings.isDefault(Settings.JOURNAL_MIB) ? Math.min(maxBytes, diskBytes / DISK_SIZE_DIVISOR) : maxBytes;
     }
 
     @Override

@@ -4,12 +4,12 @@ package io.headrace.server.storage;
 import io.headrace.engine.partition.Loop;
 import io.headrace.engine.partition.MemoryBudget;
 import io.headrace.engine.segments.SegmentCommand;
-import io.headrace.engine.segments.tier.Tier;
+import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
 import io.headrace.engine.segments.tier.TierOptions;
 import io.headrace.engine.segments.tier.TierStatus;
 import io.headrace.server.Await;
-import io.headrace.server.FatalErrors;
+import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
 import io.headrace.tiering.Callback;
@@ -50,7 +50,7 @@ public final class LongTermStorage implements AutoCloseable {
     private static final int POLL_MILLIS = 10;
 
     /** How long startup waits for unresponsive storage before continuing without it. */
-    private static final long ANSWER_SECONDS = 10;
+    private static final long IDENTITY_TIMEOUT_SECONDS = 10;
 
     private static final int FLUSH_BYTES = 4 << 20;
 
@@ -60,21 +60,21 @@ public final class LongTermStorage implements AutoCloseable {
      */
     private static final int SEALED_FLUSH_BYTES = 8 << 20;
 
-    private static final int SEALED_PATIENCE = 6;
+    private static final int SEALED_FLUSH_DELAY_FACTOR = 6;
 
     /** Pieces use memory, so their overhead is limited to 1/16 of the data that may stay in the log. */
-    private static final int PIECES_PART = 16;
+    private static final int PIECE_OVERHEAD_DIVISOR = 16;
 
     private final URI address;
     private final @Nullable ChunkStorage storage;
     private final @Nullable StorageClaim claim;
-    private final StorageCalls calls;
+    private final StorageCallMetrics calls;
     private final TierOptions options;
     private final MemoryBudget blocks;
-    private final LagBound bound;
+    private final BacklogLimiter limiter;
 
     /** The number of bytes that may stay in the log without counting as backlog. */
-    private final long staysBytes;
+    private final long retainedBytes;
 
     private final Map<String, TierStatus> partitions = new ConcurrentHashMap<>();
 
@@ -82,24 +82,25 @@ public final class LongTermStorage implements AutoCloseable {
             URI address,
             @Nullable ChunkStorage storage,
             Function<ChunkStorage, TokenIssuer> issuer,
-            StorageCalls calls,
+            StorageCallMetrics calls,
             TierOptions options,
             MemoryBudget blocks,
-            LagBound bound,
-            long staysBytes) {
+            BacklogLimiter limiter,
+            long retainedBytes) {
         this.address = address;
-        this.staysBytes = staysBytes;
+        this.retainedBytes = retainedBytes;
         if (storage == null) {
             this.claim = null;
             this.storage = null;
         } else {
-            this.claim = new StorageClaim(storage, issuer.apply(storage), StorageClaim.PERIOD, FatalErrors::halt);
+            this.claim = new StorageClaim(
+                    storage, issuer.apply(storage), StorageClaim.RENEWAL_INTERVAL, FatalErrorHandler::halt);
             this.storage = claim.guard(storage);
         }
         this.calls = calls;
         this.options = options;
         this.blocks = blocks;
-        this.bound = bound;
+        this.limiter = limiter;
     }
 
     /**
@@ -120,26 +121,26 @@ public final class LongTermStorage implements AutoCloseable {
             Optional<LocalJournal> journal,
             Function<ChunkStorage, TokenIssuer> issuer)
             throws IOException {
-        Optional<URI> chosen = settings.get(Settings.TIER2);
-        if (chosen.isEmpty()) {
+        Optional<URI> configured = settings.get(Settings.TIER2);
+        if (configured.isEmpty()) {
             Files.createDirectories(data.resolve("tier2"));
         }
-        URI address = chosen.orElse(data.resolve("tier2").toUri());
-        StorageCalls calls = new StorageCalls();
+        URI address = configured.orElse(data.resolve("tier2").toUri());
+        StorageCallMetrics calls = new StorageCallMetrics();
 
         ChunkStorage storage = address.equals(Settings.NO_TIER2) ? null : new MeasuredStorage(open(address), calls);
         boolean staysInLog =
-                settings.isDefault(Settings.TIER2_DELAY) && journal.isPresent() && isOnDiskOf(data, address);
-        long stays = staysInLog ? journal.get().budgetBytes() : 0;
-        long most = storage == null ? Long.MAX_VALUE : stays + settings.get(Settings.TIER2_LAG_MIB) * MIB;
+                settings.isDefault(Settings.TIER2_DELAY) && journal.isPresent() && isOnSameDisk(data, address);
+        long retained = staysInLog ? journal.get().budgetBytes() : 0;
+        long max = storage == null ? Long.MAX_VALUE : retained + settings.get(Settings.TIER2_LAG_MIB) * MIB;
         long flushMillis = settings.get(Settings.TIER2_DELAY).toMillis();
         boolean isReadable = storage == null || storage.traits().readableBeforeSeal();
         int openChunks = storage == null ? 1 : openChunks(storage.traits(), partitions);
         TierOptions options = new TierOptions(
                 staysInLog,
                 isReadable ? FLUSH_BYTES : SEALED_FLUSH_BYTES,
-                isReadable ? flushMillis : SEALED_PATIENCE * flushMillis,
-                (staysInLog ? stays / PIECES_PART : most / 2) / partitions,
+                isReadable ? flushMillis : SEALED_FLUSH_DELAY_FACTOR * flushMillis,
+                (staysInLog ? retained / PIECE_OVERHEAD_DIVISOR : max / 2) / partitions,
                 TierLimits.DEFAULT.withOpenChunks(openChunks));
         return new LongTermStorage(
                 address,
@@ -147,13 +148,13 @@ public final class LongTermStorage implements AutoCloseable {
                 issuer,
                 calls,
                 options,
-                Tier.blocks(blockBytes, partitions),
-                new LagBound(most),
-                stays);
+                TierContext.blocks(blockBytes, partitions),
+                new BacklogLimiter(max),
+                retained);
     }
 
     /** Returns whether the storage is on the same disk as the directory, in which case moving data frees no space. */
-    private static boolean isOnDiskOf(Path directory, URI address) throws IOException {
+    private static boolean isOnSameDisk(Path directory, URI address) throws IOException {
         return "file".equals(address.getScheme())
                 && Files.getFileStore(directory).equals(Files.getFileStore(Path.of(address.getPath())));
     }
@@ -163,12 +164,12 @@ public final class LongTermStorage implements AutoCloseable {
      * the limit.
      */
     private static int openChunks(StorageTraits traits, int partitions) {
-        long most = Math.min(traits.openChunks(), Runtime.getRuntime().maxMemory() / HEAP_PER_OPEN_CHUNK);
-        return (int) Math.max(1, most / partitions);
+        long max = Math.min(traits.openChunks(), Runtime.getRuntime().maxMemory() / HEAP_PER_OPEN_CHUNK);
+        return (int) Math.max(1, max / partitions);
     }
 
     /** Returns the URI of a child path within the storage. */
-    public static URI below(URI storage, String name) {
+    public static URI resolve(URI storage, String name) {
         String path = storage.getRawPath().replaceAll("/+$", "") + "/" + name;
         String query = storage.getRawQuery() == null ? "" : "?" + storage.getRawQuery();
         String authority = storage.getRawAuthority() == null ? "" : storage.getRawAuthority();
@@ -189,7 +190,7 @@ public final class LongTermStorage implements AutoCloseable {
      *
      * @throws StartException if the storage does not respond or is disabled
      */
-    public String identity(Duration limit) throws InterruptedException {
+    public String identity(Duration timeout) throws InterruptedException {
         Promise<String> identity = Promise.promise();
         if (storage == null) {
             identity.fail("long-term storage is disabled");
@@ -197,7 +198,7 @@ public final class LongTermStorage implements AutoCloseable {
             storage.identity(Runnable::run, Callback.of(identity::complete, identity::fail));
         }
         try {
-            return Await.result("reading the identity of long-term storage " + address, identity.future(), limit);
+            return Await.result("reading the identity of long-term storage " + address, identity.future(), timeout);
         } catch (StartException e) {
             throwIfConflict();
             throw e;
@@ -221,26 +222,26 @@ public final class LongTermStorage implements AutoCloseable {
     }
 
     /** Creates a partition's view of the storage and resets the partition's status to starting. */
-    public Tier of(String partition, Loop loop, Consumer<SegmentCommand> self) {
+    public TierContext createTier(String partition, Loop loop, Consumer<SegmentCommand> self) {
         partitions.put(partition, TierStatus.NEW);
-        return new Tier(
+        return new TierContext(
                 partition, storage, loop::execute, self, options, blocks, status -> partitions.put(partition, status));
     }
 
     /** Removes the status of a partition that this node no longer owns. */
-    public void forget(String partition) {
+    public void removeStatus(String partition) {
         partitions.remove(partition);
     }
 
     /**
-     * Waits up to {@link #ANSWER_SECONDS} for the storage identity. Startup continues on timeout, because the rest of
+     * Waits up to {@link #IDENTITY_TIMEOUT_SECONDS} for the storage identity. Startup continues on timeout, because the rest of
      * the server works without long-term storage.
      *
      * @throws StartException if the storage does not hold this server's data, or another copy of the data directory
      *     uses it
      */
-    public void awaitKnown() throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ANSWER_SECONDS);
+    public void awaitIdentity() throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(IDENTITY_TIMEOUT_SECONDS);
         while (partitions.values().stream().anyMatch(status -> status.state() == TierStatus.State.STARTING)) {
             throwIfConflict();
             if (System.nanoTime() > deadline) {
@@ -264,12 +265,12 @@ public final class LongTermStorage implements AutoCloseable {
     /**
      * Returns whether writers must be paused because of the backlog or another condition.
      *
-     * @param isElse whether another condition requires a pause
+     * @param otherCondition whether another condition requires a pause
      */
-    public boolean holdsWriters(BooleanSupplier isElse) {
+    public boolean shouldPauseWriters(BooleanSupplier otherCondition) {
         long waiting =
-                partitions.values().stream().mapToLong(TierStatus::countedBytes).sum();
-        return bound.holds(waiting, this::problem) || isElse.getAsBoolean();
+                partitions.values().stream().mapToLong(TierStatus::backlogBytes).sum();
+        return limiter.shouldPause(waiting, this::problem) || otherCondition.getAsBoolean();
     }
 
     /** Returns the status of each partition. */
@@ -278,13 +279,13 @@ public final class LongTermStorage implements AutoCloseable {
     }
 
     /** Returns the cumulative call statistics. */
-    public StorageCalls calls() {
+    public StorageCallMetrics calls() {
         return calls;
     }
 
-    /** Returns whether the storage is throttling writers; see {@link LagBound#isReached}. */
-    public boolean writersWait() {
-        return bound.isReached();
+    /** Returns whether the storage is throttling writers; see {@link BacklogLimiter#throttling}. */
+    public boolean isThrottlingWriters() {
+        return limiter.isThrottling();
     }
 
     private long logBytes() {
@@ -303,11 +304,11 @@ public final class LongTermStorage implements AutoCloseable {
     private TierStatus.State state() {
         return partitions.values().stream()
                 .map(TierStatus::state)
-                .max((one, other) -> Integer.compare(badness(one), badness(other)))
+                .max((one, other) -> Integer.compare(severity(one), severity(other)))
                 .orElse(TierStatus.State.STARTING);
     }
 
-    private static int badness(TierStatus.State state) {
+    private static int severity(TierStatus.State state) {
         return switch (state) {
             case RUNNING, NONE -> 0;
             case STARTING -> 1;
@@ -318,7 +319,7 @@ public final class LongTermStorage implements AutoCloseable {
 
     /** Returns the long-term storage section of {@code /health}. */
     public JsonObject report() {
-        long waitingBytes = Math.max(0, logBytes() - staysBytes);
+        long waitingBytes = Math.max(0, logBytes() - retainedBytes);
         long millis = partitions.values().stream()
                 .mapToLong(TierStatus::waitingMillis)
                 .max()
@@ -327,11 +328,11 @@ public final class LongTermStorage implements AutoCloseable {
                 .put("address", address.toString())
                 .put("state", state().name().toLowerCase(Locale.ROOT).replace('_', ' '))
                 .put("logBytes", logBytes())
-                .put("staysInLogBytes", staysBytes)
+                .put("staysInLogBytes", retainedBytes)
                 .put("waitingBytes", waitingBytes)
                 .put("waitingSeconds", waitingBytes == 0 ? 0 : TimeUnit.MILLISECONDS.toSeconds(millis))
-                .put("mostWaitingBytes", storage == null ? null : bound.mostBytes() - staysBytes)
-                .put("writersWait", writersWait())
+                .put("mostWaitingBytes", storage == null ? null : limiter.maxBytes() - retainedBytes)
+                .put("writersWait", isThrottlingWriters())
                 .put(
                         "chunks",
                         partitions.values().stream()

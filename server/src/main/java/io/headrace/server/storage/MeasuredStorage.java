@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
-import io.headrace.server.storage.StorageCalls.Operation;
+import io.headrace.server.storage.StorageCallMetrics.Operation;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkPage;
@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 /** A storage decorator that records call counts and latencies. */
 final class MeasuredStorage implements ChunkStorage {
     private final ChunkStorage storage;
-    private final StorageCalls calls;
+    private final StorageCallMetrics calls;
 
-    MeasuredStorage(ChunkStorage storage, StorageCalls calls) {
+    MeasuredStorage(ChunkStorage storage, StorageCallMetrics calls) {
         this.storage = storage;
         this.calls = calls;
     }
@@ -31,12 +31,12 @@ final class MeasuredStorage implements ChunkStorage {
 
     @Override
     public void identity(CallbackExecutor executor, Callback<String> identity) {
-        storage.identity(executor, calls.begin(Operation.IDENTITY, identity));
+        storage.identity(executor, calls.measure(Operation.IDENTITY, identity));
     }
 
     @Override
     public void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> put) {
-        storage.put(chunk, bytes, executor, calls.begin(Operation.PUT, put));
+        storage.put(chunk, bytes, executor, calls.measure(Operation.PUT, put));
     }
 
     @Override
@@ -44,40 +44,40 @@ final class MeasuredStorage implements ChunkStorage {
         storage.create(
                 chunk,
                 executor,
-                calls.begin(
+                calls.measure(
                         Operation.CREATE,
                         Callback.of(writer -> created.done(new MeasuredWriter(writer, calls)), created::failed)));
     }
 
     @Override
     public void read(String chunk, long offset, ByteBuf into, CallbackExecutor executor, Callback<ByteBuf> read) {
-        storage.read(chunk, offset, into, executor, calls.begin(Operation.READ, read));
+        storage.read(chunk, offset, into, executor, calls.measure(Operation.READ, read));
     }
 
     @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
-        storage.length(chunk, executor, calls.begin(Operation.LENGTH, length));
+        storage.length(chunk, executor, calls.measure(Operation.LENGTH, length));
     }
 
     @Override
     public void seal(String chunk, CallbackExecutor executor, Callback<Long> sealed) {
-        storage.seal(chunk, executor, calls.begin(Operation.SEAL, sealed));
+        storage.seal(chunk, executor, calls.measure(Operation.SEAL, sealed));
     }
 
     @Override
     public void delete(String chunk, CallbackExecutor executor, Callback<Done> deleted) {
-        storage.delete(chunk, executor, calls.begin(Operation.DELETE, deleted));
+        storage.delete(chunk, executor, calls.measure(Operation.DELETE, deleted));
     }
 
     @Override
     public void list(
             String prefix, @Nullable String from, int limit, CallbackExecutor executor, Callback<ChunkPage> listed) {
-        storage.list(prefix, from, limit, executor, calls.begin(Operation.LIST, listed));
+        storage.list(prefix, from, limit, executor, calls.measure(Operation.LIST, listed));
     }
 
     @Override
     public void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> merged) {
-        storage.merge(target, sources, executor, calls.begin(Operation.MERGE, merged));
+        storage.merge(target, sources, executor, calls.measure(Operation.MERGE, merged));
     }
 
     @Override
@@ -85,7 +85,7 @@ final class MeasuredStorage implements ChunkStorage {
         storage.close();
     }
 
-    private record MeasuredWriter(ChunkWriter writer, StorageCalls calls) implements ChunkWriter {
+    private record MeasuredWriter(ChunkWriter writer, StorageCallMetrics calls) implements ChunkWriter {
         @Override
         public String chunk() {
             return writer.chunk();
@@ -98,12 +98,12 @@ final class MeasuredStorage implements ChunkStorage {
 
         @Override
         public void write(long offset, ByteBuf bytes, Callback<Long> written) {
-            writer.write(offset, bytes, calls.begin(Operation.WRITE, written));
+            writer.write(offset, bytes, calls.measure(Operation.WRITE, written));
         }
 
         @Override
         public void seal(Callback<Long> sealed) {
-            writer.seal(calls.begin(Operation.SEAL, sealed));
+            writer.seal(calls.measure(Operation.SEAL, sealed));
         }
 
         @Override

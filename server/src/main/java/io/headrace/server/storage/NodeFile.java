@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
-import io.headrace.persistence.disk.WholeFile;
+import io.headrace.persistence.disk.AtomicFileWriter;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
 import java.io.IOException;
@@ -33,12 +33,12 @@ public record NodeFile(String cluster, String node) {
      */
     public static NodeFile readOrCreate(Path directory, Settings settings, String cluster) throws IOException {
         Path file = directory.resolve(NAME);
-        Optional<String> wanted = settings.get(Settings.NODE);
+        Optional<String> configured = settings.get(Settings.NODE);
         Properties properties = new Properties();
         try (Reader reader = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
             properties.load(reader);
         } catch (NoSuchFileException e) {
-            NodeFile created = new NodeFile(cluster, wanted.orElseGet(NodeFile::madeUp));
+            NodeFile created = new NodeFile(cluster, configured.orElseGet(NodeFile::generateName));
             created.write(file);
             return created;
         }
@@ -50,14 +50,14 @@ public record NodeFile(String cluster, String node) {
                     + ", or use another directory. If ZooKeeper has lost its data, or a rebuild was"
                     + " interrupted, see headrace cluster rebuild --help");
         }
-        if (!wanted.orElse(found.node).equals(found.node)) {
+        if (!configured.orElse(found.node).equals(found.node)) {
             throw new StartException("the data directory " + directory + " belongs to node " + found.node + ", not "
-                    + wanted.get() + ": remove --" + Settings.NODE.name() + ", or use another directory");
+                    + configured.get() + ": remove --" + Settings.NODE.name() + ", or use another directory");
         }
         return found;
     }
 
-    private static String madeUp() {
+    private static String generateName() {
         return "node-" + UUID.randomUUID().toString().substring(0, 8);
     }
 
@@ -67,6 +67,6 @@ public record NodeFile(String cluster, String node) {
         properties.setProperty("node", node);
         StringWriter text = new StringWriter();
         properties.store(text, "Written by Headrace when this directory was first used. Do not edit.");
-        WholeFile.write(file, text.toString().getBytes(StandardCharsets.UTF_8));
+        AtomicFileWriter.write(file, text.toString().getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -10,7 +10,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.SegmentRange;
 import io.headrace.client.Serializers;
-import io.headrace.security.Access;
+import io.headrace.security.AccessService;
 import io.headrace.security.AuditEvent;
 import io.headrace.security.AuditEvent.Origin;
 import io.headrace.security.Permission;
@@ -34,12 +34,12 @@ import org.slf4j.LoggerFactory;
 final class AuditTest {
     private static final Origin FROM = new Origin(Origin.HTTP, "127.0.0.1");
     private static final AuditEvent CHANGE =
-            AuditEvent.changed(FROM, Access.ANYBODY, "createScope", Resource.scope("s"));
+            AuditEvent.changed(FROM, AccessService.UNRESTRICTED, "createScope", Resource.scope("s"));
 
     private final AuditLog log = new AuditLog("server");
 
     private List<String> fetch() {
-        return kinds(log.fetch());
+        return kinds(log.drain());
     }
 
     private static List<String> kinds(List<String> lines) {
@@ -50,33 +50,33 @@ final class AuditTest {
     }
 
     @Test
-    void loginsAndRefusalsThatAreRepeatedAreCounted() {
+    void deduplicatesRepeatedLoginsAndDenials() {
         for (int i = 0; i < 3; i++) {
-            log.add(AuditEvent.login(FROM, Access.ANYBODY));
-            log.add(AuditEvent.refused(FROM, Access.NOBODY, "listScopes", Permission.read(Resource.ROOT)));
+            log.add(AuditEvent.login(FROM, AccessService.UNRESTRICTED));
+            log.add(AuditEvent.denied(FROM, AccessService.ANONYMOUS, "listScopes", Permission.read(Resource.ROOT)));
             log.add(CHANGE);
         }
         assertThat(fetch()).containsExactly("login 0", "refused 0", "changed 0", "changed 0", "changed 0");
-        log.endMinute();
-        log.add(AuditEvent.login(FROM, Access.ANYBODY));
+        log.rollWindow();
+        log.add(AuditEvent.login(FROM, AccessService.UNRESTRICTED));
         assertThat(fetch()).containsExactly("refused 2", "login 0");
     }
 
     @Test
-    void whatThereIsNoRoomForIsCounted() {
+    void countsDroppedEventsWhenQueueIsFull() {
         int added = 0;
         for (; log.dropped() < 3; added++) {
             log.add(CHANGE);
         }
-        List<String> kept = log.fetch();
+        List<String> kept = log.drain();
         assertThat(kept).hasSize(added - 3);
-        log.written(kept);
+        log.release(kept);
         log.add(CHANGE);
         assertThat(fetch()).hasSize(1);
     }
 
     @Test
-    void whatComesAfterTheWritersEndIsLogged() {
+    void logsEventsAddedAfterWriterStops() {
         ListAppender<ILoggingEvent> logged = new ListAppender<>();
         Logger logger = (Logger) LoggerFactory.getLogger(AuditLog.class);
         logger.setLevel(Level.WARN);
@@ -93,7 +93,7 @@ final class AuditTest {
     }
 
     @Test
-    void whatIsTooOldIsDeleted(@TempDir Path data) throws InterruptedException {
+    void truncatesExpiredEvents(@TempDir Path data) throws InterruptedException {
         try (TestServer server = TestServer.in(data);
                 HeadraceClient client = HeadraceClient.connect(server.controller())) {
             write(client, Duration.ofDays(1), bytes -> bytes > 0);
@@ -103,7 +103,7 @@ final class AuditTest {
     }
 
     @Test
-    void theFileDoesNotWaitForTheStreamAndBothGetTheLastEvents(@TempDir Path directory) throws Exception {
+    void writesFileDuringStreamOutageAndFlushesBothOnClose(@TempDir Path directory) throws Exception {
         Path file = Files.createFile(directory.resolve("audit.log"));
         try (TestServer server = TestServer.in(directory.resolve("data"));
                 HeadraceClient client = HeadraceClient.connect(server.controller())) {
@@ -115,11 +115,12 @@ final class AuditTest {
                     awaitLines(file, lines);
                 }
                 server.resume();
-                while (bytes(client) <= 0) {
+                while (streamSize(client) <= 0) {
                     TimeUnit.MILLISECONDS.sleep(20);
                 }
                 for (int i = 0; i < 3; i++) {
-                    log.add(AuditEvent.refused(FROM, Access.NOBODY, "listScopes", Permission.read(Resource.ROOT)));
+                    log.add(AuditEvent.denied(
+                            FROM, AccessService.ANONYMOUS, "listScopes", Permission.read(Resource.ROOT)));
                 }
             } finally {
                 writer.close(60);
@@ -143,18 +144,19 @@ final class AuditTest {
     }
 
     /** Writes an event and waits until the stream size satisfies the predicate. */
-    private void write(HeadraceClient client, Duration life, LongPredicate isExpected) throws InterruptedException {
+    private void write(HeadraceClient client, Duration retention, LongPredicate isExpected)
+            throws InterruptedException {
         log.add(CHANGE);
-        AuditWriter writer = new AuditWriter(log, client, Optional.empty(), life);
+        AuditWriter writer = new AuditWriter(log, client, Optional.empty(), retention);
         try (writer) {
-            while (!isExpected.test(bytes(client))) {
+            while (!isExpected.test(streamSize(client))) {
                 TimeUnit.MILLISECONDS.sleep(20);
             }
         }
     }
 
     /** Returns the size of the audit stream, or -1 if it does not exist. */
-    private static long bytes(HeadraceClient client) {
+    private static long streamSize(HeadraceClient client) {
         return client.reader(AuditWriter.STREAM, Serializers.utf8())
                 .ranges()
                 .map(SegmentRange::length)

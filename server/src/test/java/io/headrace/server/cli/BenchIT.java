@@ -18,7 +18,7 @@ final class BenchIT {
 
     @Test
     @Timeout(180)
-    void aBenchmarkThatIsToldToEndLeavesNoStream(@TempDir Path directory) throws Exception {
+    void deletesTemporaryStreamWhenTerminated(@TempDir Path directory) throws Exception {
         try (TestServer server = TestServer.in(directory.resolve("data"));
                 HeadraceClient client = HeadraceClient.connect(server.controller());
                 ServerProcess bench = ServerProcess.start(
@@ -35,7 +35,7 @@ final class BenchIT {
             assertThat(client.reader(stream, Serializers.bytes()).events().blockingFirst())
                     .isNotNull();
             bench.terminate();
-            bench.awaitEnd();
+            bench.awaitExit();
             assertThat(client.administration().scopeExists("bench").blockingGet())
                     .as(bench.toString())
                     .isFalse();

@@ -38,7 +38,7 @@ abstract class CommandTest {
     }
 
     @AfterAll
-    static void endServer() {
+    static void stopServer() {
         server.close();
     }
 
@@ -61,7 +61,7 @@ abstract class CommandTest {
         return run("", commandLine.split(" "));
     }
 
-    Outcome run(String input, String... words) {
+    Outcome run(String input, String... arguments) {
         environment.putIfAbsent("HEADRACE_CONTROLLER", server.controller().getAuthority());
         environment.putIfAbsent("HEADRACE_HTTP", server.http().getAuthority());
         environment.putIfAbsent("HOME", data.resolve("home").toString());
@@ -72,7 +72,7 @@ abstract class CommandTest {
                         new PrintStream(out, true, StandardCharsets.UTF_8),
                         new PrintStream(err, true, StandardCharsets.UTF_8),
                         environment)
-                .run(words);
+                .run(arguments);
         return new Outcome(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
 
@@ -81,29 +81,29 @@ abstract class CommandTest {
         return ok("", commandLine.split(" "));
     }
 
-    Outcome ok(String input, String... words) {
-        Outcome outcome = run(input, words);
+    Outcome ok(String input, String... arguments) {
+        Outcome outcome = run(input, arguments);
         assertThat(outcome.exitCode()).as(outcome.toString()).isZero();
         return outcome;
     }
 
     /** Runs a command that must fail and returns its error output. */
     String fails(String commandLine) {
-        return message(run(commandLine), FAILED);
+        return errorMessage(run(commandLine), FAILED);
     }
 
-    String isMisused(String commandLine) {
-        return message(run(commandLine), BAD_USAGE);
+    String failsWithUsageError(String commandLine) {
+        return errorMessage(run(commandLine), BAD_USAGE);
     }
 
-    static String message(Outcome outcome, int exitCode) {
+    static String errorMessage(Outcome outcome, int exitCode) {
         assertThat(outcome.exitCode()).as(outcome.toString()).isEqualTo(exitCode);
         assertThat(outcome.err()).startsWith("headrace: ").doesNotContain("\tat ");
         return outcome.err();
     }
 
     /** Creates a stream in the test scope and writes the given lines to it. */
-    String stream(String name, int segments, String... lines) {
+    String createStream(String name, int segments, String... lines) {
         String stream = scope + "/" + name;
         ok("scope create --if-absent " + scope);
         ok("stream create " + stream + " --segments " + segments);

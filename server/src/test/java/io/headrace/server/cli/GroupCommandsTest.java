@@ -7,8 +7,8 @@ import io.headrace.client.GroupEvent;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.Serializers;
-import io.headrace.server.Received;
-import io.headrace.server.cli.session.Contexts;
+import io.headrace.server.SubscriberAwaiter;
+import io.headrace.server.cli.session.ContextStore;
 import io.headrace.server.cli.session.Identity;
 import io.headrace.server.cli.text.Console;
 import io.reactivex.rxjava3.disposables.Disposable;
@@ -22,11 +22,11 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the reader group, table and server-wide commands. */
 final class GroupCommandsTest extends CommandTest {
-    private static final long PATIENCE = 60;
+    private static final long TIMEOUT_SECONDS = 60;
 
     @Test
-    void aGroupIsDescribedAndReset() {
-        String stream = stream("a", 1, "one", "two", "three");
+    void describesAndResetsGroup() {
+        String stream = createStream("a", 1, "one", "two", "three");
         String group = scope + "/g";
         ok("reader-group create " + group + " " + stream);
         assertThat(ok("reader-group list " + scope).out()).isEqualTo("GROUP\n" + group + "\n");
@@ -63,21 +63,21 @@ final class GroupCommandsTest extends CommandTest {
 
     /** Covers a truncated stream, a deleted stream and a recreated stream. */
     @Test
-    void aGroupThatIsBehindDeletedDataIsDescribedAndReset() {
-        String kept = stream("a", 1, "one", "two");
-        String gone = stream("b", 1, "three");
-        String again = stream("c", 1, "four");
+    void describesAndResetsGroupWithDeletedData() {
+        String kept = createStream("a", 1, "one", "two");
+        String deleted = createStream("b", 1, "three");
+        String recreated = createStream("c", 1, "four");
         String group = scope + "/g";
-        ok("reader-group create " + group + " " + kept + " " + gone + " " + again);
+        ok("reader-group create " + group + " " + kept + " " + deleted + " " + recreated);
         ok("stream update " + kept + " --segments 2");
         ok("stream truncate " + kept + " --before latest");
         ok("five\n", "write", kept);
-        for (String stream : List.of(gone, again)) {
+        for (String stream : List.of(deleted, recreated)) {
             ok("stream seal " + stream);
             ok("stream delete " + stream);
         }
-        ok("stream create " + again);
-        ok("six\n", "write", again);
+        ok("stream create " + recreated);
+        ok("six\n", "write", recreated);
         JsonObject described = ok("reader-group describe -o json " + group).json();
         assertThat(described.getInteger("unreadEvents")).isEqualTo(2);
         assertThat(described.getJsonArray("missing"))
@@ -86,14 +86,14 @@ final class GroupCommandsTest extends CommandTest {
         assertThat(ok("reader-group describe " + group).out()).contains("  unread events\n", "since recreated");
         assertThat(ok("reader-group reset --dry-run --to current " + group).out())
                 .contains("no change", "drops the deleted stream");
-        for (String place : List.of("current", "latest", "earliest")) {
-            ok("reader-group reset --to " + place + " " + group);
+        for (String position : List.of("current", "latest", "earliest")) {
+            ok("reader-group reset --to " + position + " " + group);
             JsonObject now = ok("reader-group describe -o json " + group).json();
-            assertThat(now.getInteger("unreadEvents")).as(place).isEqualTo(place.equals("latest") ? 0 : 2);
-            assertThat(now.getJsonArray("missing")).as(place).hasSize(place.equals("current") ? 1 : 0);
-            assertThat(now.getJsonArray("streams")).containsExactly(kept, again);
+            assertThat(now.getInteger("unreadEvents")).as(position).isEqualTo(position.equals("latest") ? 0 : 2);
+            assertThat(now.getJsonArray("missing")).as(position).hasSize(position.equals("current") ? 1 : 0);
+            assertThat(now.getJsonArray("streams")).containsExactly(kept, recreated);
         }
-        for (String stream : List.of(kept, again)) {
+        for (String stream : List.of(kept, recreated)) {
             ok("stream seal " + stream);
             ok("stream delete " + stream);
         }
@@ -106,8 +106,8 @@ final class GroupCommandsTest extends CommandTest {
     }
 
     @Test
-    void whoBlocksACheckpointIsNamed() {
-        String stream = stream("a", 1, "one");
+    void reportsReaderThatBlocksCheckpoint() {
+        String stream = createStream("a", 1, "one");
         ok("reader-group create " + scope + "/g " + stream);
         try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
             ReaderGroup group = client.readerGroups(scope).group("g");
@@ -115,10 +115,10 @@ final class GroupCommandsTest extends CommandTest {
             TestSubscriber<GroupEvent<String>> slow = group.reader("slow", Serializers.utf8())
                     .eventsAndCheckpoints()
                     .test();
-            Received.await(slow, 1).assertValueCount(1);
+            SubscriberAwaiter.await(slow, 1).assertValueCount(1);
             Disposable checkpoint = group.checkpoint("c").subscribe(done -> {}, cause -> {});
             JsonObject described = describe();
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE);
+            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
             while (described.getJsonArray("pendingCheckpoints").isEmpty() && System.nanoTime() < deadline) {
                 described = describe();
             }
@@ -137,7 +137,7 @@ final class GroupCommandsTest extends CommandTest {
     }
 
     @Test
-    void aTableIsFilledAndEmptied() {
+    void putsAndRemovesTableEntries() {
         String table = scope + "/t";
         ok("scope create " + scope);
         ok("kvt create " + table + " --partitions 2 --key-bytes 8");
@@ -158,13 +158,13 @@ final class GroupCommandsTest extends CommandTest {
                 .doesNotContain("apple");
         ok("kvt remove " + table + " apple");
         assertThat(fails("kvt get " + table + " apple")).contains("key apple does not exist", "headrace kvt scan");
-        assertThat(isMisused("kvt get " + table + " pomegranate")).contains("11 bytes", "8");
+        assertThat(failsWithUsageError("kvt get " + table + " pomegranate")).contains("11 bytes", "8");
         ok("kvt delete " + table);
         assertThat(fails("kvt get " + table + " apple")).contains("there is no", "headrace kvt list " + scope);
     }
 
     @Test
-    void everyKeyOfATableCanBeGivenAsItIsPrinted() throws Exception {
+    void acceptsTableKeysInPrintedFormat() throws Exception {
         String table = scope + "/longs";
         ok("scope create " + scope);
         ok("kvt create " + table + " --key-bytes 8");
@@ -193,7 +193,7 @@ final class GroupCommandsTest extends CommandTest {
     }
 
     @Test
-    void longTermStorageIsShown() {
+    void showsLongTermStorageStatus() {
         JsonObject tier = ok("tier -o json").json();
         assertThat(tier.getString("state")).isEqualTo("running");
         assertThat(tier.getString("address")).startsWith("file:");
@@ -203,39 +203,40 @@ final class GroupCommandsTest extends CommandTest {
     }
 
     @Test
-    void contextsAreServersWithNames() {
+    void addsSelectsAndRemovesContexts() {
         environment.put("HOME", data.resolve(scope).toString());
         environment.put("HEADRACE_CONTROLLER", "127.0.0.1:1");
-        String here = server.controller().getAuthority();
+        String controller = server.controller().getAuthority();
         assertThat(ok("context list").err()).contains("headrace context add");
-        assertThat(ok("context add here --controller " + here).out()).contains("as the current context");
+        assertThat(ok("context add here --controller " + controller).out()).contains("as the current context");
         assertThat(ok("context add there --controller 127.0.0.1:1").out()).contains("headrace context use there");
         assertThat(ok("scope list --context here").out()).startsWith("SCOPE");
         assertThat(fails("scope list --context thee")).contains("did you mean there?", "headrace context list");
         environment.put("HEADRACE_CONTEXT", "there");
         environment.remove("HEADRACE_CONTROLLER");
         // Resolve directly because run() would set a default controller.
-        assertThat(resolved()).isEqualTo("127.0.0.1:1");
+        assertThat(resolveControllers()).isEqualTo("127.0.0.1:1");
         environment.remove("HEADRACE_CONTEXT");
-        assertThat(resolved()).isEqualTo(here);
-        environment.put("HEADRACE_CONTROLLER", here);
+        assertThat(resolveControllers()).isEqualTo(controller);
+        environment.put("HEADRACE_CONTROLLER", controller);
         ok("context use there");
         assertThat(ok("context list -o json").jsonLines())
                 .extracting(context -> context.getString("name") + context.getBoolean("current"))
                 .containsExactly("herefalse", "theretrue");
         ok("context remove there");
         assertThat(fails("context use there")).contains("context there does not exist");
-        assertThat(isMisused("context add there --controller nowhere")).contains("HOST:PORT");
+        assertThat(failsWithUsageError("context add there --controller nowhere"))
+                .contains("HOST:PORT");
     }
 
-    private String resolved() {
-        return Contexts.of(new Console(System.in, System.out, System.err, environment))
+    private String resolveControllers() {
+        return ContextStore.of(new Console(System.in, System.out, System.err, environment))
                 .resolve(null, null, null, Identity.NONE)
                 .controllers();
     }
 
     @Test
-    void benchmarksCountWhatTheyDo() {
+    void reportsBenchmarkResults() {
         JsonObject write = ok("bench write --seconds 1 --rate 200 -o json").json();
         assertThat(write.getInteger("events")).isBetween(100, 201);
         assertThat(write.getDouble("p99Millis")).isPositive();
@@ -244,11 +245,11 @@ final class GroupCommandsTest extends CommandTest {
         assertThat(ok("bench read --events 1000 -o json").json().getInteger("events"))
                 .isEqualTo(1000);
         assertThat(ok("scope list").out()).doesNotContain("bench");
-        assertThat(isMisused("bench write --size 1")).contains("--size");
+        assertThat(failsWithUsageError("bench write --size 1")).contains("--size");
     }
 
     @Test
-    void completionKnowsEveryCommand() {
+    void includesSubcommandsAndOptionsInCompletion() {
         assertThat(ok("completion").out()).contains("reader-group", "end-to-end", "--key-separator", "complete -F");
     }
 }

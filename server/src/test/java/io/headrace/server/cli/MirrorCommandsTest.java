@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.name.Names;
-import io.headrace.mirror.Ends;
-import io.headrace.mirror.Ends.Place;
+import io.headrace.mirror.MirrorEndpoints;
+import io.headrace.mirror.MirrorEndpoints.Location;
 import io.headrace.server.TestServer;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -32,19 +32,19 @@ final class MirrorCommandsTest extends CommandTest {
     }
 
     @AfterAll
-    static void endOther() {
+    static void stopOther() {
         other.close();
     }
 
-    private String places(String from, String to) {
+    private String mirrorArgs(String from, String to) {
         return " --from " + from + " --to " + to + " " + scope;
     }
 
-    private static String here() {
+    private static String primary() {
         return server.controller().toString();
     }
 
-    private static String there() {
+    private static String secondary() {
         return other.controller().toString();
     }
 
@@ -65,8 +65,8 @@ final class MirrorCommandsTest extends CommandTest {
     }
 
     @Test
-    void movesEverythingOverAnArchive() {
-        String stream = stream("numbers", 2, numbers(0, 100));
+    void migratesScopeThroughArchive() {
+        String stream = createStream("numbers", 2, numbers(0, 100));
         ok("stream scale " + stream + " --segments 3");
         ok(String.join("\n", numbers(100, 200)) + "\n", "write", stream);
         ok("stream create " + scope + "/sealed");
@@ -75,35 +75,40 @@ final class MirrorCommandsTest extends CommandTest {
         ok("kvt put " + scope + "/table aa first");
         ok("kvt put " + scope + "/table bb second");
 
-        assertThat(ok("mirror" + places(here(), backup("one"))).out()).contains("is in sync for " + scope);
+        assertThat(ok("mirror" + mirrorArgs(primary(), backup("one"))).out()).contains("is in sync for " + scope);
         ok("kvt remove " + scope + "/table aa");
         ok(String.join("\n", numbers(200, 210)) + "\n", "write", stream);
-        JsonObject second = ok("mirror -o json" + places(here(), backup("one"))).json();
+        JsonObject second =
+                ok("mirror -o json" + mirrorArgs(primary(), backup("one"))).json();
         assertThat(second.getLong("copied")).isBetween(1L, 1000L);
-        ok("mirror" + places(backup("one"), there()));
-        assertThat(ok("mirror release" + places(backup("one"), there())).out()).contains("now accepts writes");
+        ok("mirror" + mirrorArgs(backup("one"), secondary()));
+        assertThat(ok("mirror release" + mirrorArgs(backup("one"), secondary())).out())
+                .contains("now accepts writes");
 
-        assertThat(read(stream, there())).hasSize(210).isEqualTo(read(stream, here()));
-        assertThat(ok("kvt scan " + scope + "/table --controller " + there()).out())
+        assertThat(read(stream, secondary())).hasSize(210).isEqualTo(read(stream, primary()));
+        assertThat(ok("kvt scan " + scope + "/table --controller " + secondary())
+                        .out())
                 .contains("second")
                 .doesNotContain("first");
-        assertThat(ok("reader-group list " + scope + " --controller " + there()).out())
+        assertThat(ok("reader-group list " + scope + " --controller " + secondary())
+                        .out())
                 .contains("readers");
-        ok("more\n", "write", stream, "--controller", there());
-        assertThat(fails("mirror" + places(backup("one"), there()))).contains("is no mirrored one");
+        ok("more\n", "write", stream, "--controller", secondary());
+        assertThat(fails("mirror" + mirrorArgs(backup("one"), secondary()))).contains("is no mirrored one");
     }
 
     @Test
-    void showsWhatIsMissing() {
-        String stream = stream("numbers", 1, numbers(0, 10));
+    void reportsMissingBytes() {
+        String stream = createStream("numbers", 1, numbers(0, 10));
         ok("context add old --controller " + server.controller().getAuthority());
         ok("context add new --controller " + other.controller().getAuthority());
-        assertThat(ok("mirror status -o json --measure 1ms" + places("old", "new"))
+        assertThat(ok("mirror status -o json --measure 1ms" + mirrorArgs("old", "new"))
                         .json()
                         .getLong("missingBytes"))
                 .isEqualTo(90);
-        assertThat(ok("mirror release" + places(here(), there())).out()).contains("now accepts writes");
-        assertThat(read(stream, there())).containsExactly(numbers(0, 10));
+        assertThat(ok("mirror release" + mirrorArgs(primary(), secondary())).out())
+                .contains("now accepts writes");
+        assertThat(read(stream, secondary())).containsExactly(numbers(0, 10));
     }
 
     /**
@@ -111,58 +116,58 @@ final class MirrorCommandsTest extends CommandTest {
      * password file.
      */
     @Test
-    void aContextWithoutALoginDoesNotGetThatOfTheEnvironment() {
-        stream("numbers", 1, numbers(0, 10));
+    void ignoresEnvironmentCredentialsForAnonymousContext() {
+        createStream("numbers", 1, numbers(0, 10));
         ok("context add open --controller " + server.controller().getAuthority());
         environment.put("HEADRACE_USER", "admin");
         environment.put("HEADRACE_PASSWORD_FILE", data.resolve("missing").toString());
-        assertThat(ok("mirror" + places("open", backup("open"))).out()).contains("is in sync for " + scope);
-        assertThat(fails("mirror" + places(here(), backup("open")))).contains("password file");
+        assertThat(ok("mirror" + mirrorArgs("open", backup("open"))).out()).contains("is in sync for " + scope);
+        assertThat(fails("mirror" + mirrorArgs(primary(), backup("open")))).contains("password file");
     }
 
     @Test
-    void followsWhatIsMadeAnew() {
-        String stream = stream("numbers", 1, numbers(0, 10));
+    void mirrorsRecreatedStreamsAndGroups() {
+        String stream = createStream("numbers", 1, numbers(0, 10));
         ok("stream create " + scope + "/gone");
         ok("reader-group create " + scope + "/readers " + stream);
-        ok("mirror" + places(here(), backup("anew")));
+        ok("mirror" + mirrorArgs(primary(), backup("anew")));
         ok("stream delete --force " + scope + "/gone");
         ok("reader-group delete " + scope + "/readers");
         ok("stream delete --force " + stream);
-        stream("numbers", 2, numbers(10, 15));
+        createStream("numbers", 2, numbers(10, 15));
         ok("reader-group create " + scope + "/readers " + stream);
-        ok("mirror" + places(here(), backup("anew")));
-        ok("mirror release" + places(backup("anew"), there()));
-        assertThat(read(stream, there())).containsExactly(numbers(10, 15));
-        assertThat(ok("stream list " + scope + " --controller " + there()).out())
+        ok("mirror" + mirrorArgs(primary(), backup("anew")));
+        ok("mirror release" + mirrorArgs(backup("anew"), secondary()));
+        assertThat(read(stream, secondary())).containsExactly(numbers(10, 15));
+        assertThat(ok("stream list " + scope + " --controller " + secondary()).out())
                 .contains("numbers")
                 .doesNotContain("gone");
-        assertThat(ok("reader-group describe " + scope + "/readers --controller " + there())
+        assertThat(ok("reader-group describe " + scope + "/readers --controller " + secondary())
                         .out())
                 .contains(stream);
     }
 
     /** A table recreated on either side has different segment IDs than its predecessor. */
     @Test
-    void copiesTablesThatHaveTheNameOfADeletedOne() {
-        stream("numbers", 1);
-        table(2, "old");
-        ok("mirror" + places(here(), backup("tables")));
-        ok("mirror" + places(backup("tables"), there()));
+    void copiesRecreatedTable() {
+        createStream("numbers", 1);
+        createTable(2, "old");
+        ok("mirror" + mirrorArgs(primary(), backup("tables")));
+        ok("mirror" + mirrorArgs(backup("tables"), secondary()));
         ok("kvt delete " + scope + "/table");
-        table(3, "new");
-        ok("mirror" + places(here(), backup("tables")));
-        String entries = entries(here());
+        createTable(3, "new");
+        ok("mirror" + mirrorArgs(primary(), backup("tables")));
+        String entries = entries(primary());
 
-        ok("mirror release" + places(backup("tables"), there()));
-        assertThat(entries(there())).contains("new").isEqualTo(entries);
+        ok("mirror release" + mirrorArgs(backup("tables"), secondary()));
+        assertThat(entries(secondary())).contains("new").isEqualTo(entries);
         ok("scope delete --recursive " + scope);
-        ok("mirror release" + places(backup("tables"), here()));
-        assertThat(entries(here())).isEqualTo(entries);
+        ok("mirror release" + mirrorArgs(backup("tables"), primary()));
+        assertThat(entries(primary())).isEqualTo(entries);
         ok("kvt get " + scope + "/table k3"); // Verifies that the key is in the segment that clients route it to.
     }
 
-    private void table(int partitions, String value) {
+    private void createTable(int partitions, String value) {
         ok("kvt create " + scope + "/table --key-bytes 2 --partitions " + partitions);
         IntStream.range(0, 8).forEach(key -> ok("kvt put " + scope + "/table k" + key + " " + value));
     }
@@ -175,114 +180,118 @@ final class MirrorCommandsTest extends CommandTest {
     }
 
     @Test
-    void repeatsATruncationAtTheBeginningOfAnEpoch() {
-        String stream = stream("numbers", 1, numbers(0, 10));
-        ok("mirror" + places(here(), backup("truncated")));
-        ok("mirror" + places(backup("truncated"), there()));
+    void mirrorsTruncationAtEpochStart() {
+        String stream = createStream("numbers", 1, numbers(0, 10));
+        ok("mirror" + mirrorArgs(primary(), backup("truncated")));
+        ok("mirror" + mirrorArgs(backup("truncated"), secondary()));
         ok("stream scale " + stream + " --segments 2");
         ok("stream truncate " + stream + " --before "
                 + ok("stream cut " + stream).out().strip());
         ok("kept\n", "write", stream);
-        ok("mirror" + places(here(), backup("truncated")));
+        ok("mirror" + mirrorArgs(primary(), backup("truncated")));
 
-        ok("mirror release" + places(backup("truncated"), there()));
-        assertThat(read(stream, there())).containsExactly("kept");
+        ok("mirror release" + mirrorArgs(backup("truncated"), secondary()));
+        assertThat(read(stream, secondary())).containsExactly("kept");
         ok("scope delete --recursive " + scope);
-        ok("mirror release" + places(backup("truncated"), here()));
-        assertThat(read(stream, here())).containsExactly("kept");
+        ok("mirror release" + mirrorArgs(backup("truncated"), primary()));
+        assertThat(read(stream, primary())).containsExactly("kept");
     }
 
     @Test
-    void addsNothingToABackupOfAnotherHistory() {
-        String stream = stream("numbers", 1, "both");
-        ok("mirror" + places(here(), backup("monday")));
+    void rejectsBackupWithDivergedHistory() {
+        String stream = createStream("numbers", 1, "both");
+        ok("mirror" + mirrorArgs(primary(), backup("monday")));
         ok("lost\n", "write", stream);
-        ok("mirror" + places(here(), backup("tuesday")));
+        ok("mirror" + mirrorArgs(primary(), backup("tuesday")));
         ok("scope delete --recursive " + scope);
-        ok("mirror release" + places(backup("monday"), here()));
+        ok("mirror release" + mirrorArgs(backup("monday"), primary()));
         ok("written after the restore\n", "write", stream);
 
-        assertThat(fails("mirror" + places(here(), backup("tuesday")))).contains(stream, "not the same on both sides");
-        ok("mirror" + places(here(), backup("monday")));
+        assertThat(fails("mirror" + mirrorArgs(primary(), backup("tuesday"))))
+                .contains(stream, "not the same on both sides");
+        ok("mirror" + mirrorArgs(primary(), backup("monday")));
     }
 
     @Test
-    void aBackupFailsIfItsSourceLacksAScalingOfTheArchive() {
-        String stream = stream("numbers", 1, "both");
-        ok("mirror" + places(here(), backup("before")));
+    void failsBackupWhenSourceLacksArchivedEpoch() {
+        String stream = createStream("numbers", 1, "both");
+        ok("mirror" + mirrorArgs(primary(), backup("before")));
         ok("stream scale " + stream + " --segments 2");
-        ok("mirror" + places(here(), backup("scaled")));
+        ok("mirror" + mirrorArgs(primary(), backup("scaled")));
         ok("scope delete --recursive " + scope);
-        ok("mirror release" + places(backup("before"), here()));
-        assertThat(fails("mirror" + places(here(), backup("scaled")))).contains(stream, "this is not the source");
+        ok("mirror release" + mirrorArgs(backup("before"), primary()));
+        assertThat(fails("mirror" + mirrorArgs(primary(), backup("scaled"))))
+                .contains(stream, "this is not the source");
     }
 
     @Test
-    void aRestoreFailsIfAFileIsMissing() throws IOException {
-        stream("numbers", 1);
-        table(1, "value");
-        ok("mirror" + places(here(), backup("damaged")));
+    void failsRestoreWhenFileIsMissing() throws IOException {
+        createStream("numbers", 1);
+        createTable(1, "value");
+        ok("mirror" + mirrorArgs(primary(), backup("damaged")));
         try (Stream<Path> files = Files.walk(data.resolve("damaged"))) {
             for (Path file : files.filter(path -> path.endsWith("1")).toList()) {
                 Files.delete(file);
             }
         }
-        assertThat(fails("mirror release" + places(backup("damaged"), there()))).contains("it is damaged");
+        assertThat(fails("mirror release" + mirrorArgs(backup("damaged"), secondary())))
+                .contains("it is damaged");
     }
 
     @Test
-    void saysHowToFinishAReleaseThatWasInterrupted() {
-        String stream = stream("numbers", 1, numbers(0, 10));
+    void explainsHowToCompleteInterruptedRelease() {
+        String stream = createStream("numbers", 1, numbers(0, 10));
         ok("reader-group create " + scope + "/readers " + stream);
-        ok("mirror" + places(here(), backup("interrupted")));
-        ok("mirror" + places(backup("interrupted"), there()));
-        try (Ends ends = Ends.open(
-                new Place.Archive(URI.create(backup("interrupted"))),
-                new Place.Server(ClientOptions.of(other.controller())),
-                Ends.mirrorOf(backup("interrupted")))) {
-            ends.awaitDone(() -> ends.target().release(new StreamName(scope, Names.readerGroupStream("readers"))));
+        ok("mirror" + mirrorArgs(primary(), backup("interrupted")));
+        ok("mirror" + mirrorArgs(backup("interrupted"), secondary()));
+        try (MirrorEndpoints endpoints = MirrorEndpoints.open(
+                new Location.Archive(URI.create(backup("interrupted"))),
+                new Location.Server(ClientOptions.of(other.controller())),
+                MirrorEndpoints.mirrorIdFor(backup("interrupted")))) {
+            endpoints.awaitDone(
+                    () -> endpoints.target().release(new StreamName(scope, Names.readerGroupStream("readers"))));
         }
 
-        assertThat(fails("mirror release" + places(backup("interrupted"), there())))
+        assertThat(fails("mirror release" + mirrorArgs(backup("interrupted"), secondary())))
                 .contains("--source-lost");
-        ok("mirror release --source-lost" + places(backup("interrupted"), there()));
-        ok("more\n", "write", stream, "--controller", there());
+        ok("mirror release --source-lost" + mirrorArgs(backup("interrupted"), secondary()));
+        ok("more\n", "write", stream, "--controller", secondary());
     }
 
     /** The data exceeds the size of a single append. */
     @Test
-    void copiesMuchAtOnce() {
+    void copiesLargeBacklog() {
         String[] lines = IntStream.range(0, 20)
                 .mapToObj(number -> Integer.toString(number).repeat(500_000))
                 .toArray(String[]::new);
-        String stream = stream("large", 1, lines);
-        ok("mirror release" + places(here(), there()));
-        assertThat(ok("read " + stream + " --controller " + there()).out().lines())
+        String stream = createStream("large", 1, lines);
+        ok("mirror release" + mirrorArgs(primary(), secondary()));
+        assertThat(ok("read " + stream + " --controller " + secondary()).out().lines())
                 .containsExactly(lines);
     }
 
     @Test
-    void releasesWhatASealedSourceHad() {
-        String stream = stream("numbers", 1, numbers(0, 10));
-        ok("mirror release --seal" + places(here(), there()));
-        assertThat(message(run("more\n", "write", stream), 1)).contains("sealed");
-        ok("more\n", "write", stream, "--controller", there());
-        assertThat(read(stream, there())).hasSize(11);
+    void sealsSourceAndReleasesTarget() {
+        String stream = createStream("numbers", 1, numbers(0, 10));
+        ok("mirror release --seal" + mirrorArgs(primary(), secondary()));
+        assertThat(errorMessage(run("more\n", "write", stream), 1)).contains("sealed");
+        ok("more\n", "write", stream, "--controller", secondary());
+        assertThat(read(stream, secondary())).hasSize(11);
     }
 
     @Test
-    void overwritesNothing() {
-        stream("numbers", 1, numbers(0, 10));
-        ok("scope create " + scope + " --controller " + there());
-        ok("stream create " + scope + "/numbers --controller " + there());
-        assertThat(fails("mirror" + places(here(), there())))
+    void rejectsExistingTargetStreamAndInvalidArguments() {
+        createStream("numbers", 1, numbers(0, 10));
+        ok("scope create " + scope + " --controller " + secondary());
+        ok("stream create " + scope + "/numbers --controller " + secondary());
+        assertThat(fails("mirror" + mirrorArgs(primary(), secondary())))
                 .contains(scope + "/numbers")
                 .contains("is no mirrored one");
-        assertThat(fails("mirror --from " + here() + " --to " + there() + " nowhere"))
+        assertThat(fails("mirror --from " + primary() + " --to " + secondary() + " nowhere"))
                 .contains("nowhere");
-        assertThat(fails("mirror" + places(backup("none"), there()))).contains("there is no archive");
-        assertThat(isMisused("mirror " + scope)).contains("--from");
-        assertThat(isMisused("mirror --from " + here() + " --to " + there() + " _system"))
+        assertThat(fails("mirror" + mirrorArgs(backup("none"), secondary()))).contains("there is no archive");
+        assertThat(failsWithUsageError("mirror " + scope)).contains("--from");
+        assertThat(failsWithUsageError("mirror --from " + primary() + " --to " + secondary() + " _system"))
                 .contains("system scopes");
     }
 }

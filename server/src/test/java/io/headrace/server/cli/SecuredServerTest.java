@@ -5,14 +5,14 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.security.AccountFile;
-import io.headrace.security.Certificates;
+import io.headrace.security.GeneratedCertificates;
 import io.headrace.security.Level;
 import io.headrace.server.DirectoryTrees;
 import io.headrace.server.Server;
 import io.headrace.server.cli.session.Identity;
 import io.headrace.server.launch.Main;
-import io.headrace.server.node.Standalone;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.node.StandaloneServer;
+import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayInputStream;
@@ -40,28 +40,28 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests auditing, authentication and quotas on a server with access control. */
 @Timeout(120)
 final class SecuredServerTest {
-    private static final int HTTP_MILLIS = 2_000;
-    private static final int SILENCE = 0;
+    private static final int HTTP_TIMEOUT_MILLIS = 2_000;
+    private static final int NO_RESPONSE = 0;
 
     /** Pseudo status for a TLS handshake that timed out on an overloaded machine. */
     private static final int NO_HANDSHAKE = -1;
 
-    private static final String WRONG = "not-the-password";
+    private static final String WRONG_PASSWORD = "not-the-password";
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private Path file;
-    private Server<Addresses> server;
+    private Server<ServerAddresses> server;
     private JsonObject ready;
 
     @BeforeEach
     void start() {
-        file = folder.resolve("audit.log");
-        server = Standalone.start(Settings.resolve(
+        file = directory.resolve("audit.log");
+        server = StandaloneServer.start(Settings.resolve(
                 Map.of(
                         "data",
-                        folder.resolve("data").toString(),
+                        directory.resolve("data").toString(),
                         "controller-port",
                         "0",
                         "store-port",
@@ -76,23 +76,23 @@ final class SecuredServerTest {
                         file.toString()),
                 Map.of(),
                 null));
-        ready = server.addresses().more();
+        ready = server.addresses().securityFields();
     }
 
     @AfterEach
-    void end() {
-        server.end();
+    void stop() {
+        server.stop();
     }
 
     private record Outcome(int exitCode, String out, String err) {}
 
-    private Outcome as(String user, Path password, String... words) {
-        return run(Map.of("HEADRACE_USER", user, "HEADRACE_PASSWORD_FILE", password.toString()), words);
+    private Outcome runAs(String user, Path password, String... arguments) {
+        return run(Map.of("HEADRACE_USER", user, "HEADRACE_PASSWORD_FILE", password.toString()), arguments);
     }
 
-    private Outcome run(Map<String, String> login, String... words) {
+    private Outcome run(Map<String, String> login, String... arguments) {
         Map<String, String> environment = new HashMap<>(login);
-        environment.put("HOME", folder.toString());
+        environment.put("HOME", directory.toString());
         environment.put("HEADRACE_CONTROLLER", server.addresses().controller());
         environment.put("HEADRACE_HTTP", server.addresses().http());
         environment.put("HEADRACE_TRUST", ready.getString("trust"));
@@ -103,28 +103,28 @@ final class SecuredServerTest {
                         new PrintStream(out, true, StandardCharsets.UTF_8),
                         new PrintStream(err, true, StandardCharsets.UTF_8),
                         environment)
-                .run(words);
+                .run(arguments);
         return new Outcome(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
 
-    private Outcome asAdministrator(String... words) {
-        Outcome outcome = as("admin", Path.of(ready.getString("passwordFile")), words);
+    private Outcome asAdministrator(String... arguments) {
+        Outcome outcome = runAs("admin", Path.of(ready.getString("passwordFile")), arguments);
         assertThat(outcome.exitCode()).as(outcome.toString()).isZero();
         return outcome;
     }
 
-    /** Creates a scope and returns the HTTP status, or {@link #SILENCE} on timeout. */
+    /** Creates a scope and returns the HTTP status, or {@link #NO_RESPONSE} on timeout. */
     private int createOverHttp(String scope) throws Exception {
         Identity admin = new Identity("admin", ready.getString("passwordFile"), "", ready.getString("trust"));
         HttpsURLConnection connection =
                 (HttpsURLConnection) URI.create("https://" + server.addresses().http() + "/v1/scopes")
                         .toURL()
                         .openConnection();
-        connection.setSSLSocketFactory(admin.tls().getSocketFactory());
+        connection.setSSLSocketFactory(admin.sslContext().getSocketFactory());
         connection.setRequestProperty("Authorization", admin.credentials().authorization());
         connection.setRequestProperty("Content-Type", "application/json");
         connection.setDoOutput(true);
-        connection.setReadTimeout(HTTP_MILLIS);
+        connection.setReadTimeout(HTTP_TIMEOUT_MILLIS);
         try (OutputStream body = connection.getOutputStream()) {
             body.write(new JsonObject().put("scopeName", scope).encode().getBytes(StandardCharsets.UTF_8));
         } catch (SocketTimeoutException e) {
@@ -135,12 +135,12 @@ final class SecuredServerTest {
             return connection.getResponseCode();
         } catch (SocketTimeoutException e) {
             connection.disconnect();
-            return SILENCE;
+            return NO_RESPONSE;
         }
     }
 
     /** Parses an audit event and removes the fields that vary between runs. */
-    private static JsonObject essence(String line) {
+    private static JsonObject normalize(String line) {
         JsonObject event = new JsonObject(line);
         assertThat(event.getInstant("time")).isNotNull();
         event.remove("time");
@@ -156,16 +156,16 @@ final class SecuredServerTest {
         return event;
     }
 
-    private static JsonObject changed(String by, String face, String operation, String resource) {
+    private static JsonObject changeEvent(String principal, String listener, String operation, String resource) {
         return event(
                 "event",
                 "changed",
                 "principal",
-                by,
+                principal,
                 "address",
                 "127.0.0.1",
                 "face",
-                face,
+                listener,
                 "operation",
                 operation,
                 "resource",
@@ -173,27 +173,28 @@ final class SecuredServerTest {
     }
 
     @Test
-    void administratorsSeeWhoDidWhat() throws Exception {
+    void auditsLoginsDenialsAndChanges() throws Exception {
         asAdministrator("scope", "create", "plant");
         asAdministrator("stream", "create", "plant/raw");
         eventually(() -> createOverHttp("shop") == 409);
-        Path wrong = Files.writeString(folder.resolve("wrong"), WRONG);
-        assertThat(as("admin", wrong, "scope", "list").exitCode()).isEqualTo(1);
-        AccountFile accounts = new AccountFile(folder.resolve("data/security/accounts"), 1);
-        accounts.add("guest", WRONG);
+        Path wrong = Files.writeString(directory.resolve("wrong"), WRONG_PASSWORD);
+        assertThat(runAs("admin", wrong, "scope", "list").exitCode()).isEqualTo(1);
+        AccountFile accounts = new AccountFile(directory.resolve("data/security/accounts"), 1);
+        accounts.add("guest", WRONG_PASSWORD);
         accounts.grant("guest", "prn::/scope:plant/stream:raw", Level.READ);
-        eventually(() -> as("guest", wrong, "read", "plant/raw").exitCode() == 0);
-        assertThat(as("guest", wrong, "stream", "seal", "plant/raw").exitCode()).isEqualTo(1);
-        assertThat(as("guest", wrong, "bench", "write", "--stream", "plant/raw", "--seconds", "1")
+        eventually(() -> runAs("guest", wrong, "read", "plant/raw").exitCode() == 0);
+        assertThat(runAs("guest", wrong, "stream", "seal", "plant/raw").exitCode())
+                .isEqualTo(1);
+        assertThat(runAs("guest", wrong, "bench", "write", "--stream", "plant/raw", "--seconds", "1")
                         .err())
                 .contains("Authorization failed");
-        assertThat(as("guest", wrong, "audit").exitCode()).isEqualTo(1);
+        assertThat(runAs("guest", wrong, "audit").exitCode()).isEqualTo(1);
 
         List<JsonObject> expected = List.of(
                 event("event", "login", "principal", "user:admin", "address", "127.0.0.1"),
-                changed("user:admin", "controller", "createScope", "prn::/scope:plant"),
-                changed("user:admin", "controller", "createStream", "prn::/scope:plant/stream:raw"),
-                changed("user:admin", "http", "createScope", "prn::/scope:shop"),
+                changeEvent("user:admin", "controller", "createScope", "prn::/scope:plant"),
+                changeEvent("user:admin", "controller", "createStream", "prn::/scope:plant/stream:raw"),
+                changeEvent("user:admin", "http", "createScope", "prn::/scope:shop"),
                 event(
                         "event",
                         "login-refused",
@@ -224,17 +225,17 @@ final class SecuredServerTest {
                         "READ_UPDATE",
                         "present",
                         "READ"));
-        List<JsonObject> noted = new ArrayList<>();
+        List<JsonObject> audited = new ArrayList<>();
         eventually(() -> {
-            noted.clear();
-            asAdministrator("audit", "--output", "json").out().lines().forEach(line -> noted.add(essence(line)));
-            return noted.containsAll(expected);
+            audited.clear();
+            asAdministrator("audit", "--output", "json").out().lines().forEach(line -> audited.add(normalize(line)));
+            return audited.containsAll(expected);
         });
         // The same login is audited again after a minute.
-        assertThat(noted.stream().filter(expected::contains).distinct()).containsExactlyElementsOf(expected);
-        assertThat(Files.readAllLines(file).stream().map(SecuredServerTest::essence))
-                .containsAll(noted);
-        assertThat(Files.readString(file)).doesNotContain(WRONG);
+        assertThat(audited.stream().filter(expected::contains).distinct()).containsExactlyElementsOf(expected);
+        assertThat(Files.readAllLines(file).stream().map(SecuredServerTest::normalize))
+                .containsAll(audited);
+        assertThat(Files.readString(file)).doesNotContain(WRONG_PASSWORD);
         assertThat(asAdministrator("audit").out())
                 .contains("user:guest  127.0.0.1  denied sealStream: requires READ_UPDATE on"
                         + " prn::/scope:plant/stream:raw, has READ");
@@ -244,7 +245,7 @@ final class SecuredServerTest {
 
     /** The credentials in the environment may belong to the other server. */
     @Test
-    void aMirrorLogsInAsItsContextSays() throws Exception {
+    void usesContextCredentialsForMirror() throws Exception {
         asAdministrator("scope", "create", "plant");
         asAdministrator(
                 "context",
@@ -256,42 +257,44 @@ final class SecuredServerTest {
                 "admin",
                 "--password-file",
                 ready.getString("passwordFile"));
-        Path wrong = Files.writeString(folder.resolve("wrong"), WRONG);
-        Outcome outcome = as(
+        Path wrong = Files.writeString(directory.resolve("wrong"), WRONG_PASSWORD);
+        Outcome outcome = runAs(
                 "other",
                 wrong,
                 "mirror",
                 "--from",
                 "old",
                 "--to",
-                folder.resolve("archive").toUri().toString(),
+                directory.resolve("archive").toUri().toString(),
                 "plant");
         assertThat(outcome.exitCode()).as(outcome.toString()).isZero();
     }
 
     @Test
-    void aCertificateIsEnough() throws Exception {
+    void authenticatesWithClientCertificate() throws Exception {
         asAdministrator("scope", "create", "plant");
-        String accounts = folder.resolve("data/security/accounts").toString();
-        Path certificate = folder.resolve("guest.pem");
-        String[] make = {"user", "certificate", "guest", "--accounts", accounts, "--out", certificate.toString()};
-        assertThat(run(Map.of(), make).err()).contains("user guest does not exist");
+        String accounts = directory.resolve("data/security/accounts").toString();
+        Path certificate = directory.resolve("guest.pem");
+        String[] createCertificate = {
+            "user", "certificate", "guest", "--accounts", accounts, "--out", certificate.toString()
+        };
+        assertThat(run(Map.of(), createCertificate).err()).contains("user guest does not exist");
         for (String[] command : List.of(
                 new String[] {"user", "add", "guest", "--no-password", "--accounts", accounts},
                 new String[] {"user", "grant", "guest", "prn::*", "READ", "--accounts", accounts},
-                make)) {
+                createCertificate)) {
             Outcome outcome = run(Map.of(), command);
             assertThat(outcome.exitCode()).as(outcome.toString()).isZero();
         }
-        assertThat(run(Map.of(), make).err()).contains("already exists");
+        assertThat(run(Map.of(), createCertificate).err()).contains("already exists");
         Map<String, String> guest = Map.of("HEADRACE_CERTIFICATE", certificate.toString());
         eventually(() -> run(guest, "scope", "list").out().contains("plant"));
         assertThat(run(guest, "tier").err()).isEmpty();
         assertThat(run(guest, "scope", "create", "shop").exitCode()).isEqualTo(1);
         assertThat(run(Map.of(), "scope", "list").exitCode()).isEqualTo(1);
 
-        Path foreign = folder.resolve("foreign.pem");
-        Certificates.ofUser(Files.createDirectory(folder.resolve("foreign")), "admin", foreign);
+        Path foreign = directory.resolve("foreign.pem");
+        GeneratedCertificates.generateForUser(Files.createDirectory(directory.resolve("foreign")), "admin", foreign);
         assertThat(run(Map.of("HEADRACE_CERTIFICATE", foreign.toString()), "scope", "list")
                         .exitCode())
                 .isEqualTo(1);
@@ -301,9 +304,9 @@ final class SecuredServerTest {
     }
 
     @Test
-    void anAccountFromItsBeginningToItsEnd() throws Exception {
+    void appliesAccountChangesWithoutRestart() throws Exception {
         asAdministrator("scope", "create", "plant");
-        Path password = Files.writeString(folder.resolve("password"), "the-first-password\n");
+        Path password = Files.writeString(directory.resolve("password"), "the-first-password\n");
         user("add", "anna", "--password-file", password.toString());
         user("grant", "anna", "prn::*", "READ");
         assertThat(user("list")).containsPattern("anna +prn::\\*,READ\n");
@@ -322,11 +325,11 @@ final class SecuredServerTest {
                 ready.getString("trust"));
         String[] list = {"scope", "list", "--context", "hers"};
         eventually(() -> run(Map.of(), list).out().contains("plant"));
-        assertThat(Files.readString(folder.resolve(".config/headrace/contexts")))
+        assertThat(Files.readString(directory.resolve(".config/headrace/contexts")))
                 .contains("anna", password.toString())
                 .doesNotContain("the-first-password");
 
-        Path next = Files.writeString(folder.resolve("next"), "the-second-password\n");
+        Path next = Files.writeString(directory.resolve("next"), "the-second-password\n");
         user("password", "anna", "--password-file", next.toString());
         eventually(() -> run(Map.of(), list).err().contains("Authentication failed"));
         Files.copy(next, password, StandardCopyOption.REPLACE_EXISTING);
@@ -338,23 +341,23 @@ final class SecuredServerTest {
     }
 
     /** Runs a {@code headrace user} command and returns its output. */
-    private String user(String... words) {
+    private String user(String... arguments) {
         List<String> command = new ArrayList<>(List.of("user"));
-        command.addAll(List.of(words));
+        command.addAll(List.of(arguments));
         Outcome outcome = run(
                 Map.of(
                         "HEADRACE_ACCOUNTS",
-                        folder.resolve("data/security/accounts").toString()),
+                        directory.resolve("data/security/accounts").toString()),
                 command.toArray(new String[0]));
         assertThat(outcome.exitCode()).as(outcome.toString()).isZero();
         return outcome.out();
     }
 
     @Test
-    void quotasCountOverHttp() throws Exception {
-        Path quotas = folder.resolve("data/security/quotas");
+    void enforcesQuotasOverHttp() throws Exception {
+        Path quotas = directory.resolve("data/security/quotas");
         Files.writeString(quotas, "admin: in=1B/s\n");
-        eventually(() -> createOverHttp("shop") == SILENCE);
+        eventually(() -> createOverHttp("shop") == NO_RESPONSE);
         Files.writeString(quotas, "admin: connections=0\n");
         eventually(() -> createOverHttp("shop") == 429);
         Files.delete(quotas);
@@ -362,18 +365,18 @@ final class SecuredServerTest {
     }
 
     @Test
-    void auditsSkipOfDamagedData() throws Exception {
+    void auditsSkippingDamagedRange() throws Exception {
         asAdministrator("scope", "create", "s");
         asAdministrator("stream", "create", "s/lost");
         asAdministrator(
                 "write",
                 "s/lost",
-                Files.writeString(folder.resolve("events"), "doomed").toString());
+                Files.writeString(directory.resolve("events"), "doomed").toString());
         Path password = Path.of(ready.getString("passwordFile"));
         List<Path> damaged = new ArrayList<>();
-        while (damaged.isEmpty() || as("admin", password, "verify").exitCode() == 0) {
+        while (damaged.isEmpty() || runAs("admin", password, "verify").exitCode() == 0) {
             TimeUnit.MILLISECONDS.sleep(50);
-            for (Path chunk : DirectoryTrees.files(folder.resolve("data/tier2"))) {
+            for (Path chunk : DirectoryTrees.files(directory.resolve("data/tier2"))) {
                 if (Files.readString(chunk, StandardCharsets.ISO_8859_1).contains("doomed")) {
                     Files.delete(chunk);
                     damaged.add(chunk);

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 final class StreamCommandsTest extends CommandTest {
 
     @Test
-    void scopesComeAndGo() {
+    void createsListsAndDeletesScopes() {
         assertThat(ok("scope create " + scope).out()).isEqualTo("created scope " + scope + "\n");
         assertThat(fails("scope create " + scope)).contains("already exists", "--if-absent");
         assertThat(ok("scope list").out())
@@ -49,8 +49,8 @@ final class StreamCommandsTest extends CommandTest {
     }
 
     @Test
-    void aStreamIsDescribedWithItsSegments() {
-        String stream = stream("a", 2, "one", "two", "three");
+    void describesStreamWithSegments() {
+        String stream = createStream("a", 2, "one", "two", "three");
         assertThat(ok("stream list " + scope).out()).isEqualTo("STREAM\n" + stream + "\n");
         JsonObject described =
                 ok("stream describe --measure 10ms -o json " + stream).json();
@@ -65,7 +65,7 @@ final class StreamCommandsTest extends CommandTest {
     }
 
     @Test
-    void settingsAreChangedOneByOne() {
+    void updatesSettingsIndependently() {
         String stream = scope + "/a";
         ok("scope create " + scope);
         ok("stream create " + stream + " --rate-events 1000 --scale-factor 2 --min-segments 2 --retention 7d --tag x");
@@ -84,19 +84,20 @@ final class StreamCommandsTest extends CommandTest {
         assertThat(scaling.getInteger("targetRate")).isEqualTo(1000);
         assertThat(scaling.getJsonArray("segments")).hasSize(3);
         assertThat(fails("stream scaling " + stream + "x")).contains("there is no stream");
-        assertThat(isMisused("stream update " + stream)).contains("--retention 7d");
-        assertThat(isMisused("stream create " + scope + "/b --segments 1 --rate-events 3"))
+        assertThat(failsWithUsageError("stream update " + stream)).contains("--retention 7d");
+        assertThat(failsWithUsageError("stream create " + scope + "/b --segments 1 --rate-events 3"))
                 .contains("mutually exclusive");
-        assertThat(isMisused("stream create " + scope + "/b --retention 7x")).contains("invalid duration", "7d");
+        assertThat(failsWithUsageError("stream create " + scope + "/b --retention 7x"))
+                .contains("invalid duration", "7d");
     }
 
     @Test
-    void retentionChangesNoMoreThanIsSaid() {
-        String stream = stream("a", 1);
+    void keepsRetentionMaximumUnlessSpecified() {
+        String stream = createStream("a", 1);
         ok("stream update " + stream + " --retention 7d --retention-max 30d");
         assertThat(retentionAfter(stream, "--retention 14d")).isEqualTo("14 d, at most 30 d");
         for (String beyond : List.of("31d", "1GB")) {
-            assertThat(isMisused("stream update " + stream + " --retention " + beyond))
+            assertThat(failsWithUsageError("stream update " + stream + " --retention " + beyond))
                     .contains("at most 30 d", "--retention-max");
         }
         assertThat(retentionAfter(stream, "--retention 1GB --retention-max 3GB"))
@@ -104,8 +105,9 @@ final class StreamCommandsTest extends CommandTest {
         assertThat(retentionAfter(stream, "--retention 2GB")).isEqualTo("2.0 GB, at most 3.0 GB");
         assertThat(retentionAfter(stream, "--retention 5min --retention-max none"))
                 .isEqualTo("5 min");
-        assertThat(isMisused("stream update " + stream + " --retention 500M")).contains("min for minutes", "MB");
-        assertThat(isMisused("stream update " + stream + " --retention 1min --retention-max 6m"))
+        assertThat(failsWithUsageError("stream update " + stream + " --retention 500M"))
+                .contains("min for minutes", "MB");
+        assertThat(failsWithUsageError("stream update " + stream + " --retention 1min --retention-max 6m"))
                 .contains("min for minutes");
     }
 
@@ -115,8 +117,8 @@ final class StreamCommandsTest extends CommandTest {
     }
 
     @Test
-    void aStreamIsScaledTruncatedSealedAndDeleted() {
-        String stream = stream("a", 1, "one", "two");
+    void scalesTruncatesSealsAndDeletesStream() {
+        String stream = createStream("a", 1, "one", "two");
         ok("stream scale " + stream + " --segments 4");
         assertThat(ok("stream describe --measure 0s -o json " + stream).json().getInteger("currentSegments"))
                 .isEqualTo(4);
@@ -131,7 +133,7 @@ final class StreamCommandsTest extends CommandTest {
                 .contains("no segment " + stream + "/0.#epoch.0 any more", "deleted already", "use a later one");
         assertThat(fails("stream delete " + stream)).contains("not sealed", "headrace stream seal " + stream);
         ok("stream seal " + stream);
-        assertThat(message(run("four\n", "write", stream), 1)).contains("sealed", "is read-only");
+        assertThat(errorMessage(run("four\n", "write", stream), 1)).contains("sealed", "is read-only");
         assertThat(ok("read " + stream).out()).isEqualTo("three\n");
         assertThat(ok("tail --from earliest " + stream).out()).isEqualTo("three\n");
         assertThat(ok("tail " + stream).out()).isEmpty();
@@ -144,8 +146,8 @@ final class StreamCommandsTest extends CommandTest {
 
     /** CLI writers do not report timestamps, so positions are based on the server's receive time. */
     @Test
-    void aTimeIsAPlaceInEachStream() {
-        String stream = stream("a", 2, "one", "two");
+    void readsAndTruncatesByTime() {
+        String stream = createStream("a", 2, "one", "two");
         String past = "time:2000-01-01T00:00:00Z";
         String future = "time:2100-01-01T00:00:00Z";
         assertThat(ok("read " + stream + " --to " + past).out()).isEmpty();
@@ -164,13 +166,13 @@ final class StreamCommandsTest extends CommandTest {
 
     /** The cuts would otherwise be accepted because both streams have the same segment IDs. */
     @Test
-    void cutsOfOtherStreamsAreRefused() {
-        String stream = stream("a", 1, "one", "two");
-        String other = stream("b", 1, "one");
+    void rejectsCutsOfOtherStreams() {
+        String stream = createStream("a", 1, "one", "two");
+        String other = createStream("b", 1, "one");
         ok("reader-group create " + scope + "/g " + stream);
         String cut = ok("stream cut " + other).out().strip();
         String position = ok("read -o json " + other).jsonLines().get(0).getString("position");
-        for (String place : List.of(cut, position)) {
+        for (String argument : List.of(cut, position)) {
             for (String command : List.of(
                     "stream truncate " + stream + " --before ",
                     "stream cut " + stream + " --at ",
@@ -178,15 +180,15 @@ final class StreamCommandsTest extends CommandTest {
                     "read " + stream + " --to ",
                     "tail " + stream + " --from ",
                     "reader-group reset " + scope + "/g --to ")) {
-                assertThat(isMisused(command + place)).contains(stream);
+                assertThat(failsWithUsageError(command + argument)).contains(stream);
             }
         }
         assertThat(ok("read " + stream).out()).isEqualTo("one\ntwo\n");
     }
 
     @Test
-    void linesComeFromFilesAndKeepTheOrderOfTheirKeys() throws IOException {
-        String stream = stream("a", 4);
+    void writesLinesFromFileInOrderPerKey() throws IOException {
+        String stream = createStream("a", 4);
         Path file = Files.createTempFile(data, "lines", ".json");
         List<String> lines = IntStream.range(0, 3_000)
                 .mapToObj(i -> "{\"user\":{\"id\":" + i % 7 + "},\"n\":" + i + "}")
@@ -204,19 +206,19 @@ final class StreamCommandsTest extends CommandTest {
                     .isSorted()
                     .isNotEmpty();
         }
-        String some = lines.get(0) + "\n\n" + lines.get(1) + "\n{\"n\":1}\n" + lines.get(2) + "\n";
-        assertThat(message(run(some, "write", stream, "--key-field", "user.id"), 1))
+        String input = lines.get(0) + "\n\n" + lines.get(1) + "\n{\"n\":1}\n" + lines.get(2) + "\n";
+        assertThat(errorMessage(run(input, "write", stream, "--key-field", "user.id"), 1))
                 .contains("line 4 of standard input has no field user.id: {\"n\":1}; 2 events already written to");
         assertThat(ok("read " + stream).jsonLines()).hasSize(3_002);
         assertThat(run("one\n", "write", stream).out()).isEqualTo("1 event written to " + stream + "\n");
-        assertThat(message(run("", "write", stream, data + "/none"), 1)).contains("no such file or directory");
+        assertThat(errorMessage(run("", "write", stream, data + "/none"), 1)).contains("no such file or directory");
         ok("", "write", stream);
-        assertThat(message(run("", "write", stream + "x"), 1)).contains("there is no stream");
+        assertThat(errorMessage(run("", "write", stream + "x"), 1)).contains("there is no stream");
     }
 
     @Test
-    void eventsArePrintedInManyForms() {
-        String stream = stream("a", 1, "one", "two", "três");
+    void printsEventsInEachFormat() {
+        String stream = createStream("a", 1, "one", "two", "três");
         assertThat(ok("read --limit 1 --format hex " + stream).out()).isEqualTo("6f6e65\n");
         assertThat(ok("read --limit 1 --format base64 " + stream).out()).isEqualTo("b25l\n");
         List<JsonObject> events = ok("read -o json " + stream).jsonLines();
@@ -229,13 +231,13 @@ final class StreamCommandsTest extends CommandTest {
                         .out())
                 .isEqualTo("one\n");
         assertThat(ok("tail --from earliest --limit 2 " + stream).out()).isEqualTo("one\ntwo\n");
-        assertThat(isMisused("read --from yesterday " + stream)).contains("earliest, latest, time:INSTANT");
+        assertThat(failsWithUsageError("read --from yesterday " + stream)).contains("earliest, latest, time:INSTANT");
     }
 
     @Test
-    void aTransactionIsSeenAsAWholeOrNotAtAll() {
-        String stream = stream("a", 2);
-        assertThat(message(run("a=1\nb=2\nc\n", "write", stream, "--transaction", "--key-separator", "="), 1))
+    void writesTransactionsAtomically() {
+        String stream = createStream("a", 2);
+        assertThat(errorMessage(run("a=1\nb=2\nc\n", "write", stream, "--transaction", "--key-separator", "="), 1))
                 .contains("no \"=\"", "nothing was written");
         assertThat(ok("read " + stream).out()).isEmpty();
         ok("a=1\na=2\na=3\n", "write", stream, "--transaction", "--key-separator", "=");
@@ -252,15 +254,16 @@ final class StreamCommandsTest extends CommandTest {
         ok("6\n", "transaction", "write", stream, aborted);
         ok("transaction abort " + stream + " " + aborted);
         assertThat(fails("transaction commit " + stream + " " + aborted)).contains("has already ended");
-        awaitEnded(stream);
+        awaitTransactionsCompleted(stream);
         assertThat(ok("transaction list -o json " + stream).jsonLines())
                 .extracting(ended -> ended.getString("transaction") + " " + ended.getString("status"))
                 .contains(committed + " committed", aborted + " aborted");
-        assertThat(isMisused("transaction begin " + stream + " --lease 1s")).contains("a lease must be");
+        assertThat(failsWithUsageError("transaction begin " + stream + " --lease 1s"))
+                .contains("a lease must be");
     }
 
     /** Waits until no transaction is open. Commits and aborts complete asynchronously. */
-    private static void awaitEnded(String stream) {
+    private static void awaitTransactionsCompleted(String stream) {
         try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
             client.transactions(StreamName.of(stream))
                     .open()
@@ -274,8 +277,8 @@ final class StreamCommandsTest extends CommandTest {
     }
 
     @Test
-    void preparedTransactionsWaitForTheirOwner() {
-        String stream = stream("a", 1);
+    void keepsPreparedTransactionsUntilAborted() {
+        String stream = createStream("a", 1);
         String open = ok("transaction begin " + stream).out().strip();
         List<UUID> prepared = new ArrayList<>();
         try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
@@ -296,7 +299,7 @@ final class StreamCommandsTest extends CommandTest {
                         prepared.get(0) + " prepared job 7",
                         prepared.get(1) + " prepared job 7",
                         prepared.get(2) + " prepared other 7");
-        assertThat(isMisused("transaction abort " + stream)).contains("--open");
+        assertThat(failsWithUsageError("transaction abort " + stream)).contains("--open");
         assertThat(fails("stream delete --force " + stream))
                 .contains("prepared", prepared.get(0) + " of the owner job");
         assertThat(fails("transaction abort --owner jo " + stream))
@@ -308,8 +311,8 @@ final class StreamCommandsTest extends CommandTest {
     }
 
     @Test
-    void whatIsMistypedIsExplained() throws IOException {
-        String stream = stream("words", 1);
+    void explainsInvalidArguments() throws IOException {
+        String stream = createStream("words", 1);
         assertThat(fails("read " + scope + "/wrods"))
                 .contains("there is no stream", "did you mean " + stream + "?", "headrace stream list " + scope);
         for (String command : List.of("list", "list --open", "abort --owner job")) {
@@ -318,24 +321,29 @@ final class StreamCommandsTest extends CommandTest {
         }
         assertThat(fails("read " + scope + "x/words"))
                 .contains("scope " + scope + "x does not exist", "did you mean " + scope + "?");
-        assertThat(isMisused("read words")).contains("is not of the form scope/stream");
-        assertThat(isMisused("stream descibe " + stream)).contains("did you mean", "describe");
-        assertThat(isMisused("scope list --controller here")).contains("HOST:PORT");
+        assertThat(failsWithUsageError("read words")).contains("is not of the form scope/stream");
+        assertThat(failsWithUsageError("stream descibe " + stream)).contains("did you mean", "describe");
+        assertThat(failsWithUsageError("scope list --controller here")).contains("HOST:PORT");
         for (String command : List.of("demo", "doctor", "debug bundle")) {
-            assertThat(isMisused(command + " --controller here")).contains("\"here\" is not a host and a port");
-            assertThat(isMisused(command + " --controller tcp://here:1")).contains("no host and port");
+            assertThat(failsWithUsageError(command + " --controller here"))
+                    .contains("\"here\" is not a host and a port");
+            assertThat(failsWithUsageError(command + " --controller tcp://here:1"))
+                    .contains("no host and port");
         }
-        assertThat(isMisused("stream")).contains("--help");
+        assertThat(failsWithUsageError("stream")).contains("--help");
         String other = scope + "/other";
-        assertThat(isMisused("stream create " + scope + "/a_b")).contains("use letters, digits, dots and hyphens");
-        assertThat(isMisused("stream create --rate-bytes 10000TB " + other)).contains("--rate-bytes must be");
-        assertThat(isMisused("stream create --rate-events 9 --scale-factor 1 " + other))
+        assertThat(failsWithUsageError("stream create " + scope + "/a_b"))
+                .contains("use letters, digits, dots and hyphens");
+        assertThat(failsWithUsageError("stream create --rate-bytes 10000TB " + other))
+                .contains("--rate-bytes must be");
+        assertThat(failsWithUsageError("stream create --rate-events 9 --scale-factor 1 " + other))
                 .contains("2 or more");
-        assertThat(isMisused("stream create --retention 9GB --retention-max 1GB " + other))
+        assertThat(failsWithUsageError("stream create --retention 9GB --retention-max 1GB " + other))
                 .contains("must not be less");
-        assertThat(isMisused("read --from cut:x " + stream)).contains("as it was printed");
-        assertThat(isMisused("write --key ( " + stream)).contains("not a valid regular expression: Unclosed group");
-        assertThat(isMisused("transaction status " + stream + " x")).contains("headrace transaction begin");
+        assertThat(failsWithUsageError("read --from cut:x " + stream)).contains("as it was printed");
+        assertThat(failsWithUsageError("write --key ( " + stream))
+                .contains("not a valid regular expression: Unclosed group");
+        assertThat(failsWithUsageError("transaction status " + stream + " x")).contains("headrace transaction begin");
         environment.put("HEADRACE_CONTEX", "there");
         assertThat(ok("scope list").err()).containsOnlyOnce("did you mean HEADRACE_CONTEXT?");
         environment.put("HEADRACE_CONTROLLER", "127.0.0.1:" + freePort());
@@ -343,8 +351,8 @@ final class StreamCommandsTest extends CommandTest {
     }
 
     @Test
-    void aReaderThatGoesAwayEndsACommandWithoutAWord() {
-        String stream = stream("a", 1, "one");
+    void exitsSilentlyOnBrokenPipe() {
+        String stream = createStream("a", 1, "one");
         PrintStream closed = new PrintStream(
                 new OutputStream() {
                     @Override

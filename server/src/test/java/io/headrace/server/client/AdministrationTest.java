@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class AdministrationTest extends ClientTest {
 
     @Test
-    void scopesComeAndGo() {
+    void createsAndDeletesScopes() {
         assertThat(admin.createScope(scope).blockingGet()).isFalse();
         assertThat(admin.scopeExists(scope).blockingGet()).isTrue();
         assertThat(admin.scopes().toList().blockingGet()).contains(scope, "_system");
@@ -50,7 +50,7 @@ final class AdministrationTest extends ClientTest {
     }
 
     @Test
-    void aStreamKeepsItsSettings() {
+    void storesAndUpdatesStreamConfiguration() {
         StreamName stream = new StreamName(scope, "a");
         StreamConfiguration settings = StreamConfiguration.of(new ScalingPolicy.ByEventRate(100, 2, 3))
                 .withRetention(new RetentionPolicy.ByTime(Duration.ofHours(1), Duration.ofDays(1)))
@@ -71,11 +71,11 @@ final class AdministrationTest extends ClientTest {
     }
 
     @Test
-    void listingsHaveMoreThanOnePage() {
-        List<StreamName> made = IntStream.range(0, 250)
+    void listsStreamsAcrossPages() {
+        List<StreamName> created = IntStream.range(0, 250)
                 .mapToObj(i -> new StreamName(scope, "s" + i))
                 .toList();
-        Flowable.fromIterable(made)
+        Flowable.fromIterable(created)
                 .flatMapSingle(stream -> admin.createStream(stream, StreamConfiguration.fixed(1)))
                 .ignoreElements()
                 .blockingAwait();
@@ -83,12 +83,12 @@ final class AdministrationTest extends ClientTest {
                         .filter(s -> !s.name().startsWith("_"))
                         .toList()
                         .blockingGet())
-                .containsExactlyInAnyOrderElementsOf(made);
+                .containsExactlyInAnyOrderElementsOf(created);
         assertThat(admin.streams(scope).take(3).toList().blockingGet()).hasSize(3);
     }
 
     @Test
-    void scalingReplacesSegments() {
+    void replacesSegmentsOnScaling() {
         StreamName stream = stream("a", 1);
         StreamSegment whole = admin.currentSegments(stream).blockingGet().get(0);
         admin.scale(stream, Set.of(whole.id()), List.of(new KeyRange(0, 0.25), new KeyRange(0.25, 1)))
@@ -102,25 +102,27 @@ final class AdministrationTest extends ClientTest {
     }
 
     @Test
-    void aCutOutsideOfTheDataIsExplained() {
+    void rejectsOutOfRangeTruncationWithReason() {
         StreamName stream = stream("a", 1);
         client.byteWriter(stream).write(ByteBuffer.allocate(100)).blockingAwait();
         admin.truncate(new StreamCut(stream, Map.of(0L, 60L))).blockingAwait();
-        refused(new StreamCut(stream, Map.of(0L, 20L)), scope + "/a/0.#epoch.0 begins at 60 by now", "use a later one");
-        refused(new StreamCut(stream, Map.of(0L, 200L)), "does not lie within its data");
+        assertTruncationRejected(
+                new StreamCut(stream, Map.of(0L, 20L)), scope + "/a/0.#epoch.0 begins at 60 by now", "use a later one");
+        assertTruncationRejected(new StreamCut(stream, Map.of(0L, 200L)), "does not lie within its data");
         admin.scale(stream, Set.of(0L), List.of(new KeyRange(0, 1))).blockingAwait();
         admin.truncate(admin.tail(stream).blockingGet()).blockingAwait();
-        refused(new StreamCut(stream, Map.of(0L, 80L)), "no segment " + scope + "/a/0.#epoch.0 any more");
+        assertTruncationRejected(
+                new StreamCut(stream, Map.of(0L, 80L)), "no segment " + scope + "/a/0.#epoch.0 any more");
     }
 
-    private void refused(StreamCut cut, String... reasons) {
+    private void assertTruncationRejected(StreamCut cut, String... reasons) {
         assertThatThrownBy(() -> admin.truncate(cut).blockingAwait())
                 .isInstanceOf(ConflictException.class)
                 .hasMessageContainingAll(reasons);
     }
 
     @Test
-    void aSealedStreamCanBeDeleted() {
+    void deletesStreamOnlyAfterSealing() {
         StreamName stream = stream("a", 2);
         assertThat(admin.head(stream).blockingGet()).isEqualTo(new StreamCut(stream, Map.of(0L, 0L, 1L, 0L)));
         assertThat(admin.tail(stream).blockingGet()).isEqualTo(new StreamCut(stream, Map.of(0L, 0L, 1L, 0L)));
@@ -135,7 +137,7 @@ final class AdministrationTest extends ClientTest {
     }
 
     @Test
-    void whatIsNotThereIsNotFound() {
+    void failsForMissingScopeOrStream() {
         StreamName absent = new StreamName(scope, "absent");
         assertThat(admin.streamExists(absent).blockingGet()).isFalse();
         assertNotFound(() -> admin.configuration(absent).blockingGet());
@@ -148,7 +150,7 @@ final class AdministrationTest extends ClientTest {
     }
 
     @Test
-    void theNextControllerIsAskedWhenOneDoesNotAnswer() throws IOException {
+    void failsOverWhenControllerIsUnreachable() throws IOException {
         ClientOptions options = ClientOptions.of(URI.create("tcp://127.0.0.1:" + freePort()), server.controller());
         try (HeadraceClient other = HeadraceClient.connect(options)) {
             assertThat(other.administration().scopeExists(scope).blockingGet()).isTrue();
@@ -156,7 +158,7 @@ final class AdministrationTest extends ClientTest {
     }
 
     @Test
-    void callsEndAtTheirDeadline() throws IOException {
+    void failsCallAfterDeadline() throws IOException {
         ClientOptions options =
                 ClientOptions.of(URI.create("tcp://127.0.0.1:" + freePort())).withDeadline(Duration.ofMillis(300));
         try (HeadraceClient other = HeadraceClient.connect(options)) {
@@ -169,7 +171,7 @@ final class AdministrationTest extends ClientTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1:9090", "http://127.0.0.1:9090", "tcp://127.0.0.1", "tcp://:9090"})
-    void addressesAreChecked(String address) {
+    void rejectsInvalidControllerAddress(String address) {
         assertThatThrownBy(() -> HeadraceClient.connect(URI.create(address)))
                 .isInstanceOf(IllegalArgumentException.class);
     }
@@ -186,17 +188,19 @@ final class AdministrationTest extends ClientTest {
 
     /** Simulates a suspended process, which accepts connections but never responds. */
     @Test
-    void aControllerThatDoesNotAnswerIsPassedOver() throws Exception {
+    void failsOverWhenControllerIsUnresponsive() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             URI dead = URI.create("tcp://127.0.0.1:" + silent.getLocalPort());
-            try (HeadraceClient both = HeadraceClient.connect(ClientOptions.of(dead, server.controller()))) {
-                assertThat(both.administration().scopeExists("_system").blockingGet())
+            try (HeadraceClient withFallback = HeadraceClient.connect(ClientOptions.of(dead, server.controller()))) {
+                assertThat(withFallback.administration().scopeExists("_system").blockingGet())
                         .isTrue();
             }
-            ClientOptions brief = ClientOptions.of(dead).withDeadline(Duration.ofSeconds(1));
-            try (HeadraceClient alone = HeadraceClient.connect(brief)) {
-                assertThatThrownBy(() ->
-                                alone.administration().scopeExists("_system").blockingGet())
+            ClientOptions shortDeadline = ClientOptions.of(dead).withDeadline(Duration.ofSeconds(1));
+            try (HeadraceClient withoutFallback = HeadraceClient.connect(shortDeadline)) {
+                assertThatThrownBy(() -> withoutFallback
+                                .administration()
+                                .scopeExists("_system")
+                                .blockingGet())
                         .isInstanceOf(UnavailableException.class)
                         .hasMessageContaining("no answer within");
             }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 final class BatchTest extends ClientTest {
 
     /** The stored size of each test event, in bytes. */
-    private static final long STORED = 9;
+    private static final long STORED_EVENT_BYTES = 9;
 
     private EventReader<String> reader(StreamName stream) {
         return client.reader(stream, Serializers.utf8());
@@ -47,7 +47,7 @@ final class BatchTest extends ClientTest {
      * Creates a stream with events "1" and "2" in the initial segment, "3" and "4" in its two successors, and "5" in
      * the final segment.
      */
-    private StreamName threeEpochs() {
+    private StreamName createThreeEpochStream() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         write(writer, "1", "2");
@@ -70,8 +70,8 @@ final class BatchTest extends ClientTest {
     }
 
     @Test
-    void theWholeHistory() {
-        StreamName stream = threeEpochs();
+    void readsAllEpochs() {
+        StreamName stream = createThreeEpochStream();
         assertThat(ranges(reader(stream)))
                 .extracting(SegmentRange::segmentId)
                 .containsExactly(0L, (1L << 32) + 1, (1L << 32) + 2, (2L << 32) + 3);
@@ -81,13 +81,13 @@ final class BatchTest extends ClientTest {
         assertThat(ranges(reader(stream)).stream()
                         .mapToLong(SegmentRange::length)
                         .sum())
-                .isEqualTo(5 * STORED);
+                .isEqualTo(5 * STORED_EVENT_BYTES);
     }
 
     @Test
-    void aSlice() {
-        StreamName stream = threeEpochs();
-        StreamCut middle = new StreamCut(stream, Map.of(0L, STORED));
+    void readsBetweenCuts() {
+        StreamName stream = createThreeEpochStream();
+        StreamCut middle = new StreamCut(stream, Map.of(0L, STORED_EVENT_BYTES));
         StreamCut tail = admin.tail(stream).blockingGet();
         write(client.writer(stream, Serializers.utf8()), "6");
         assertThat(read(reader(stream).from(ReadFrom.cut(middle)).until(tail)))
@@ -95,39 +95,42 @@ final class BatchTest extends ClientTest {
         assertThat(read(reader(stream).until(middle))).containsExactly("1");
         assertThat(read(reader(stream).from(ReadFrom.cut(tail)))).containsExactly("6");
         assertThat(read(reader(stream).from(ReadFrom.latest()))).isEmpty();
-        StreamCut behind = new StreamCut(stream, Map.of(0L, StreamCut.END_OF_SEGMENT));
-        assertThat(read(reader(stream).from(ReadFrom.cut(behind)))).doesNotContain("1", "2");
+        StreamCut afterFirstSegment = new StreamCut(stream, Map.of(0L, StreamCut.END_OF_SEGMENT));
+        assertThat(read(reader(stream).from(ReadFrom.cut(afterFirstSegment)))).doesNotContain("1", "2");
     }
 
     /** The resulting offsets are valid range boundaries. */
     @Test
-    void eventsAreFoundNearAnyOffset() {
+    void alignsOffsetsToEventBoundaries() {
         StreamName stream = stream("a", 1);
         write(client.writer(stream, Serializers.utf8()), "1", "2");
-        admin.truncate(new StreamCut(stream, Map.of(0L, STORED))).blockingAwait();
-        Map<Long, Long> asked = Map.of(0L, 1L, 99L, 0L);
-        assertThat(admin.eventsFrom(stream, asked).blockingGet()).isEqualTo(Map.of(0L, STORED));
-        assertThat(admin.eventsFrom(stream, Map.of(0L, 2 * STORED - 1)).blockingGet())
-                .isEqualTo(Map.of(0L, 2 * STORED));
+        admin.truncate(new StreamCut(stream, Map.of(0L, STORED_EVENT_BYTES))).blockingAwait();
+        Map<Long, Long> requested = Map.of(0L, 1L, 99L, 0L);
+        assertThat(admin.eventsFrom(stream, requested).blockingGet()).isEqualTo(Map.of(0L, STORED_EVENT_BYTES));
+        assertThat(admin.eventsFrom(stream, Map.of(0L, 2 * STORED_EVENT_BYTES - 1))
+                        .blockingGet())
+                .isEqualTo(Map.of(0L, 2 * STORED_EVENT_BYTES));
     }
 
     @Test
-    void howLongASegmentIs() {
-        StreamName stream = threeEpochs();
+    void reportsSegmentLength() {
+        StreamName stream = createThreeEpochStream();
         long last = (2L << 32) + 3;
-        assertThat(admin.segmentLength(stream, 0).blockingGet()).isEqualTo(2 * STORED);
-        admin.truncate(new StreamCut(stream, Map.of(last, STORED))).blockingAwait();
-        assertThat(admin.segmentLength(stream, last).blockingGet()).isEqualTo(STORED);
+        assertThat(admin.segmentLength(stream, 0).blockingGet()).isEqualTo(2 * STORED_EVENT_BYTES);
+        admin.truncate(new StreamCut(stream, Map.of(last, STORED_EVENT_BYTES))).blockingAwait();
+        assertThat(admin.segmentLength(stream, last).blockingGet()).isEqualTo(STORED_EVENT_BYTES);
         assertThatThrownBy(() -> admin.segmentLength(stream, 0).blockingGet()).isInstanceOf(NotFoundException.class);
     }
 
     @Test
-    void truncationBeforeAndAfter() {
+    void handlesTruncationBeforeAndAfterListingRanges() {
         StreamName stream = stream("a", 1);
         write(client.writer(stream, Serializers.utf8()), "1", "2", "3");
         List<SegmentRange> stale = ranges(reader(stream));
-        admin.truncate(new StreamCut(stream, Map.of(0L, 2 * STORED))).blockingAwait();
-        assertThat(ranges(reader(stream))).containsExactly(new SegmentRange(stream, 0, 2 * STORED, 3 * STORED));
+        admin.truncate(new StreamCut(stream, Map.of(0L, 2 * STORED_EVENT_BYTES)))
+                .blockingAwait();
+        assertThat(ranges(reader(stream)))
+                .containsExactly(new SegmentRange(stream, 0, 2 * STORED_EVENT_BYTES, 3 * STORED_EVENT_BYTES));
         assertThat(read(reader(stream))).containsExactly("3");
         assertThatThrownBy(() -> reader(stream).events(stale.get(0)).blockingSubscribe())
                 .isInstanceOf(TruncatedException.class);
@@ -141,7 +144,7 @@ final class BatchTest extends ClientTest {
     }
 
     @Test
-    void whatIsNotThere() {
+    void handlesMissingAndEmptyStreams() {
         assertThatThrownBy(() -> ranges(reader(new StreamName(scope, "absent"))))
                 .isInstanceOf(NotFoundException.class);
         StreamName empty = stream("empty", 2);

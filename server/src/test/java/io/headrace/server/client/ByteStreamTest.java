@@ -14,7 +14,7 @@ import io.headrace.client.SealedException;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.WriterOptions;
-import io.headrace.server.Received;
+import io.headrace.server.SubscriberAwaiter;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
@@ -45,7 +45,7 @@ final class ByteStreamTest extends ClientTest {
     }
 
     @Test
-    void bytesComeBackAsTheyWereWritten() {
+    void roundTripsBytes() {
         StreamName stream = stream("a", 1);
         byte[] bytes = random(20_000_000);
         ByteStreamWriter writer = client.byteWriter(stream);
@@ -62,7 +62,7 @@ final class ByteStreamTest extends ClientTest {
         assertThat(writer.tailOffset().blockingGet()).isEqualTo(1000);
         writer.writeAll(rest).blockingAwait();
         writer.write(from.slice(15_001_000, 4_999_000)).andThen(writer.seal()).blockingAwait();
-        waiting.awaitDone(PATIENCE, TimeUnit.SECONDS).assertComplete();
+        waiting.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertComplete();
         assertThat(read(Flowable.fromIterable(waiting.values()))).isEqualTo(bytes);
         assertThat(read(reader.bytes(7, 5_000_007))).isEqualTo(Arrays.copyOfRange(bytes, 7, 5_000_007));
         assertThat(read(reader.bytes(5, 5))).isEmpty();
@@ -74,7 +74,7 @@ final class ByteStreamTest extends ClientTest {
     }
 
     @Test
-    void theStartOfAStreamCanBeDeleted() {
+    void truncatesStream() {
         StreamName stream = stream("a", 1);
         ByteStreamWriter writer = client.byteWriter(stream);
         ByteStreamReader reader = client.byteReader(stream);
@@ -91,14 +91,14 @@ final class ByteStreamTest extends ClientTest {
     }
 
     @Test
-    void noMoreIsReadThanIsAskedFor() {
+    void readsOnlyOnDemand() {
         StreamName stream = stream("a", 1);
         client.byteWriter(stream).write(ByteBuffer.wrap(random(10_000))).blockingAwait();
         TestSubscriber<ByteBuffer> slow =
                 client.byteReader(stream).withBufferBytes(100).bytes(0).test(2);
-        Received.await(slow, 2).assertValueCount(2);
+        SubscriberAwaiter.await(slow, 2).assertValueCount(2);
         slow.request(3);
-        Received.await(slow, 5).assertValueCount(5);
+        SubscriberAwaiter.await(slow, 5).assertValueCount(5);
         assertThat(slow.values())
                 .allSatisfy(buffer -> assertThat(buffer.remaining()).isEqualTo(100));
         slow.cancel();
@@ -106,7 +106,7 @@ final class ByteStreamTest extends ClientTest {
 
     /** Uses an error that RxJava treats as fatal and rethrows. */
     @Test
-    void aSubscriberThatThrowsIsTold() {
+    void signalsErrorThrownBySubscriber() {
         StreamName stream = stream("a", 1);
         client.byteWriter(stream).write(ByteBuffer.wrap(random(100))).blockingAwait();
         Error thrown = new StackOverflowError();
@@ -117,11 +117,11 @@ final class ByteStreamTest extends ClientTest {
             }
         };
         client.byteReader(stream).bytes(0).subscribe(throwing);
-        throwing.awaitDone(PATIENCE, TimeUnit.SECONDS).assertError(thrown);
+        throwing.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(thrown);
     }
 
     @Test
-    void aFlushIsNotRefusedHoweverMuchIsUnderWay() {
+    void acceptsFlushAboveInFlightLimit() {
         ByteStreamWriter writer =
                 client.byteWriter(stream("a", 1), WriterOptions.defaults().withMaxBytesInFlight(1000));
         Completable.mergeArray(writer.write(ByteBuffer.wrap(random(100_000))), writer.flush())
@@ -130,7 +130,7 @@ final class ByteStreamTest extends ClientTest {
     }
 
     @Test
-    void tooMuchAtOnceIsRefusedAsAWhole() {
+    void rejectsEntireWriteAboveInFlightLimit() {
         StreamName stream = stream("a", 1);
         ByteStreamWriter writer =
                 client.byteWriter(stream, WriterOptions.defaults().withMaxBytesInFlight(1000));
@@ -144,7 +144,7 @@ final class ByteStreamTest extends ClientTest {
     }
 
     @Test
-    void aStreamNeedsOneSegment() {
+    void requiresSingleSegmentStream() {
         StreamName two = stream("two", 2);
         ByteBuffer one = ByteBuffer.allocate(1);
         assertThatThrownBy(() -> client.byteWriter(two).write(one).blockingAwait())

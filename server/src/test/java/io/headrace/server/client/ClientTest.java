@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Base class that provides one server per test class, and a new client and scope per test. */
 abstract class ClientTest {
     /** The timeout for expected outcomes, in seconds. */
-    static final long PATIENCE = 60;
+    static final long TIMEOUT_SECONDS = 60;
 
     @TempDir
     static Path data;
@@ -47,7 +47,7 @@ abstract class ClientTest {
     }
 
     @AfterAll
-    static void endServer() {
+    static void stopServer() {
         server.close();
     }
 
@@ -64,15 +64,15 @@ abstract class ClientTest {
     }
 
     /** Returns the segment store section of the health report. */
-    static JsonObject store() {
+    static JsonObject storeStats() {
         return new JsonObject(get("/health")).getJsonObject("store");
     }
 
     /** Returns the number of reads that the segment store has served. */
-    static double reads() {
+    static double readCount() {
         String line = get("/metrics")
                 .lines()
-                .filter(one -> one.startsWith("headrace_store_reads_total"))
+                .filter(metric -> metric.startsWith("headrace_store_reads_total"))
                 .findFirst()
                 .orElseThrow();
         return Double.parseDouble(line.substring(line.lastIndexOf(' ')));

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 /** Verifies that the client's Javadoc examples compile by requiring a copy of each in this file. */
 final class ExamplesTest {
     private static final Path API = Path.of("..", "client-reactive", "src", "main", "java", "io", "headrace", "client");
-    private static final Path THIS =
+    private static final Path THIS_FILE =
             Path.of("src", "test", "java", "io", "headrace", "server", "client", "ExamplesTest.java");
     private static final Pattern EXAMPLE = Pattern.compile("<pre>\\{@code(.*?)}</pre>", Pattern.DOTALL);
 
@@ -69,8 +69,8 @@ final class ExamplesTest {
     }
 
     @Test
-    void everyExampleIsCompiled() throws IOException {
-        String compiled = Files.readString(THIS).replaceAll("\\s", "");
+    void compilesAllJavadocExamples() throws IOException {
+        String compiled = Files.readString(THIS_FILE).replaceAll("\\s", "");
         List<String> examples = new ArrayList<>();
         try (Stream<Path> sources = Files.list(API)) {
             for (Path source :

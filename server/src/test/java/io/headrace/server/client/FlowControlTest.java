@@ -19,7 +19,7 @@ import io.headrace.client.TableKeySerializer;
 import io.headrace.client.TableName;
 import io.headrace.client.TableRange;
 import io.headrace.client.WriterOptions;
-import io.headrace.server.Received;
+import io.headrace.server.SubscriberAwaiter;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.disposables.CompositeDisposable;
@@ -42,10 +42,10 @@ final class FlowControlTest extends ClientTest {
     private static final int STORED_BYTES = EVENT_BYTES + 8;
 
     @Test
-    void aSlowSubscriberHoldsTheServerBackAndNotTheWriter() {
+    void throttlesReadsButNotWritesForSlowSubscriber() {
         StreamName stream = stream("a", 2);
         int bytesAhead = 128 << 10;
-        long before = store().getLong("bytesSent");
+        long before = storeStats().getLong("bytesSent");
         TestSubscriber<Event<byte[]>> slow = client.reader(stream, Serializers.bytes())
                 .with(ReaderOptions.defaults().withMaxBytesAhead(bytesAhead))
                 .events()
@@ -54,33 +54,34 @@ final class FlowControlTest extends ClientTest {
         client.writer(stream, Serializers.bytes())
                 .writeAll(Flowable.range(0, 50_000).map(i -> new byte[EVENT_BYTES]))
                 .blockingAwait();
-        Received.await(slow, 10).assertValueCount(10);
+        SubscriberAwaiter.await(slow, 10).assertValueCount(10);
         long acknowledgements = 8L << 20;
-        assertThat(store().getLong("bytesSent") - before).isLessThan(acknowledgements + 2L * bytesAhead);
+        assertThat(storeStats().getLong("bytesSent") - before).isLessThan(acknowledgements + 2L * bytesAhead);
 
-        long asked = store().getLong("bytesSent");
+        long sentBeforeRequest = storeStats().getLong("bytesSent");
         slow.request(1000);
-        Received.await(slow, 1010).assertValueCount(1010);
-        assertThat(store().getLong("bytesSent") - asked).isLessThan(1000L * STORED_BYTES + 3L * bytesAhead);
+        SubscriberAwaiter.await(slow, 1010).assertValueCount(1010);
+        assertThat(storeStats().getLong("bytesSent") - sentBeforeRequest)
+                .isLessThan(1000L * STORED_BYTES + 3L * bytesAhead);
         slow.cancel();
     }
 
     @Test
-    void aSubscriberThatAsksForLittleAtATimeHasTheNextBytesReadAhead() {
+    void readsAheadWhenDemandIsLow() {
         StreamName stream = stream("a", 1);
         client.writer(stream, Serializers.bytes())
                 .writeAll(Flowable.range(0, 3000).map(i -> new byte[EVENT_BYTES]))
                 .blockingAwait();
-        double before = reads();
+        double before = readCount();
         TestSubscriber<Event<byte[]>> subscriber =
                 client.reader(stream, Serializers.bytes()).events().test(1);
-        Received.await(subscriber, 1);
-        eventually(() -> reads() - before >= 2);
+        SubscriberAwaiter.await(subscriber, 1);
+        eventually(() -> readCount() - before >= 2);
         subscriber.cancel();
     }
 
     @Test
-    void largeEventsOfManySegmentsShareOneBound() {
+    void sharesLargeEventBudgetAcrossSegments() {
         int segments = 50;
         int eventBytes = 100_000;
         int bytesAhead = 256 << 10;
@@ -88,45 +89,45 @@ final class FlowControlTest extends ClientTest {
         client.writer(stream, Serializers.bytes())
                 .writeAll(Flowable.range(0, 4 * segments).map(i -> new byte[eventBytes]))
                 .blockingAwait();
-        long before = store().getLong("bytesSent");
+        long before = storeStats().getLong("bytesSent");
         TestSubscriber<Event<byte[]>> slow = client.reader(stream, Serializers.bytes())
                 .with(ReaderOptions.defaults().withMaxBytesAhead(bytesAhead))
                 .events()
                 .test(3);
-        Received.await(slow, 3);
-        assertThat(store().getLong("bytesSent") - before).isLessThan(3L * eventBytes + 3L * bytesAhead);
+        SubscriberAwaiter.await(slow, 3);
+        assertThat(storeStats().getLong("bytesSent") - before).isLessThan(3L * eventBytes + 3L * bytesAhead);
         slow.request(Long.MAX_VALUE);
-        Received.await(slow, 4 * segments);
+        SubscriberAwaiter.await(slow, 4 * segments);
         slow.cancel();
     }
 
     @Test
-    void memoryStaysFlatBesideASlowSubscriber() {
+    void boundsMemoryWithSlowSubscriber() {
         StreamName stream = stream("a", 2);
         int events = 200_000;
-        int eventsForOneRead = 1000;
+        int writesPerRead = 1000;
         TestSubscriber<Event<byte[]>> slow = client.reader(stream, Serializers.bytes())
                 .with(ReaderOptions.defaults().withMaxBytesAhead(1 << 20))
                 .events()
                 .test(1);
         EventWriter<byte[]> writer = client.writer(
                 stream, Serializers.bytes(), WriterOptions.defaults().withMaxBytesInFlight(1 << 20));
-        writeFullSpeed(writer, slow, events / 10, eventsForOneRead);
+        writeFullSpeed(writer, slow, events / 10, writesPerRead);
         long before = liveHeapBytes();
-        writeFullSpeed(writer, slow, events, eventsForOneRead);
-        int read = events / eventsForOneRead;
-        Received.await(slow, read);
+        writeFullSpeed(writer, slow, events, writesPerRead);
+        int read = events / writesPerRead;
+        SubscriberAwaiter.await(slow, read);
         assertThat(slow.values().size()).isGreaterThanOrEqualTo(read);
         // The heap includes the in-process server; both sides have handled 200 MB.
         assertThat(liveHeapBytes() - before).isLessThan(20L << 20);
         slow.cancel();
     }
 
-    /** Writes events at full speed, requesting one event for every {@code eventsForOneRead} written. */
+    /** Writes events at full speed, requesting one event for every {@code writesPerRead} written. */
     private static void writeFullSpeed(
-            EventWriter<byte[]> writer, TestSubscriber<Event<byte[]>> slow, int events, int eventsForOneRead) {
+            EventWriter<byte[]> writer, TestSubscriber<Event<byte[]>> slow, int events, int writesPerRead) {
         writer.writeAll(Flowable.range(1, events).map(i -> {
-                    if (i % eventsForOneRead == 0) {
+                    if (i % writesPerRead == 0) {
                         slow.request(1);
                     }
                     return new byte[EVENT_BYTES];
@@ -141,7 +142,7 @@ final class FlowControlTest extends ClientTest {
     }
 
     @Test
-    void idleReadersCostNoThreadAndNoConnection() {
+    void sharesThreadsAndConnectionsAmongIdleReaders() {
         StreamName stream = stream("a", 1);
         int readers = 1000;
         AtomicInteger received = new AtomicInteger();
@@ -166,49 +167,49 @@ final class FlowControlTest extends ClientTest {
         eventually(() -> received.get() == readers);
         assertThat(clientThreads()).isEqualTo(threads);
         // Two per client event loop: one for appends and one for other requests.
-        assertThat(store().getInteger("connections")).isLessThanOrEqualTo(2 * 2);
+        assertThat(storeStats().getInteger("connections")).isLessThanOrEqualTo(2 * 2);
         reading.dispose();
         first.cancel();
     }
 
     /** A server throttles a writer by pausing its connection, which would also stall reads on that connection. */
     @Test
-    void nothingIsReadOverAConnectionThatTablesAreChangedOver() {
+    void usesSeparateConnectionsForTableReadsAndUpdates() {
         TableName name = new TableName(scope, "t");
         admin.createTable(name, TableConfiguration.of(1, 1)).ignoreElement().blockingAwait();
-        eventually(() -> store().getInteger("connections") == 0);
+        eventually(() -> storeStats().getInteger("connections") == 0);
         try (HeadraceClient other =
                 HeadraceClient.connect(ClientOptions.of(server.controller()).withLoops(1))) {
             KeyValueTable<String, String> table =
                     other.table(name, TableKeySerializer.of(Serializers.utf8()), Serializers.utf8());
             assertThat(table.exists("k").blockingGet()).isFalse();
-            assertThat(store().getInteger("connections")).isEqualTo(1);
+            assertThat(storeStats().getInteger("connections")).isEqualTo(1);
             table.put("k", "v").ignoreElement().blockingAwait();
             table.remove("k").blockingAwait();
             assertThat(table.exists("k").blockingGet()).isFalse();
-            assertThat(store().getInteger("connections")).isEqualTo(2);
+            assertThat(storeStats().getInteger("connections")).isEqualTo(2);
         }
     }
 
     @Test
-    void whoHasWrittenAnEntryKeepsNoConnection() {
-        assertKeepsNoConnection((other, stream) -> other.revisionedStream(stream, Serializers.utf8())::write);
+    void releasesConnectionOfIdleRevisionedStream() {
+        assertReleasesConnection((other, stream) -> other.revisionedStream(stream, Serializers.utf8())::write);
     }
 
     @Test
-    void whoHasWrittenAnEventKeepsNoConnection() {
+    void releasesConnectionOfIdleEventWriter() {
         WriterOptions options = WriterOptions.defaults().withDeadline(Duration.ofSeconds(20));
-        assertKeepsNoConnection((other, stream) -> {
+        assertReleasesConnection((other, stream) -> {
             EventWriter<String> writer = other.writer(stream, Serializers.utf8(), options);
             return event -> writer.write(event).ignoreElement();
         });
     }
 
     /** The append connection is replaced after 2,000 writers and closed once none of them uses it. */
-    private void assertKeepsNoConnection(
+    private void assertReleasesConnection(
             BiFunction<HeadraceClient, StreamName, Function<String, Completable>> newWriter) {
         StreamName stream = stream("a", 1);
-        eventually(() -> store().getInteger("connections") == 0);
+        eventually(() -> storeStats().getInteger("connections") == 0);
         try (HeadraceClient other =
                 HeadraceClient.connect(ClientOptions.of(server.controller()).withLoops(1))) {
             Function<String, Completable> first = newWriter.apply(other, stream);
@@ -216,19 +217,19 @@ final class FlowControlTest extends ClientTest {
             Flowable.range(1, 2000)
                     .flatMapCompletable(i -> newWriter.apply(other, stream).apply("" + i), false, 100)
                     .blockingAwait();
-            eventually(() -> store().getInteger("connections") == 1);
+            eventually(() -> storeStats().getInteger("connections") == 1);
             first.apply("last").blockingAwait();
         }
         assertThat(readAll(stream)).hasSize(2002).endsWith("last");
     }
 
     @Test
-    void aClosedClientLeavesNothingBehind() {
+    void releasesAllResourcesOnClose() {
         StreamName stream = stream("a", 2);
         StreamName bytes = stream("bytes", 1);
         TableName table = new TableName(scope, "t");
         admin.createTable(table, TableConfiguration.of(2, 4)).ignoreElement().blockingAwait();
-        eventually(() -> store().getInteger("connections") == 0);
+        eventually(() -> storeStats().getInteger("connections") == 0);
         int threads = clientThreads();
         List<TestSubscriber<?>> abandoned = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
@@ -242,21 +243,21 @@ final class FlowControlTest extends ClientTest {
                         .toList()
                         .blockingGet();
                 var reading = other.reader(stream, Serializers.utf8()).events().test();
-                Received.await(reading, 3);
+                SubscriberAwaiter.await(reading, 3);
                 other.byteWriter(bytes).write(ByteBuffer.allocate(10)).blockingAwait();
                 var buffers = other.byteReader(bytes).bytes(0).test();
-                Received.await(buffers, 1);
+                SubscriberAwaiter.await(buffers, 1);
                 KeyValueTable<String, String> entries =
                         other.table(table, TableKeySerializer.of(Serializers.utf8()), Serializers.utf8());
                 entries.put("key" + i, "x").ignoreElement().blockingAwait();
                 var scan = entries.entries(TableRange.all()).test(1);
-                Received.await(scan, 1);
+                SubscriberAwaiter.await(scan, 1);
                 abandoned.addAll(List.of(reading, buffers, scan));
             }
         }
-        assertThat(abandoned).allSatisfy(reading -> reading.awaitDone(PATIENCE, TimeUnit.SECONDS)
+        assertThat(abandoned).allSatisfy(reading -> reading.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .assertError(ClosedException.class));
-        eventually(() -> store().getInteger("connections") == 0);
+        eventually(() -> storeStats().getInteger("connections") == 0);
         eventually(() -> clientThreads() <= threads);
     }
 

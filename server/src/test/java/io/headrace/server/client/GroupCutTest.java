@@ -32,39 +32,39 @@ import org.junit.jupiter.api.Test;
 final class GroupCutTest extends GroupTestBase {
 
     @Test
-    void aGroupReadsBetweenCutsAndEnds() {
+    void readsBetweenCutsAndCompletes() {
         StreamName stream = stream("a", 2);
         write(stream, 0, 20);
         StreamCut from = admin.tail(stream).blockingGet();
         write(stream, 20, 20);
         StreamCut to = admin.tail(stream).blockingGet();
         write(stream, 40, 20);
-        make("g", fast(stream).withStream(stream, new Bounds(Optional.of(from), Optional.of(to))));
-        assertThat(all("g"))
+        createGroup("g", fastConfig(stream).withStream(stream, new Bounds(Optional.of(from), Optional.of(to))));
+        assertThat(readToEnd("g"))
                 .containsExactlyInAnyOrderElementsOf(
                         IntStream.range(20, 40).mapToObj(i -> event(i)).toList());
     }
 
     /** Truncation can move the start position past the end cut. */
     @Test
-    void aGroupThatBeginsAtOrBehindItsEndIsAtItsEnd() {
+    void completesImmediatelyWhenStartIsAtOrAfterEnd() {
         StreamName stream = stream("a", 1);
         write(stream, 0, 10);
         Optional<StreamCut> end = Optional.of(admin.tail(stream).blockingGet());
         scale(stream, new KeyRange(0, 0.5), new KeyRange(0.5, 1));
         write(stream, 10, 10);
         StreamCut later = admin.tail(stream).blockingGet();
-        make("at", fast(stream).withStream(stream, new Bounds(end, end)));
-        make("behind", fast(stream).withStream(stream, new Bounds(Optional.of(later), end)));
+        createGroup("at", fastConfig(stream).withStream(stream, new Bounds(end, end)));
+        createGroup("behind", fastConfig(stream).withStream(stream, new Bounds(Optional.of(later), end)));
         admin.truncate(later).blockingAwait();
-        make("overtaken", fast(stream).withStream(stream, new Bounds(Optional.empty(), end)));
+        createGroup("overtaken", fastConfig(stream).withStream(stream, new Bounds(Optional.empty(), end)));
         for (String group : List.of("at", "behind", "overtaken")) {
-            assertThat(all(group)).isEmpty();
+            assertThat(readToEnd(group)).isEmpty();
         }
     }
 
     @Test
-    void nobodyWaitsForASegmentThatACheckpointHasLeftBehind() {
+    void doesNotWaitForSegmentCompletedBeforeCheckpoint() {
         StreamName stream = stream("a", 2);
         write(stream, 0, 100);
         merge(stream);
@@ -73,12 +73,13 @@ final class GroupCutTest extends GroupTestBase {
         admin.sealStream(stream).blockingAwait();
         // The cut of a checkpoint taken when only the first segment is fully read.
         StreamCut cut = new StreamCut(stream, Map.of(1L, 0L));
-        make("g", fast(stream).from(Map.of(stream, cut)));
-        make("bounded", fast(stream).withStream(stream, new Bounds(Optional.of(cut), Optional.of(tail))));
-        List<String> expected = all(client.reader(stream, Serializers.utf8()).from(ReadFrom.cut(cut)));
+        createGroup("g", fastConfig(stream).from(Map.of(stream, cut)));
+        createGroup("bounded", fastConfig(stream).withStream(stream, new Bounds(Optional.of(cut), Optional.of(tail))));
+        List<String> expected =
+                readToEnd(client.reader(stream, Serializers.utf8()).from(ReadFrom.cut(cut)));
         assertThat(expected).hasSizeGreaterThan(99).contains(event(199));
         for (String group : List.of("g", "bounded")) {
-            assertThat(all(group)).isEqualTo(expected);
+            assertThat(readToEnd(group)).isEqualTo(expected);
         }
     }
 
@@ -87,21 +88,22 @@ final class GroupCutTest extends GroupTestBase {
      * depends only on that segment.
      */
     @Test
-    void aGroupBeginsInTheMiddleOfAScaling() {
+    void startsAtCutSpanningEpochs() {
         StreamName stream = stream("a", 2);
         write(stream, 0, 100);
         scale(stream, new KeyRange(0, 0.3), new KeyRange(0.3, 0.7), new KeyRange(0.7, 1));
         write(stream, 100, 100);
-        long begun = admin.currentSegments(stream).blockingGet().get(0).id();
-        long end = admin.tail(stream).blockingGet().offsets().getOrDefault(begun, 0L);
+        long successorId = admin.currentSegments(stream).blockingGet().get(0).id();
+        long end = admin.tail(stream).blockingGet().offsets().getOrDefault(successorId, 0L);
         assertThat(end).isPositive();
         admin.sealStream(stream).blockingAwait();
-        StreamCut cut = new StreamCut(stream, Map.of(0L, StreamCut.END_OF_SEGMENT, 1L, 0L, begun, end));
-        List<String> expected = all(client.reader(stream, Serializers.utf8()).from(ReadFrom.cut(cut)));
-        make("g", fast(stream).from(Map.of(stream, cut)));
-        make("late", fast(stream).from(Map.of(stream, cut)));
+        StreamCut cut = new StreamCut(stream, Map.of(0L, StreamCut.END_OF_SEGMENT, 1L, 0L, successorId, end));
+        List<String> expected =
+                readToEnd(client.reader(stream, Serializers.utf8()).from(ReadFrom.cut(cut)));
+        createGroup("g", fastConfig(stream).from(Map.of(stream, cut)));
+        createGroup("late", fastConfig(stream).from(Map.of(stream, cut)));
         // Simulate a reader that completes the successor before any reader has examined its predecessor.
-        String segment = SegmentName.of(scope, "a", begun).qualified();
+        String segment = SegmentName.of(scope, "a", successorId).qualified();
         client.revisionedStream(new StreamName(scope, Names.readerGroupStream("late")), Serializers.bytes())
                 .write(StateFrames.changes(Stream.of(
                                 new AddReader("s"),
@@ -112,7 +114,7 @@ final class GroupCutTest extends GroupTestBase {
                         .toList()))
                 .blockingAwait();
         for (String group : List.of("g", "late")) {
-            assertThat(all(group)).containsExactlyInAnyOrderElementsOf(expected);
+            assertThat(readToEnd(group)).containsExactlyInAnyOrderElementsOf(expected);
         }
     }
 
@@ -121,47 +123,48 @@ final class GroupCutTest extends GroupTestBase {
      * depends on the second segment.
      */
     @Test
-    void aGroupEndsInTheMiddleOfAScaling() {
+    void endsAtCutSpanningEpochs() {
         StreamName stream = stream("a", 2);
         write(stream, 0, 100);
         scale(stream, new KeyRange(0, 0.3), new KeyRange(0.3, 0.7), new KeyRange(0.7, 1));
         write(stream, 100, 100);
         StreamCut tail = admin.tail(stream).blockingGet();
-        long begun = tail.offsets().firstKey();
+        long successorId = tail.offsets().firstKey();
         StreamCut end =
-                new StreamCut(stream, Map.of(1L, 0L, begun, tail.offsets().getOrDefault(begun, 0L)));
-        List<String> expected = all(client.reader(stream, Serializers.utf8()).until(end));
-        make("g", fast(stream).withStream(stream, new Bounds(Optional.empty(), Optional.of(end))));
-        assertThat(all("g")).containsExactlyInAnyOrderElementsOf(expected);
+                new StreamCut(stream, Map.of(1L, 0L, successorId, tail.offsets().getOrDefault(successorId, 0L)));
+        List<String> expected =
+                readToEnd(client.reader(stream, Serializers.utf8()).until(end));
+        createGroup("g", fastConfig(stream).withStream(stream, new Bounds(Optional.empty(), Optional.of(end))));
+        assertThat(readToEnd("g")).containsExactlyInAnyOrderElementsOf(expected);
     }
 
     @Test
-    void aGroupEndsAtACheckpointThatHasLeftASegmentBehind() {
+    void endsAtCheckpointThatOmitsCompletedSegment() {
         StreamName stream = stream("a", 2);
         write(stream, 0, 100);
         StreamCut tail = admin.tail(stream).blockingGet();
         merge(stream);
         write(stream, 100, 100);
         StreamCut end = new StreamCut(stream, tail.offsets().tailMap(1L));
-        make("g", fast(stream).withStream(stream, new Bounds(Optional.empty(), Optional.of(end))));
-        assertThat(all("g"))
+        createGroup("g", fastConfig(stream).withStream(stream, new Bounds(Optional.empty(), Optional.of(end))));
+        assertThat(readToEnd("g"))
                 .containsExactlyInAnyOrderElementsOf(
                         IntStream.range(0, 100).mapToObj(i -> event(i)).toList());
     }
 
     /** Reads from a group until it completes. */
-    private List<String> all(String group) {
+    private List<String> readToEnd(String group) {
         return read(groups.group(group), "r")
-                .awaitDone(PATIENCE, TimeUnit.SECONDS)
+                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .assertComplete()
                 .values();
     }
 
     /** Reads from a standalone reader until it completes. */
-    private static List<String> all(EventReader<String> reader) {
+    private static List<String> readToEnd(EventReader<String> reader) {
         return reader.events()
                 .map(Event::value)
-                .timeout(PATIENCE, TimeUnit.SECONDS)
+                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .toList()
                 .blockingGet();
     }

@@ -15,7 +15,7 @@ import io.headrace.client.StreamLag;
 import io.headrace.client.StreamLag.Deleted;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
-import io.headrace.server.Received;
+import io.headrace.server.SubscriberAwaiter;
 import io.reactivex.rxjava3.processors.PublishProcessor;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
 import java.time.Duration;
@@ -35,31 +35,31 @@ final class GroupDeletionTest extends GroupTestBase {
         return Objects.requireNonNull(group.lag().blockingGet().get(stream.toString()));
     }
 
-    private static Throwable failure(ReaderGroup group) {
+    private static Throwable readUntilFailure(ReaderGroup group) {
         return Objects.requireNonNull(group.reader("r", Serializers.utf8())
                 .events()
                 .ignoreElements()
-                .timeout(PATIENCE, TimeUnit.SECONDS)
+                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .materialize()
                 .blockingGet()
                 .getError());
     }
 
     /** Reads the next events with a reader that then leaves the group. */
-    private static List<String> next(ReaderGroup group, int count) {
+    private static List<String> readNext(ReaderGroup group, int count) {
         List<String> events = group.reader("r", Serializers.utf8())
                 .events()
                 .map(Event::value)
                 .take(count)
-                .timeout(PATIENCE, TimeUnit.SECONDS)
+                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .toList()
                 .blockingGet();
         await(group.readers(), readers -> readers.isEmpty());
         return events;
     }
 
-    private static List<String> toEnd(ReaderGroup group) {
-        return next(group, Integer.MAX_VALUE);
+    private static List<String> readToEnd(ReaderGroup group) {
+        return readNext(group, Integer.MAX_VALUE);
     }
 
     private void delete(StreamName stream) {
@@ -74,9 +74,9 @@ final class GroupDeletionTest extends GroupTestBase {
     }
 
     @Test
-    void manyDeletedSegmentsAreToldOnce() {
+    void reportsMultipleDeletedSegmentsOnce() {
         StreamName stream = stream("a", 2);
-        ReaderGroup group = checkpointed("g", stream);
+        ReaderGroup group = createCheckpointingGroup("g", stream);
         write(stream, 0, 20);
         scale(stream, new KeyRange(0, 0.3), new KeyRange(0.3, 0.6), new KeyRange(0.6, 1));
         write(stream, 20, 20);
@@ -88,79 +88,86 @@ final class GroupDeletionTest extends GroupTestBase {
         write(stream, 80, 5);
         assertThat(lag(group, stream).deleted()).isEqualTo(Deleted.EVENTS);
         assertThat(lag(group, stream).bytes()).isEqualTo(length(stream)).isPositive();
-        assertThat(failure(group)).isInstanceOf(TruncatedException.class).hasMessageContaining(stream.toString());
+        assertThat(readUntilFailure(group))
+                .isInstanceOf(TruncatedException.class)
+                .hasMessageContaining(stream.toString());
         assertThat(lag(group, stream).deleted()).isEqualTo(Deleted.NOTHING);
         assertThat(lag(group, stream).bytes()).isEqualTo(length(stream));
-        assertThat(next(group, 5)).containsExactlyInAnyOrder(event(80), event(81), event(82), event(83), event(84));
+        assertThat(readNext(group, 5)).containsExactlyInAnyOrder(event(80), event(81), event(82), event(83), event(84));
         assertThat(lag(group, stream).bytes()).isZero();
     }
 
     @Test
-    void aStreamThatWasCreatedAgainIsReadFromItsBeginning() {
+    void readsRecreatedStreamFromStart() {
         StreamName stream = stream("a", 2);
-        ReaderGroup group = checkpointed("g", stream);
+        ReaderGroup group = createCheckpointingGroup("g", stream);
         write(stream, 0, 20);
-        assertThat(next(group, 3)).hasSize(3);
+        assertThat(readNext(group, 3)).hasSize(3);
         delete(stream);
         stream("a", 1);
         write(stream, 20, 2);
         assertThat(lag(group, stream).deleted()).isEqualTo(Deleted.FORMER_STREAM);
         assertThat(lag(group, stream).bytes()).isEqualTo(length(stream)).isPositive();
-        assertThat(failure(group)).hasMessageContaining(stream + " was deleted and created again");
-        assertThat(next(group, 2)).containsExactly(event(20), event(21));
+        assertThat(readUntilFailure(group)).hasMessageContaining(stream + " was deleted and created again");
+        assertThat(readNext(group, 2)).containsExactly(event(20), event(21));
     }
 
     /** No error is expected, because the group read all events of the previous stream. */
     @Test
-    void aStreamThatWasReadToItsEndAndCreatedAgainIsReadAtOnce() {
+    void resumesWithoutErrorWhenFullyReadStreamIsRecreated() {
         StreamName stream = stream("a", 1);
-        ReaderGroup group = checkpointed("g", stream);
+        ReaderGroup group = createCheckpointingGroup("g", stream);
         write(stream, 0, 3);
-        TestSubscriber<String> reading = read(group, "r");
+        TestSubscriber<String> subscriber = read(group, "r");
         admin.sealStream(stream).blockingAwait();
-        reading.awaitDone(PATIENCE, TimeUnit.SECONDS).assertValueCount(3).assertComplete();
+        subscriber
+                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .assertValueCount(3)
+                .assertComplete();
         assertThat(lag(group, stream)).isEqualTo(new StreamLag(List.of(), Deleted.NOTHING, Optional.empty()));
         admin.deleteStream(stream).ignoreElement().blockingAwait();
         stream("a", 1);
         write(stream, 3, 2);
         assertThat(lag(group, stream).bytes()).isEqualTo(length(stream)).isPositive();
-        assertThat(next(group, 2)).containsExactly(event(3), event(4));
+        assertThat(readNext(group, 2)).containsExactly(event(3), event(4));
     }
 
     @Test
-    void aStreamThatWasCreatedAgainAndIsSealedAlreadyIsReadOnce() {
+    void readsRecreatedSealedStreamOnce() {
         StreamName stream = stream("a", 1);
-        ReaderGroup group = checkpointed("g", stream);
+        ReaderGroup group = createCheckpointingGroup("g", stream);
         write(stream, 0, 3);
         admin.sealStream(stream).blockingAwait();
-        assertThat(toEnd(group)).hasSize(3);
-        assertThat(toEnd(group)).isEmpty();
+        assertThat(readToEnd(group)).hasSize(3);
+        assertThat(readToEnd(group)).isEmpty();
         admin.deleteStream(stream).ignoreElement().blockingAwait();
         stream("a", 2);
         write(stream, 3, 2);
         admin.sealStream(stream).blockingAwait();
         StreamLag before = lag(group, stream);
-        assertThat(toEnd(group)).containsExactlyInAnyOrder(event(3), event(4));
+        assertThat(readToEnd(group)).containsExactlyInAnyOrder(event(3), event(4));
         assertThat(before.bytes()).isEqualTo(length(stream));
-        assertThat(toEnd(group)).isEmpty();
+        assertThat(readToEnd(group)).isEmpty();
         assertThat(lag(group, stream).bytes()).isZero();
     }
 
     @Test
-    void aDeletedStreamDoesNotHoldUpTheOthers() {
+    void continuesWithRemainingStreamsAfterDeletion() {
         StreamName stream = stream("a", 1);
         StreamName other = stream("b", 2);
-        make("g", fast(stream).withStream(other, Bounds.NONE));
+        createGroup("g", fastConfig(stream).withStream(other, Bounds.NONE));
         ReaderGroup group = groups.group("g");
         delete(other);
         assertThat(lag(group, other)).isEqualTo(new StreamLag(List.of(), Deleted.STREAM, Optional.empty()));
-        assertThat(failure(group)).isInstanceOf(TruncatedException.class).hasMessageContaining(other + " was deleted");
+        assertThat(readUntilFailure(group))
+                .isInstanceOf(TruncatedException.class)
+                .hasMessageContaining(other + " was deleted");
         write(stream, 0, 2);
         assertThat(lag(group, stream).bytes()).isEqualTo(length(stream)).isPositive();
-        assertThat(next(group, 2)).containsExactly(event(0), event(1));
+        assertThat(readNext(group, 2)).containsExactly(event(0), event(1));
         delete(stream);
         for (int i = 0; i < 3; i++) {
-            assertThat(failure(group))
+            assertThat(readUntilFailure(group))
                     .as("fails permanently once all streams are deleted")
                     .isInstanceOf(NotFoundException.class)
                     .hasMessageContaining(stream + ", " + other + " were deleted");
@@ -168,33 +175,34 @@ final class GroupDeletionTest extends GroupTestBase {
     }
 
     @Test
-    void whatIsMissedBesideADeletedStreamIsTold() {
+    void reportsTruncationAfterAnotherStreamIsDeleted() {
         StreamName stream = stream("a", 1);
         StreamName other = stream("b", 1);
-        make("g", fast(stream).withStream(other, Bounds.NONE));
+        createGroup("g", fastConfig(stream).withStream(other, Bounds.NONE));
         ReaderGroup group = groups.group("g");
         delete(other);
-        assertThat(failure(group)).hasMessageContaining(other + " was deleted");
+        assertThat(readUntilFailure(group)).hasMessageContaining(other + " was deleted");
         write(stream, 0, 2);
         admin.truncate(admin.tail(stream).blockingGet()).blockingAwait();
         write(stream, 2, 1);
-        assertThat(failure(group)).hasMessageContaining("events of " + stream + " were deleted before they were read");
-        assertThat(next(group, 1)).containsExactly(event(2));
+        assertThat(readUntilFailure(group))
+                .hasMessageContaining("events of " + stream + " were deleted before they were read");
+        assertThat(readNext(group, 1)).containsExactly(event(2));
     }
 
     @Test
-    void whatAReaderHasNotAcknowledgedIsUnreadWhenItHasLeft() {
+    void treatsUnacknowledgedEventsAsUnreadAfterReaderLeaves() {
         StreamName stream = stream("a", 1);
-        make("g", fast(stream));
+        createGroup("g", fastConfig(stream));
         ReaderGroup group = groups.group("g");
         write(stream, 0, 4);
         long all = length(stream);
         GroupReader<String> reader = group.reader("r", Serializers.utf8());
         PublishProcessor<Position> acknowledged = PublishProcessor.create();
-        TestSubscriber<Event<String>> reading = reader.events(acknowledged).test();
-        Received.await(reading, 4);
-        acknowledged.onNext(reading.values().get(0).position());
-        reading.cancel();
+        TestSubscriber<Event<String>> subscriber = reader.events(acknowledged).test();
+        SubscriberAwaiter.await(subscriber, 4);
+        acknowledged.onNext(subscriber.values().get(0).position());
+        subscriber.cancel();
         await(group.readers(), readers -> readers.isEmpty());
         assertThat(lag(group, stream).bytes()).isEqualTo(all * 3 / 4);
         assertThat(group.unreadBytes().blockingGet())
@@ -202,17 +210,17 @@ final class GroupDeletionTest extends GroupTestBase {
                 .isEqualTo(all * 3 / 4);
         assertThat(group.confirmedCuts().blockingGet())
                 .isEqualTo(group.lastKnownCuts().blockingGet());
-        assertThat(next(group, 3)).containsExactly(event(1), event(2), event(3));
+        assertThat(readNext(group, 3)).containsExactly(event(1), event(2), event(3));
     }
 
     /** Otherwise, a consumer that only ever runs briefly would block retention indefinitely. */
     @Test
-    void theLastReaderToLeavePassesACheckpoint() {
+    void checkpointsWhenLastReaderLeaves() {
         StreamName stream = stream("a", 1);
-        make("g", fast(stream).withCheckpointInterval(Duration.ofMinutes(5)));
+        createGroup("g", fastConfig(stream).withCheckpointInterval(Duration.ofMinutes(5)));
         ReaderGroup group = groups.group("g");
         write(stream, 0, 4);
-        assertThat(next(group, 2)).hasSize(2);
+        assertThat(readNext(group, 2)).hasSize(2);
         assertThat(group.unreadBytes().blockingGet()).isEqualTo(length(stream) / 2);
     }
 }

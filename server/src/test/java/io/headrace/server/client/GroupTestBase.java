@@ -33,23 +33,23 @@ abstract class GroupTestBase extends ClientTest {
         groups = client.readerGroups(scope);
     }
 
-    protected ReaderGroupConfiguration fast(StreamName stream) {
+    protected ReaderGroupConfiguration fastConfig(StreamName stream) {
         return ReaderGroupConfiguration.of(stream)
                 .withCheckpointInterval(Duration.ofMillis(300))
                 .withRefreshInterval(Duration.ofMillis(100));
     }
 
-    protected void make(String name, ReaderGroupConfiguration settings) {
+    protected void createGroup(String name, ReaderGroupConfiguration settings) {
         groups.create(name, settings).ignoreElement().blockingAwait();
     }
 
-    protected ReaderGroup checkpointed(String name, StreamName stream) {
-        make(name, fast(stream));
+    protected ReaderGroup createCheckpointingGroup(String name, StreamName stream) {
+        createGroup(name, fastConfig(stream));
         return groups.group(name);
     }
 
-    protected ReaderGroup unattended(String name, StreamName stream) {
-        make(name, fast(stream).withCheckpointInterval(Duration.ZERO));
+    protected ReaderGroup createManualCheckpointGroup(String name, StreamName stream) {
+        createGroup(name, fastConfig(stream).withCheckpointInterval(Duration.ZERO));
         return groups.group(name);
     }
 
@@ -60,23 +60,23 @@ abstract class GroupTestBase extends ClientTest {
                 .test();
     }
 
-    protected static <T> void await(Single<T> question, Predicate<T> wanted) {
-        question.repeatWhen(again -> again.delay(50, TimeUnit.MILLISECONDS))
-                .filter(wanted)
+    protected static <T> void await(Single<T> query, Predicate<T> condition) {
+        query.repeatWhen(again -> again.delay(50, TimeUnit.MILLISECONDS))
+                .filter(condition)
                 .take(1)
-                .timeout(PATIENCE, TimeUnit.SECONDS)
+                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .ignoreElements()
                 .blockingAwait();
     }
 
     @SafeVarargs
-    protected static void awaitTotal(int count, TestSubscriber<String>... readings) {
+    protected static void awaitTotal(int count, TestSubscriber<String>... subscribers) {
         await(
                 Single.fromCallable(() -> {
                     int total = 0;
-                    for (TestSubscriber<String> reading : readings) {
-                        reading.assertNoErrors();
-                        total += reading.values().size();
+                    for (TestSubscriber<String> subscriber : subscribers) {
+                        subscriber.assertNoErrors();
+                        total += subscriber.values().size();
                     }
                     return total;
                 }),
@@ -102,7 +102,7 @@ abstract class GroupTestBase extends ClientTest {
 
     /** Asserts that each event was read exactly once across all readers, in order for each key. */
     @SafeVarargs
-    protected static void assertEach(int count, List<String>... parts) {
+    protected static void assertReadOnceInOrder(int count, List<String>... parts) {
         List<String> all = new ArrayList<>();
         for (List<String> part : parts) {
             List<String> copy = List.copyOf(part);

@@ -20,7 +20,7 @@ import io.headrace.client.TablePut;
 import io.headrace.client.TableRange;
 import io.headrace.client.TableRemoval;
 import io.headrace.client.TableVersion;
-import io.headrace.server.Received;
+import io.headrace.server.SubscriberAwaiter;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
@@ -65,7 +65,7 @@ final class KeyValueTableTest extends ClientTest {
     }
 
     @Test
-    void tablesComeAndGo() {
+    void createsListsAndDeletesTables() {
         TableName name = new TableName(scope, "t");
         TableConfiguration settings = TableConfiguration.of(3, 4, 5);
         assertThat(admin.createTable(name, settings).blockingGet()).isTrue();
@@ -86,7 +86,7 @@ final class KeyValueTableTest extends ClientTest {
     }
 
     @Test
-    void whatTheControllerRefusesItGivesAReasonFor() {
+    void reportsControllerRejectionReason() {
         assertThatThrownBy(() -> admin.createTable(
                                 new TableName(scope, "t"), TableConfiguration.of(1_000_000, PRIMARY, SECONDARY))
                         .blockingGet())
@@ -95,7 +95,7 @@ final class KeyValueTableTest extends ClientTest {
     }
 
     @Test
-    void conditionsGuardAKey() {
+    void enforcesUpdateConditions() {
         KeyValueTable<String, String> table = table();
         assertThat(table.exists("key100").blockingGet()).isFalse();
         assertThat(value(table, "key100")).isEqualTo("nothing");
@@ -117,7 +117,7 @@ final class KeyValueTableTest extends ClientTest {
     }
 
     @Test
-    void severalKeysOfOnePrimaryChangeTogether() {
+    void updatesEntriesWithSamePrimaryKeyAtomically() {
         KeyValueTable<String, String> table = table();
         List<TablePut<String, String>> puts = IntStream.range(10, 20)
                 .mapToObj(i -> new TablePut<>("key1" + i, "v" + i, TableCondition.absent()))
@@ -143,28 +143,28 @@ final class KeyValueTableTest extends ClientTest {
     }
 
     @Test
-    void whatCannotBeIsRefused() {
+    void rejectsInvalidArguments() {
         KeyValueTable<String, String> table = table();
-        assertRefused(() -> table.put("key1234", "x").blockingGet());
-        assertRefused(() -> table.get("key1").blockingGet());
-        assertRefused(
+        assertRejected(() -> table.put("key1234", "x").blockingGet());
+        assertRejected(() -> table.get("key1").blockingGet());
+        assertRejected(
                 () -> table.put("key100", "x".repeat((1 << 20) - (8 << 10) + 1)).blockingGet());
-        assertRefused(() -> table.putAll(List.of(new TablePut<>("key100", "x"), new TablePut<>("key200", "x")))
+        assertRejected(() -> table.putAll(List.of(new TablePut<>("key100", "x"), new TablePut<>("key200", "x")))
                 .blockingGet());
-        assertRefused(() -> table.removeAll(IntStream.range(0, 257)
+        assertRejected(() -> table.removeAll(IntStream.range(0, 257)
                         .mapToObj(i -> new TableRemoval<>("key100"))
                         .toList())
                 .blockingAwait());
-        assertRefused(() -> table.entries(TableRange.prefix(bytes("12345"))).blockingSubscribe());
+        assertRejected(() -> table.entries(TableRange.prefix(bytes("12345"))).blockingSubscribe());
         assertThat(table.putAll(List.of()).blockingGet()).isEmpty();
     }
 
-    private static void assertRefused(ThrowingCallable call) {
+    private static void assertRejected(ThrowingCallable call) {
         assertThatThrownBy(call).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void largeValuesTravelInPartsAndWithinBounds() {
+    void splitsLargeReadsAndLimitsWritesInFlight() {
         KeyValueTable<String, String> table = table();
         String value = "x".repeat(1_000_000);
         List<String> keys =
@@ -186,7 +186,7 @@ final class KeyValueTableTest extends ClientTest {
     }
 
     @Test
-    void rangesAreInOrderOverAllPartitions() {
+    void scansInKeyOrderAcrossPartitions() {
         KeyValueTable<String, String> table = table();
         List<String> all = new ArrayList<>();
         for (int i = 100; i < 300; i++) {
@@ -221,16 +221,16 @@ final class KeyValueTableTest extends ClientTest {
 
         TestSubscriber<String> slow = table.keys(TableRange.all()).test(0);
         slow.request(3);
-        Received.await(slow, 3).assertValues("k100aa", "k100ma", "k100mz");
+        SubscriberAwaiter.await(slow, 3).assertValues("k100aa", "k100ma", "k100mz");
         slow.request(100);
-        Received.await(slow, 103).assertValueCount(103).assertNotComplete();
+        SubscriberAwaiter.await(slow, 103).assertValueCount(103).assertNotComplete();
         slow.cancel();
-        TestSubscriber<String> toTheEnd = table.keys(TableRange.all()).test(800);
-        Received.await(toTheEnd, 800).assertValueCount(800);
+        TestSubscriber<String> fullScan = table.keys(TableRange.all()).test(800);
+        SubscriberAwaiter.await(fullScan, 800).assertValueCount(800);
     }
 
     @Test
-    void changesOfOneKeyAreNotLost() {
+    void preventsLostUpdates() {
         KeyValueTable<String, String> table = table();
         table.put("countr", "0").ignoreElement().blockingAwait();
         Single<Integer> increment = table.get("countr")

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class NumberedReconnectTest {
     private static final int KEYS = 5;
     private static final int EVENTS = 800;
-    private static final int EVENTS_OF_A_WRITER = 150;
+    private static final int EVENTS_PER_WRITER = 150;
 
     @TempDir
     Path data;
@@ -43,24 +43,24 @@ final class NumberedReconnectTest {
                                 .toFlowable(),
                         100,
                         1)
-                .take(EVENTS_OF_A_WRITER)
+                .take(EVENTS_PER_WRITER)
                 .blockingSubscribe();
     }
 
     @Test
-    void eachEventIsStoredOnce() throws Exception {
-        try (TestServer server = TestServer.advertising(data, CuttingProxy.HOST);
-                CuttingProxy proxy = CuttingProxy.before(server.storePort())) {
+    void storesEachEventExactlyOnce() throws Exception {
+        try (TestServer server = TestServer.advertising(data, DisconnectingProxy.HOST);
+                DisconnectingProxy proxy = DisconnectingProxy.start(server.storePort())) {
             StreamName stream = new StreamName("scope", "a");
             URI controller = URI.create("tcp://127.0.0.1:" + server.controller().getPort());
             try (HeadraceClient client = HeadraceClient.connect(controller)) {
                 client.administration()
                         .createScope("scope")
-                        .flatMap(made -> client.administration().createStream(stream, StreamConfiguration.fixed(3)))
+                        .flatMap(created -> client.administration().createStream(stream, StreamConfiguration.fixed(3)))
                         .ignoreElement()
                         .blockingAwait();
             }
-            proxy.cut(10, 25_000);
+            proxy.scheduleDisconnects(10, 25_000);
             boolean isRestarted = false;
             for (long last = 0; last < EVENTS; ) {
                 try (HeadraceClient client = HeadraceClient.connect(controller)) {
@@ -78,7 +78,7 @@ final class NumberedReconnectTest {
                     server.resume();
                 }
             }
-            proxy.cut(0, 1);
+            proxy.scheduleDisconnects(0, 1);
             try (HeadraceClient client = HeadraceClient.connect(controller)) {
                 List<String> all = client.reader(stream, Serializers.utf8())
                         .until(client.administration().tail(stream).blockingGet())

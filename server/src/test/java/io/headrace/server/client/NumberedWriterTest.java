@@ -78,7 +78,7 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     @Test
-    void whatIsWrittenAgainIsStoredOnce() {
+    void deduplicatesResentEvents() {
         StreamName stream = stream("a", 3);
         assertThat(write(writer(stream, "p"), 1, 50)).hasSize(50).doesNotContain(false);
         NumberedWriter<String> second = writer(stream, "p");
@@ -93,7 +93,7 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     @Test
-    void anotherNumberThanTheNextIsRefused() {
+    void rejectsOutOfSequenceEvents() {
         StreamName stream = stream("a", 2);
         NumberedWriter<String> writer = writer(stream, "p");
         assertThat(writer.last().blockingGet()).isZero();
@@ -117,7 +117,7 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     @Test
-    void whoBeginsLaterTakesOver() {
+    void fencesOlderWriter() {
         StreamName stream = stream("a", 3);
         NumberedWriter<String> first = writer(stream, "p");
         write(first, 1, 10);
@@ -130,19 +130,20 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     @Test
-    void whoHasTakenOverBeforeAndIsSlowToBeginCannotWrite() {
+    void fencesOlderWriterDuringInitialization() {
         StreamName stream = stream("a", 2);
         writeAndCrash(stream, "p", 1, 10);
-        try (LossyController slow = LossyController.before(server.controller(), "getEpochSegments");
+        try (FaultyControllerProxy slow =
+                        FaultyControllerProxy.droppingResponses(server.controller(), "getEpochSegments");
                 HeadraceClient other = HeadraceClient.connect(slow.address())) {
             NumberedWriter<String> earlier =
                     other.numberedWriter(stream, "p", Serializers.utf8(), WriterOptions.defaults());
-            var beginning = earlier.last().test();
-            eventually(() -> slow.lost() > 0);
+            var initialization = earlier.last().test();
+            eventually(() -> slow.droppedResponses() > 0);
             NumberedWriter<String> later = writer(stream, "p");
             assertThat(later.last().blockingGet()).isEqualTo(10);
             slow.heal();
-            beginning.awaitDone(PATIENCE, TimeUnit.SECONDS).assertError(ConflictException.class);
+            initialization.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ConflictException.class);
             assertThatThrownBy(() -> earlier.write(11, "k", "earlier").blockingGet())
                     .isInstanceOf(ConflictException.class);
             assertThat(later.write(11, "k", "later").blockingGet()).isTrue();
@@ -151,22 +152,22 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     @Test
-    void nothingIsTakenFromClosingOn() {
+    void rejectsWritesOnceCloseStarts() {
         StreamName stream = stream("a", 1);
         NumberedWriter<String> writer = writer(stream, "p");
         var before = Flowable.rangeLong(1, 50)
                 .flatMapSingle(sequence -> write(writer, sequence), false, 50)
                 .test();
         var closing = writer.close().test();
-        write(writer, 51).test().awaitDone(PATIENCE, TimeUnit.SECONDS).assertError(ClosedException.class);
-        closing.awaitDone(PATIENCE, TimeUnit.SECONDS).assertComplete();
-        before.awaitDone(PATIENCE, TimeUnit.SECONDS).assertValueCount(50);
+        write(writer, 51).test().awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+        closing.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertComplete();
+        before.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertValueCount(50);
         assertOrder(readAll(stream), KEYS, 50);
         assertThat(writer(stream, "p").last().blockingGet()).isEqualTo(50);
     }
 
     @Test
-    void manyWritersOfOneProducerStoreEachEventOnce() {
+    void deduplicatesAcrossConcurrentWriters() {
         StreamName stream = stream("a", 4);
         Flowable.range(0, 8)
                 .flatMapCompletable(number -> {
@@ -183,7 +184,7 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     @Test
-    void segmentsAreReplacedInTheMiddle() {
+    void preservesSequenceAcrossScaling() {
         StreamName stream = stream("a", 2);
         NumberedWriter<String> writer = writer(stream, "p");
         for (int round = 0; round < 4; round++) {
@@ -203,7 +204,7 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     @Test
-    void whatWasClosedIsKnownWhenItsSegmentsAreGone() {
+    void recoversClosedWriterSequenceAfterTruncation() {
         StreamName stream = stream("a", 2);
         NumberedWriter<String> writer = writer(stream, "p");
         write(writer, 1, 20);
@@ -241,12 +242,12 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     @Test
-    void whatIsInASegmentOfAnEarlierEpochIsFound() {
+    void recoversSequenceFromEarlierEpoch() {
         StreamName stream = stream("a", 2);
         splitUpper(stream);
-        NumberedWriter<String> left = writer(stream, "p");
-        assertThat(left.write(1, key(true), "1").blockingGet()).isTrue();
-        assertThat(left.write(2, key(false), "2").blockingGet()).isTrue();
+        NumberedWriter<String> abandoned = writer(stream, "p");
+        assertThat(abandoned.write(1, key(true), "1").blockingGet()).isTrue();
+        assertThat(abandoned.write(2, key(false), "2").blockingGet()).isTrue();
         assertThat(writer(stream, "p").last().blockingGet()).isEqualTo(2);
         admin.scale(stream, Set.of(SegmentName.id(1, 2)), List.of(new KeyRange(0.5, 0.6), new KeyRange(0.6, 0.75)))
                 .blockingAwait();
@@ -254,7 +255,7 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     @Test
-    void aSegmentThatWasDeletedBeforeItsFirstEventIsLeft() {
+    void reroutesWhenSegmentIsDeletedBeforeFirstEvent() {
         StreamName stream = stream("a", 2);
         NumberedWriter<String> writer = writer(stream, "p");
         assertThat(writer.write(1, key(false), "1").blockingGet()).isTrue();
@@ -265,7 +266,7 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     @Test
-    void aSegmentThatWasDeletedBetweenEventsIsLeft() {
+    void reroutesWhenSegmentIsDeletedBetweenEvents() {
         StreamName stream = stream("a", 2);
         NumberedWriter<String> writer = writer(stream, "p");
         assertThat(writer.write(1, key(true), "1").blockingGet()).isTrue();
@@ -276,7 +277,7 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     @Test
-    void aWriterInUseDoesNotDependOnSegmentsThatWereReplaced() {
+    void recoversActiveWriterSequenceAfterSegmentDeletion() {
         StreamName stream = stream("a", 2);
         Duration deadline = Duration.ofSeconds(5);
         NumberedWriter<String> writer = writer(stream, "p", deadline);
@@ -292,7 +293,7 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     @Test
-    void aWriterThatRestsDoesNotDependOnSegmentsThatWereReplaced() {
+    void recoversIdleWriterSequenceAfterSegmentDeletion() {
         StreamName stream = stream("a", 2);
         Flowable.range(0, 100)
                 .flatMapSingle(
@@ -301,8 +302,8 @@ final class NumberedWriterTest extends ClientTest {
                 .blockingAwait();
         deleteUpper(stream);
         // Query each producer only once: last() fences the previous writer, which then stops recording its progress.
-        AtomicInteger looked = new AtomicInteger();
-        eventually(() -> writer(stream, "p" + looked.getAndIncrement())
+        AtomicInteger nextProducer = new AtomicInteger();
+        eventually(() -> writer(stream, "p" + nextProducer.getAndIncrement())
                         .last()
                         .onErrorReturnItem(-1L)
                         .blockingGet()
@@ -311,7 +312,7 @@ final class NumberedWriterTest extends ClientTest {
 
     /** Both writers share a connection, so the segment store cannot distinguish them by connection. */
     @Test
-    void aWriterTakesOverFromOneOfTheSameLoop() {
+    void fencesWriterOnSameEventLoop() {
         StreamName stream = stream("a", 1);
         try (HeadraceClient single =
                 HeadraceClient.connect(ClientOptions.of(server.controller()).withLoops(1))) {
@@ -328,7 +329,7 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     @Test
-    void aSealedStreamTakesNothing() {
+    void rejectsWritesToSealedStream() {
         StreamName stream = stream("a", 2);
         write(writer(stream, "p"), 1, 5);
         admin.sealStream(stream).blockingAwait();

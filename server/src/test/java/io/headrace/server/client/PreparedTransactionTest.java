@@ -34,7 +34,7 @@ final class PreparedTransactionTest extends ClientTest {
         return transaction;
     }
 
-    private UUID prepared(StreamName stream, String event, String owner, long number) {
+    private UUID writeAndPrepare(StreamName stream, String event, String owner, long number) {
         Transaction<String> transaction = begin(stream, event);
         transaction.prepare(owner, number).blockingAwait();
         return transaction.id();
@@ -42,14 +42,14 @@ final class PreparedTransactionTest extends ClientTest {
 
     /** The transactions have a ten-second lease that is not renewed. */
     @Test
-    void theyWaitForTheirOwner() {
+    void retainsPreparedTransactionsBeyondLease() {
         StreamName stream = stream("a", 2);
         Transaction<String> first = begin(stream, "1");
         first.prepare("job", 4).blockingAwait();
         assertThatThrownBy(() -> first.write("k", "late").ignoreElement().blockingAwait())
                 .isInstanceOf(ClosedException.class);
-        UUID second = prepared(stream, "2", "job", 4);
-        UUID other = prepared(stream, "3", "other", 4);
+        UUID second = writeAndPrepare(stream, "2", "job", 4);
+        UUID other = writeAndPrepare(stream, "3", "other", 4);
         Transaction<String> expiring = begin(stream, "4");
         expiring.release().blockingAwait();
         StreamTransactions transactions = client.transactions(stream);
@@ -60,16 +60,16 @@ final class PreparedTransactionTest extends ClientTest {
                 .repeatWhen(again -> again.delay(200, TimeUnit.MILLISECONDS))
                 .takeUntil(open -> !open.contains(expiring.id()))
                 .ignoreElements()
-                .timeout(PATIENCE, TimeUnit.SECONDS)
+                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .blockingAwait();
         List<OpenTransaction> open = transactions.open().toList().blockingGet();
         assertThat(open).extracting(OpenTransaction::id).containsExactly(first.id(), second, other);
-        assertThat(open.get(0)).satisfies(one -> {
-            assertThat(one.isPrepared()).isTrue();
-            assertThat(one.owner()).contains("job");
-            assertThat(one.number()).isEqualTo(4);
-            assertThat(one.lease()).isEmpty();
-            assertThat(one.age()).isGreaterThan(Duration.ofSeconds(5));
+        assertThat(open.get(0)).satisfies(transaction -> {
+            assertThat(transaction.isPrepared()).isTrue();
+            assertThat(transaction.owner()).contains("job");
+            assertThat(transaction.number()).isEqualTo(4);
+            assertThat(transaction.lease()).isEmpty();
+            assertThat(transaction.age()).isGreaterThan(Duration.ofSeconds(5));
         });
         assertThat(transactions.commitAll(List.of(second, first.id()), "job", 4).blockingGet())
                 .isTrue();
@@ -80,11 +80,11 @@ final class PreparedTransactionTest extends ClientTest {
     }
 
     @Test
-    void aRepeatedNumberCommitsNothing() {
+    void ignoresDuplicateCommitNumber() {
         StreamName stream = stream("a", 1);
         StreamTransactions transactions = client.transactions(stream);
-        UUID first = prepared(stream, "1", "job", 1);
-        UUID again = prepared(stream, "again", "job", 1);
+        UUID first = writeAndPrepare(stream, "1", "job", 1);
+        UUID again = writeAndPrepare(stream, "again", "job", 1);
         assertThat(transactions.commitAll(List.of(first), "job", 1).blockingGet())
                 .isTrue();
         assertThat(transactions.commitAll(List.of(again), "job", 1).blockingGet())
@@ -103,10 +103,11 @@ final class PreparedTransactionTest extends ClientTest {
 
     /** The commit times out, and the application retries with a new transaction that contains the same events. */
     @Test
-    void nothingIsCommittedTwiceIfTheAnswerIsLost() {
+    void doesNotCommitTwiceAfterLostResponse() {
         StreamName stream = stream("a", 1);
-        UUID first = prepared(stream, "1", "job", 1);
-        try (LossyController lossy = LossyController.before(server.controller(), "commitTransactions");
+        UUID first = writeAndPrepare(stream, "1", "job", 1);
+        try (FaultyControllerProxy lossy =
+                        FaultyControllerProxy.droppingResponses(server.controller(), "commitTransactions");
                 HeadraceClient other =
                         HeadraceClient.connect(ClientOptions.of(lossy.address()).withDeadline(Duration.ofSeconds(3)))) {
             StreamTransactions transactions = other.transactions(stream);
@@ -115,9 +116,9 @@ final class PreparedTransactionTest extends ClientTest {
                             .ignoreElement()
                             .blockingAwait())
                     .hasMessageContaining("commitTransactions");
-            assertThat(lossy.lost()).isPositive();
+            assertThat(lossy.droppedResponses()).isPositive();
         }
-        UUID again = prepared(stream, "1", "job", 1);
+        UUID again = writeAndPrepare(stream, "1", "job", 1);
         assertThat(client.transactions(stream)
                         .commitAll(List.of(again), "job", 1)
                         .blockingGet())
@@ -128,25 +129,26 @@ final class PreparedTransactionTest extends ClientTest {
     }
 
     @Test
-    void aStreamThatHasSomeIsNotSealed() {
+    void rejectsSealingStreamWithPreparedTransactions() {
         StreamName stream = stream("a", 1);
-        UUID one = prepared(stream, "1", "job", 1);
+        UUID transaction = writeAndPrepare(stream, "1", "job", 1);
         assertThatThrownBy(() -> admin.sealStream(stream).blockingAwait())
                 .isInstanceOf(RejectedException.class)
-                .hasMessageContaining(one.toString());
+                .hasMessageContaining(transaction.toString());
         assertThatThrownBy(() ->
                         admin.deleteScopeRecursively(scope).ignoreElement().blockingAwait())
                 .isInstanceOf(RejectedException.class)
-                .hasMessageContaining(one.toString());
+                .hasMessageContaining(transaction.toString());
         client.transactions(stream).abortAll("job").blockingAwait();
         admin.sealStream(stream).blockingAwait();
     }
 
     /** Applications rely on this error to fall back to leases. */
     @Test
-    void aServerThatCannotPrepareSaysSo() {
+    void reportsPrepareAsUnsupportedOnOlderServer() {
         StreamName stream = stream("a", 1);
-        try (LossyController older = LossyController.without(server.controller(), "prepareTransaction");
+        try (FaultyControllerProxy older =
+                        FaultyControllerProxy.withoutMethod(server.controller(), "prepareTransaction");
                 HeadraceClient other = HeadraceClient.connect(older.address())) {
             Transaction<String> transaction =
                     other.writer(stream, Serializers.utf8()).begin().blockingGet();

@@ -35,19 +35,19 @@ import org.testng.annotations.Test;
 /** Runs the Reactive Streams TCK against the client's publishers. */
 final class PublisherRulesTest extends ClientTest {
     private static final long TIMEOUT_MILLIS = 10_000;
-    private static final long QUIET_MILLIS = 100;
+    private static final long NO_SIGNALS_TIMEOUT_MILLIS = 100;
     /** A group reader drops its subscriber reference only after leaving the group, which requires a write. */
-    private static final long FORGETTING_MILLIS = 1_000;
+    private static final long REFERENCE_GC_TIMEOUT_MILLIS = 1_000;
 
     private static final long MAX_ELEMENTS = 1000;
 
     /** Cached streams and tables, keyed by element count. */
-    private final Map<Long, Object> made = new HashMap<>();
+    private final Map<Long, Object> fixtures = new HashMap<>();
 
     private int lastGroup;
 
     @TestFactory
-    Stream<DynamicTest> events() {
+    Stream<DynamicTest> verifiesEventPublisher() {
         return rules(
                 elements -> client.reader(sealedStream(elements), Serializers.utf8())
                         .events(),
@@ -56,14 +56,14 @@ final class PublisherRulesTest extends ClientTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> entriesOfATable() {
+    Stream<DynamicTest> verifiesTableEntryPublisher() {
         TableKeySerializer<String> keys = TableKeySerializer.of(Serializers.utf8());
         return rules(
                         elements -> client.table(table(elements), keys, Serializers.utf8())
                                 .entries(TableRange.all()),
                         () -> client.table(new TableName(scope, "absent"), keys, Serializers.utf8())
                                 .entries(TableRange.all()))
-                .filter(rule -> !isLengthy(rule));
+                .filter(rule -> !isSlow(rule));
     }
 
     @TestFactory
@@ -73,11 +73,11 @@ final class PublisherRulesTest extends ClientTest {
                                 .withBufferBytes(1)
                                 .bytes(0),
                         () -> client.byteReader(new StreamName(scope, "absent")).bytes(0))
-                .filter(rule -> !isLengthy(rule));
+                .filter(rule -> !isSlow(rule));
     }
 
     @TestFactory
-    Stream<DynamicTest> eventsOfAGroup() {
+    Stream<DynamicTest> verifiesGroupEventPublisher() {
         return rules(
                         elements -> group(sealedStream(elements))
                                 .reader("r", Serializers.utf8())
@@ -87,7 +87,7 @@ final class PublisherRulesTest extends ClientTest {
                                 .reader("r", Serializers.utf8())
                                 .events())
                 // A group reader supports only one subscription at a time.
-                .filter(rule -> !isLengthy(rule) && !rule.getDisplayName().contains("_spec111_"));
+                .filter(rule -> !isSlow(rule) && !rule.getDisplayName().contains("_spec111_"));
     }
 
     /** Creates a new group for each publisher, because a group delivers each event only once. */
@@ -102,7 +102,7 @@ final class PublisherRulesTest extends ClientTest {
      * Identifies the tests for non-positive requests, which always wait for the full timeout. RxJava enforces this rule
      * identically for all publishers.
      */
-    private static boolean isLengthy(DynamicTest rule) {
+    private static boolean isSlow(DynamicTest rule) {
         return rule.getDisplayName().contains("_spec309_");
     }
 
@@ -113,13 +113,13 @@ final class PublisherRulesTest extends ClientTest {
                 .filter(method -> !method.getName().startsWith("untested_")
                         && !method.getName().contains("_multicast_"))
                 .map(method -> DynamicTest.dynamicTest(
-                        method.getName(), () -> check(method, new Elements<>(publisher, failed))));
+                        method.getName(), () -> check(method, new Verification<>(publisher, failed))));
     }
 
-    private static void check(Method rule, PublisherVerification<?> elements) throws Throwable {
-        elements.setUp();
+    private static void check(Method rule, PublisherVerification<?> verification) throws Throwable {
+        verification.setUp();
         try {
-            rule.invoke(elements);
+            rule.invoke(verification);
         } catch (InvocationTargetException e) {
             if (e.getCause() instanceof SkipException skipped) {
                 throw new TestAbortedException(skipped.getMessage(), skipped);
@@ -129,7 +129,7 @@ final class PublisherRulesTest extends ClientTest {
     }
 
     private StreamName sealedStream(long events) {
-        return (StreamName) made.computeIfAbsent(events, count -> {
+        return (StreamName) fixtures.computeIfAbsent(events, count -> {
             StreamName stream = stream("with-" + count, 3);
             EventWriter<String> writer = client.writer(stream, Serializers.utf8());
             writer.writeAll(Flowable.rangeLong(0, count).map(i -> "event " + i), event -> event)
@@ -140,7 +140,7 @@ final class PublisherRulesTest extends ClientTest {
     }
 
     private TableName table(long entries) {
-        return (TableName) made.computeIfAbsent(entries, count -> {
+        return (TableName) fixtures.computeIfAbsent(entries, count -> {
             TableName name = new TableName(scope, "with-" + count);
             admin.createTable(name, TableConfiguration.of(3, 8)).ignoreElement().blockingAwait();
             KeyValueTable<String, String> table =
@@ -154,7 +154,7 @@ final class PublisherRulesTest extends ClientTest {
     }
 
     private StreamName bytes(long length) {
-        return (StreamName) made.computeIfAbsent(length, count -> {
+        return (StreamName) fixtures.computeIfAbsent(length, count -> {
             StreamName stream = stream("with-" + count, 1);
             ByteStreamWriter writer = client.byteWriter(stream);
             writer.write(ByteBuffer.allocate((int) (long) count))
@@ -164,12 +164,12 @@ final class PublisherRulesTest extends ClientTest {
         });
     }
 
-    private static final class Elements<T> extends PublisherVerification<T> {
+    private static final class Verification<T> extends PublisherVerification<T> {
         private final LongFunction<Publisher<T>> publisher;
         private final Supplier<Publisher<T>> failed;
 
-        Elements(LongFunction<Publisher<T>> publisher, Supplier<Publisher<T>> failed) {
-            super(new TestEnvironment(TIMEOUT_MILLIS, QUIET_MILLIS), FORGETTING_MILLIS);
+        Verification(LongFunction<Publisher<T>> publisher, Supplier<Publisher<T>> failed) {
+            super(new TestEnvironment(TIMEOUT_MILLIS, NO_SIGNALS_TIMEOUT_MILLIS), REFERENCE_GC_TIMEOUT_MILLIS);
             this.publisher = publisher;
             this.failed = failed;
         }

@@ -25,15 +25,15 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.format.GroupRecordFormat;
 import io.headrace.client.internal.format.StateFrames;
-import io.headrace.client.internal.group.GroupControl;
 import io.headrace.client.internal.group.GroupRecord.SetUpdating;
-import io.headrace.client.internal.loop.Loop;
-import io.headrace.client.internal.loop.Loops;
+import io.headrace.client.internal.group.ReaderGroupAdmin;
+import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.loop.ClientLoopGroup;
 import io.headrace.codecs.name.Names;
-import io.headrace.server.Received;
+import io.headrace.server.SubscriberAwaiter;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.observers.TestObserver;
@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Test;
 final class ReaderGroupTest extends GroupTestBase {
 
     @Test
-    void groupsAreMadeListedAndDeleted() {
+    void createsListsAndDeletesGroups() {
         StreamName stream = stream("a", 1);
         ReaderGroupConfiguration settings = ReaderGroupConfiguration.of(stream);
         assertThat(groups.create("g", settings).blockingGet()).isTrue();
@@ -62,7 +62,7 @@ final class ReaderGroupTest extends GroupTestBase {
         assertThatThrownBy(
                         () -> groups.create("g", settings.withMaxCheckpoints(7)).blockingGet())
                 .isInstanceOf(ConflictException.class);
-        make("h", settings);
+        createGroup("h", settings);
         assertThat(groups.list().toList().blockingGet()).containsExactlyInAnyOrder("g", "h");
         assertThat(groups.group("g").configuration().blockingGet()).isEqualTo(settings);
         assertThat(groups.delete("g").blockingGet()).isTrue();
@@ -76,10 +76,10 @@ final class ReaderGroupTest extends GroupTestBase {
     }
 
     @Test
-    void whatAGroupHasReleasedIsKnown() {
+    void reportsReleasedCuts() {
         StreamName stream = stream("a", 2);
         write(stream, 0, 10);
-        make("g", ReaderGroupConfiguration.of(stream).withRetention(Retention.BY_USER));
+        createGroup("g", ReaderGroupConfiguration.of(stream).withRetention(Retention.BY_USER));
         ReaderGroup group = groups.group("g");
         assertThat(group.releasedCuts().blockingGet())
                 .isEqualTo(Map.of(stream.toString(), admin.head(stream).blockingGet()));
@@ -89,50 +89,50 @@ final class ReaderGroupTest extends GroupTestBase {
     }
 
     @Test
-    void readersShareSegmentsAndEachEventIsReadOnce() {
+    void distributesSegmentsAndDeliversEachEventOnce() {
         StreamName stream = stream("a", 4);
-        ReaderGroup group = checkpointed("g", stream);
+        ReaderGroup group = createCheckpointingGroup("g", stream);
         TestSubscriber<String> first = read(group, "r1");
         TestSubscriber<String> second = read(group, "r2");
         await(
                 group.distribution(),
-                shares -> shares.equals(new Distribution(new TreeMap<>(Map.of("r1", 2, "r2", 2)), 0)));
+                distribution -> distribution.equals(new Distribution(new TreeMap<>(Map.of("r1", 2, "r2", 2)), 0)));
         write(stream, 0, 200);
         awaitTotal(200, first, second);
         assertThat(first.values()).isNotEmpty();
         assertThat(second.values()).isNotEmpty();
         assertThat(group.readers().blockingGet()).containsExactly("r1", "r2");
-        assertEach(200, first.values(), second.values());
+        assertReadOnceInOrder(200, first.values(), second.values());
         first.cancel();
         second.cancel();
         await(group.readers(), Set::isEmpty);
     }
 
     @Test
-    void whoLeavesIsTakenOverFromWhereItWas() {
+    void resumesFromPositionOfDepartedReader() {
         StreamName stream = stream("a", 2);
         write(stream, 0, 50);
-        ReaderGroup group = checkpointed("g", stream);
-        List<String> taken = new ArrayList<>(group.reader("r1", Serializers.utf8())
+        ReaderGroup group = createCheckpointingGroup("g", stream);
+        List<String> received = new ArrayList<>(group.reader("r1", Serializers.utf8())
                 .events()
                 .map(Event::value)
                 .take(20)
                 .toList()
                 .blockingGet());
-        taken.addAll(group.reader("r2", Serializers.utf8())
+        received.addAll(group.reader("r2", Serializers.utf8())
                 .events()
                 .map(Event::value)
                 .take(30)
                 .toList()
                 .blockingGet());
-        assertEach(50, taken);
+        assertReadOnceInOrder(50, received);
     }
 
     @Test
-    void aReaderThatHasLeftMayComeAgainAtOnce() {
+    void allowsImmediateRejoin() {
         StreamName stream = stream("a", 1);
         write(stream, 0, 10);
-        Flowable<String> one = checkpointed("g", stream)
+        Flowable<String> one = createCheckpointingGroup("g", stream)
                 .reader("r", Serializers.utf8())
                 .events()
                 .map(Event::value)
@@ -142,12 +142,12 @@ final class ReaderGroupTest extends GroupTestBase {
 
     /** The subscription is cancelled while the fifth event is being delivered. */
     @Test
-    void whatIsDroppedWhenAnotherThreadCancelsIsReadByTheNext() {
+    void redeliversEventsDroppedByConcurrentCancel() {
         StreamName stream = stream("a", 1);
         write(stream, 0, 10);
-        ReaderGroup group = checkpointed("g", stream);
+        ReaderGroup group = createCheckpointingGroup("g", stream);
         PublishProcessor<String> end = PublishProcessor.create();
-        List<String> taken = group.reader("r1", Serializers.utf8())
+        List<String> received = group.reader("r1", Serializers.utf8())
                 .events()
                 .map(Event::value)
                 .doOnNext(value -> {
@@ -158,30 +158,32 @@ final class ReaderGroupTest extends GroupTestBase {
                 .takeUntil(end)
                 .toList()
                 .blockingGet();
-        assertThat(taken).hasSize(4);
-        TestSubscriber<String> next = Received.await(read(group, "r2"), 6);
+        assertThat(received).hasSize(4);
+        TestSubscriber<String> next = SubscriberAwaiter.await(read(group, "r2"), 6);
         assertThat(next.values()).contains(event(4));
         next.cancel();
     }
 
     @Test
-    void theClosingOfAClientEndsItsMembers() {
+    void leavesGroupOnClientClose() {
         StreamName stream = stream("a", 1);
-        ReaderGroup group = checkpointed("g", stream);
+        ReaderGroup group = createCheckpointingGroup("g", stream);
         HeadraceClient other = HeadraceClient.connect(server.controller());
         TestSubscriber<String> reading = read(other.readerGroups(scope).group("g"), "r1");
-        await(group.distribution(), shares -> shares.segments().equals(Map.of("r1", 1)));
+        await(group.distribution(), distribution -> distribution.segments().equals(Map.of("r1", 1)));
         other.close();
         reading.assertError(ClosedException.class);
         assertThat(group.readers().blockingGet()).isEmpty();
     }
 
     @Test
-    void theDeletionOfUnreadEventsIsToldOnce() {
+    void reportsTruncationOnce() {
         StreamName stream = stream("a", 1);
-        Flowable<String> events =
-                unattended("g", stream).reader("r", Serializers.utf8()).events().map(Event::value);
-        Flowable<String> withCheckpoints = unattended("h", stream)
+        Flowable<String> events = createManualCheckpointGroup("g", stream)
+                .reader("r", Serializers.utf8())
+                .events()
+                .map(Event::value);
+        Flowable<String> withCheckpoints = createManualCheckpointGroup("h", stream)
                 .reader("r", Serializers.utf8())
                 .eventsAndCheckpoints()
                 .map(read -> ((Read<String>) read).event().value());
@@ -189,54 +191,56 @@ final class ReaderGroupTest extends GroupTestBase {
         admin.truncate(admin.tail(stream).blockingGet()).blockingAwait();
         write(stream, 10, 3);
         for (Flowable<String> reading : List.of(events, withCheckpoints)) {
-            reading.test().awaitDone(PATIENCE, TimeUnit.SECONDS).assertError(TruncatedException.class);
+            reading.test().awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(TruncatedException.class);
             assertThat(reading.take(3).toList().blockingGet()).containsExactly(event(10), event(11), event(12));
         }
     }
 
     @Test
-    void aNameIsUniqueAndWhoIsDeclaredOfflineIsTold() {
+    void rejectsDuplicateNameAndFailsOfflineReader() {
         StreamName stream = stream("a", 1);
         write(stream, 0, 10);
-        ReaderGroup group = checkpointed("g", stream);
+        ReaderGroup group = createCheckpointingGroup("g", stream);
         List<Event<String>> events = new ArrayList<>();
         TestSubscriber<String> first = group.reader("r", Serializers.utf8())
                 .events()
                 .doOnNext(events::add)
                 .map(Event::value)
                 .test();
-        Received.await(first, 10);
-        read(group, "r").awaitDone(PATIENCE, TimeUnit.SECONDS).assertError(ConflictException.class);
+        SubscriberAwaiter.await(first, 10);
+        read(group, "r").awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ConflictException.class);
         group.readerOffline("r", events.get(3).position()).blockingAwait();
-        first.awaitDone(PATIENCE, TimeUnit.SECONDS).assertError(ClosedException.class);
-        Received.await(read(group, "r"), 6)
+        first.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+        SubscriberAwaiter.await(read(group, "r"), 6)
                 .assertValuesOnly(IntStream.range(4, 10).mapToObj(i -> event(i)).toArray(String[]::new));
     }
 
     @Test
-    void whoIsDeclaredOfflineLeavesAloneWhoHasItsNameNow() {
+    void isolatesNewReaderFromOfflineReaderWithSameName() {
         StreamName stream = stream("a", 1);
         write(stream, 0, 10);
-        make("g", fast(stream).withCheckpointInterval(Duration.ZERO).withRefreshInterval(Duration.ofSeconds(1)));
+        createGroup(
+                "g",
+                fastConfig(stream).withCheckpointInterval(Duration.ZERO).withRefreshInterval(Duration.ofSeconds(1)));
         ReaderGroup group = groups.group("g");
         TestSubscriber<String> first = read(group, "r");
-        Received.await(first, 10);
+        SubscriberAwaiter.await(first, 10);
         // The second reader joins and acquires the same segment before the first refreshes the group state.
         group.readerOffline("r").blockingAwait();
         TestSubscriber<String> second = read(group, "r");
-        Received.await(second, 10);
-        first.awaitDone(PATIENCE, TimeUnit.SECONDS).assertError(ClosedException.class);
+        SubscriberAwaiter.await(second, 10);
+        first.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
         write(stream, 10, 10);
-        Received.await(second, 20).assertNoErrors().assertValueCount(20);
+        SubscriberAwaiter.await(second, 20).assertNoErrors().assertValueCount(20);
         assertThat(first.values()).hasSize(10);
         assertThat(group.readers().blockingGet()).containsExactly("r");
         second.cancel();
     }
 
     @Test
-    void whatFollowsAScalingIsReadWhenItsPredecessorsAreDone() {
+    void readsSuccessorsAfterPredecessors() {
         StreamName stream = stream("a", 1);
-        ReaderGroup group = checkpointed("g", stream);
+        ReaderGroup group = createCheckpointingGroup("g", stream);
         TestSubscriber<String> first = read(group, "r1");
         TestSubscriber<String> second = read(group, "r2");
         write(stream, 0, 100);
@@ -245,36 +249,39 @@ final class ReaderGroupTest extends GroupTestBase {
         scale(stream, new KeyRange(0, 0.5), new KeyRange(0.5, 1));
         write(stream, 200, 100);
         awaitTotal(300, first, second);
-        assertEach(300, first.values(), second.values());
+        assertReadOnceInOrder(300, first.values(), second.values());
         admin.sealStream(stream).blockingAwait();
-        first.awaitDone(PATIENCE, TimeUnit.SECONDS).assertComplete();
-        second.awaitDone(PATIENCE, TimeUnit.SECONDS).assertComplete();
+        first.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertComplete();
+        second.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertComplete();
     }
 
     @Test
-    void aReaderOfADeletedGroupDoesNotEndTheOneOfThatNameInTheNext() {
+    void isolatesRecreatedGroupFromStaleReader() {
         StreamName stream = stream("a", 1);
-        make("g", fast(stream).withCheckpointInterval(Duration.ZERO).withRefreshInterval(Duration.ofSeconds(2)));
+        createGroup(
+                "g",
+                fastConfig(stream).withCheckpointInterval(Duration.ZERO).withRefreshInterval(Duration.ofSeconds(2)));
         write(stream, 0, 10);
-        TestSubscriber<String> former = Received.await(read(groups.group("g"), "r"), 10);
+        TestSubscriber<String> previous = SubscriberAwaiter.await(read(groups.group("g"), "r"), 10);
         groups.delete("g").ignoreElement().blockingAwait();
-        TestSubscriber<String> next = Received.await(read(checkpointed("g", stream), "r"), 10);
-        former.awaitDone(PATIENCE, TimeUnit.SECONDS).assertError(HeadraceException.class);
+        TestSubscriber<String> next = SubscriberAwaiter.await(read(createCheckpointingGroup("g", stream), "r"), 10);
+        previous.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(HeadraceException.class);
         write(stream, 10, 10);
-        Received.await(next, 20).assertNoErrors().cancel();
+        SubscriberAwaiter.await(next, 20).assertNoErrors().cancel();
     }
 
     @Test
-    void aCheckpointWaitsForWhoPassesItAndIsWhereOthersGoOn() {
+    void completesCheckpointOnPassAndResumesFromIt() {
         StreamName stream = stream("a", 1);
         // Enough events that the reader cannot exhaust them before it reaches the checkpoint.
         int events = 1_000;
         write(stream, 0, events);
-        ReaderGroup group = unattended("g", stream);
+        ReaderGroup group = createManualCheckpointGroup("g", stream);
         TestSubscriber<GroupEvent<String>> reading =
                 group.reader("r", Serializers.utf8()).eventsAndCheckpoints().test(5);
-        Received.await(reading, 5);
-        TestSubscriber<Checkpoint> taking = group.checkpoint("c").toFlowable().test();
+        SubscriberAwaiter.await(reading, 5);
+        TestSubscriber<Checkpoint> checkpointResult =
+                group.checkpoint("c").toFlowable().test();
         await(
                 Single.fromCallable(() -> {
                     reading.request(1);
@@ -284,11 +291,13 @@ final class ReaderGroupTest extends GroupTestBase {
         reading.request(Long.MAX_VALUE);
         int before = reading.values().size() - 1;
         assertThatThrownBy(() -> group.checkpoint("c").blockingGet()).isInstanceOf(ConflictException.class);
-        taking.assertNoValues();
+        checkpointResult.assertNoValues();
         ((AtCheckpoint<String>) reading.values().get(before)).pass();
-        Checkpoint checkpoint =
-                taking.awaitDone(PATIENCE, TimeUnit.SECONDS).values().get(0);
-        Received.await(reading, events + 1).assertValueCount(events + 1);
+        Checkpoint checkpoint = checkpointResult
+                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .values()
+                .get(0);
+        SubscriberAwaiter.await(reading, events + 1).assertValueCount(events + 1);
         StreamCut cut = ((Read<String>) reading.values().get(before - 1))
                 .event()
                 .position()
@@ -299,50 +308,51 @@ final class ReaderGroupTest extends GroupTestBase {
         // Events after the last passed checkpoint are redelivered to other readers.
         reading.cancel();
         await(group.readers(), Set::isEmpty);
-        Received.await(read(group, "s"), events - before).assertValueCount(events - before);
+        SubscriberAwaiter.await(read(group, "s"), events - before).assertValueCount(events - before);
     }
 
     @Test
-    void whoPassesACheckpointAndLeavesAtOnceHasReadWhatCameBefore() {
+    void recordsCheckpointPassedJustBeforeLeaving() {
         StreamName stream = stream("a", 1);
         write(stream, 0, 10);
-        ReaderGroup group = unattended("g", stream);
+        ReaderGroup group = createManualCheckpointGroup("g", stream);
         TestSubscriber<GroupEvent<String>> reading =
                 group.reader("r", Serializers.utf8()).eventsAndCheckpoints().test(10);
-        Received.await(reading, 10);
-        TestObserver<Checkpoint> taking = group.checkpoint("c").test();
+        SubscriberAwaiter.await(reading, 10);
+        TestObserver<Checkpoint> checkpointResult = group.checkpoint("c").test();
         reading.request(1);
-        AtCheckpoint<String> reached =
-                (AtCheckpoint<String>) Received.await(reading, 11).values().get(10);
+        AtCheckpoint<String> reached = (AtCheckpoint<String>)
+                SubscriberAwaiter.await(reading, 11).values().get(10);
         reached.pass();
         reading.cancel();
-        taking.awaitDone(PATIENCE, TimeUnit.SECONDS).assertComplete();
+        checkpointResult.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertComplete();
         write(stream, 10, 1);
-        Received.await(read(group, "s"), 1).assertValuesOnly(event(10));
+        SubscriberAwaiter.await(read(group, "s"), 1).assertValuesOnly(event(10));
     }
 
     @Test
-    void whoWaitsForACheckpointIsToldWhenTheClientIsClosed() {
-        ReaderGroup group = unattended("g", stream("a", 1));
+    void failsPendingCheckpointOnClientClose() {
+        ReaderGroup group = createManualCheckpointGroup("g", stream("a", 1));
         var reading =
                 group.reader("r", Serializers.utf8()).eventsAndCheckpoints().test(0);
         await(group.readers(), readers -> readers.contains("r"));
-        TestObserver<Checkpoint> taking;
+        TestObserver<Checkpoint> checkpointResult;
         try (HeadraceClient other = HeadraceClient.connect(server.controller())) {
-            taking = other.readerGroups(scope).group("g").checkpoint("c").test();
+            checkpointResult =
+                    other.readerGroups(scope).group("g").checkpoint("c").test();
             await(group.pendingCheckpoints(), pending -> !pending.isEmpty());
         }
-        taking.awaitDone(PATIENCE, TimeUnit.SECONDS).assertError(ClosedException.class);
+        checkpointResult.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
         reading.cancel();
     }
 
     @Test
-    void whoLooksLateFindsACheckpointBehindWhichAnotherWasTaken() {
-        ReaderGroup group = unattended("g", stream("a", 1));
-        Loops loops = Loops.start(1);
-        Loop loop = loops.all().get(0);
-        GroupControl control = new GroupControl(
-                Resources.on(
+    void returnsCheckpointAfterLaterOneCompletes() {
+        ReaderGroup group = createManualCheckpointGroup("g", stream("a", 1));
+        ClientLoopGroup loops = ClientLoopGroup.start(1);
+        ClientLoop loop = loops.all().get(0);
+        ReaderGroupAdmin control = new ReaderGroupAdmin(
+                LoopResources.create(
                         loop,
                         GrpcClient.client(loops.vertx()),
                         loops.vertx().createNetClient(),
@@ -352,33 +362,35 @@ final class ReaderGroupTest extends GroupTestBase {
         loop.completable(() -> control.beginCheckpoint("c")).blockingAwait();
         Map<String, StreamCut> cuts = group.streamCuts().blockingGet();
         assertThat(control.awaitCheckpoint("c").blockingGet()).isEqualTo(new Checkpoint("c", cuts));
-        loops.end().toCompletionStage().toCompletableFuture().join();
+        loops.close().toCompletionStage().toCompletableFuture().join();
     }
 
     @Test
-    void aGroupBeginsAnewAtACheckpoint() {
+    void resetsToCheckpoint() {
         StreamName stream = stream("a", 2);
-        ReaderGroup group = unattended("g", stream);
+        ReaderGroup group = createManualCheckpointGroup("g", stream);
         TestSubscriber<String> reading = read(group, "r");
         write(stream, 0, 20);
-        Received.await(reading, 20);
+        SubscriberAwaiter.await(reading, 20);
         Checkpoint checkpoint = group.checkpoint("c").blockingGet();
         write(stream, 20, 20);
-        Received.await(reading, 40);
+        SubscriberAwaiter.await(reading, 40);
         Map<String, StreamCut> cuts = group.streamCuts().blockingGet();
         assertThat(cuts).containsEntry(stream.toString(), admin.tail(stream).blockingGet());
         group.resetTo(checkpoint).blockingAwait();
-        reading.awaitDone(PATIENCE, TimeUnit.SECONDS).assertError(ClosedException.class);
-        TestSubscriber<String> again = Received.await(read(group, "r"), 20);
+        reading.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+        TestSubscriber<String> again = SubscriberAwaiter.await(read(group, "r"), 20);
         assertThat(again.values())
                 .containsExactlyInAnyOrderElementsOf(
                         IntStream.range(20, 40).mapToObj(i -> event(i)).toList());
         group.resetToLastCheckpoint().blockingAwait();
-        again.awaitDone(PATIENCE, TimeUnit.SECONDS).assertError(ClosedException.class);
-        Received.await(read(group, "r"), 20).cancel();
+        again.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+        SubscriberAwaiter.await(read(group, "r"), 20).cancel();
         StreamName other = new StreamName(scope, "b");
-        Checkpoint ofOthers = new Checkpoint("c", Map.of(other.toString(), new StreamCut(other, Map.of(0L, 0L))));
-        assertThatThrownBy(() -> group.resetTo(ofOthers).blockingAwait()).hasMessageContaining("the group reads");
+        Checkpoint unrelatedCheckpoint =
+                new Checkpoint("c", Map.of(other.toString(), new StreamCut(other, Map.of(0L, 0L))));
+        assertThatThrownBy(() -> group.resetTo(unrelatedCheckpoint).blockingAwait())
+                .hasMessageContaining("the group reads");
     }
 
     /**
@@ -386,10 +398,10 @@ final class ReaderGroupTest extends GroupTestBase {
      * group state.
      */
     @Test
-    void aResetThatStoppedHalfwayIsFinishedByAReader() {
+    void completesInterruptedResetWhenReaderJoins() {
         StreamName stream = stream("a", 1);
         write(stream, 0, 10);
-        make("g", fast(stream).withRetention(Retention.BY_CHECKPOINT));
+        createGroup("g", fastConfig(stream).withRetention(Retention.BY_CHECKPOINT));
         ReaderGroup group = groups.group("g");
         RevisionedStream<byte[]> state =
                 client.revisionedStream(new StreamName(scope, Names.readerGroupStream("g")), Serializers.bytes());
@@ -399,22 +411,22 @@ final class ReaderGroupTest extends GroupTestBase {
         state.write(before).blockingAwait();
         state.write(StateFrames.changes(List.of(GroupRecordFormat.toBytes(new SetUpdating(true)))))
                 .blockingAwait();
-        read(group, "r").awaitDone(PATIENCE, TimeUnit.SECONDS).assertError(ClosedException.class);
-        Received.await(read(group, "r"), 10).assertNoErrors().cancel();
+        read(group, "r").awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+        SubscriberAwaiter.await(read(group, "r"), 10).assertNoErrors().cancel();
     }
 
     @Test
-    void nothingIsFetchedThatIsNotAskedFor() {
+    void emitsOnlyOnDemand() {
         StreamName stream = stream("a", 1);
         write(stream, 0, 100);
-        ReaderGroup group = checkpointed("g", stream);
+        ReaderGroup group = createCheckpointingGroup("g", stream);
         TestSubscriber<String> reading =
                 group.reader("r", Serializers.utf8()).events().map(Event::value).test(3);
-        Received.await(reading, 3);
+        SubscriberAwaiter.await(reading, 3);
         group.checkpoint("c").ignoreElement().blockingAwait();
         reading.assertValueCount(3);
         reading.request(7);
-        Received.await(reading, 10).assertValueCount(10);
+        SubscriberAwaiter.await(reading, 10).assertValueCount(10);
         reading.cancel();
     }
 }

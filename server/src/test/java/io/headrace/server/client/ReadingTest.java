@@ -24,7 +24,7 @@ import io.headrace.client.StreamWatermark;
 import io.headrace.client.TimeWindow;
 import io.headrace.client.TruncatedException;
 import io.headrace.codecs.name.SegmentName;
-import io.headrace.server.Received;
+import io.headrace.server.SubscriberAwaiter;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
 import java.nio.ByteBuffer;
@@ -43,29 +43,30 @@ import org.junit.jupiter.api.Test;
 final class ReadingTest extends ClientTest {
 
     @Test
-    void aReaderWaitsForWhatIsToCome() {
+    void waitsForNewEvents() {
         StreamName stream = stream("a", 2);
-        TestSubscriber<String> reading =
+        TestSubscriber<String> subscriber =
                 values(client.reader(stream, Serializers.utf8())).test();
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         write(writer, "1");
-        Received.await(reading, 1).assertValues("1");
+        SubscriberAwaiter.await(subscriber, 1).assertValues("1");
         write(writer, "2");
-        Received.await(reading, 2).assertValues("1", "2");
-        reading.assertNotComplete().cancel();
+        SubscriberAwaiter.await(subscriber, 2).assertValues("1", "2");
+        subscriber.assertNotComplete().cancel();
     }
 
     @Test
-    void aSealedStreamEnds() {
+    void completesAtEndOfSealedStream() {
         StreamName stream = stream("a", 2);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         write(writer, "1", "2", "3");
-        TestSubscriber<String> reading =
+        TestSubscriber<String> subscriber =
                 values(client.reader(stream, Serializers.utf8())).test();
-        Received.await(reading, 3);
+        SubscriberAwaiter.await(subscriber, 3);
         admin.sealStream(stream).blockingAwait();
-        assertThat(reading.awaitDone(PATIENCE, TimeUnit.SECONDS).values()).containsExactlyInAnyOrder("1", "2", "3");
-        reading.assertComplete();
+        assertThat(subscriber.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).values())
+                .containsExactlyInAnyOrder("1", "2", "3");
+        subscriber.assertComplete();
         values(client.reader(stream, Serializers.utf8()))
                 .test(0)
                 .awaitDone(1, TimeUnit.SECONDS)
@@ -74,41 +75,41 @@ final class ReadingTest extends ClientTest {
     }
 
     @Test
-    void nothingMoreIsEmittedThanIsAskedFor() {
+    void emitsOnlyOnDemand() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         writer.writeAll(Flowable.range(0, 1000).map(i -> "0/" + i), e -> "k").blockingAwait();
-        TestSubscriber<String> reading = values(client.reader(stream, Serializers.utf8()))
+        TestSubscriber<String> subscriber = values(client.reader(stream, Serializers.utf8()))
                 .rebatchRequests(1)
                 .test(10);
-        Received.await(reading, 10).assertValueCount(10);
-        reading.request(20);
-        Received.await(reading, 30).assertValueCount(30);
-        assertOrder(reading.values(), 1, 30);
-        reading.cancel();
+        SubscriberAwaiter.await(subscriber, 10).assertValueCount(10);
+        subscriber.request(20);
+        SubscriberAwaiter.await(subscriber, 30).assertValueCount(30);
+        assertOrder(subscriber.values(), 1, 30);
+        subscriber.cancel();
     }
 
     @Test
-    void latestIsWhatComesAfter() {
+    void readsOnlyNewEventsFromLatest() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         write(writer, "old");
-        TestSubscriber<String> reading = values(
+        TestSubscriber<String> subscriber = values(
                         client.reader(stream, Serializers.utf8()).from(ReadFrom.latest()))
                 .test();
         // The tail is resolved asynchronously after subscription, so keep writing until the reader receives an event.
         Flowable.rangeLong(0, Long.MAX_VALUE)
                 .concatMapSingle(i -> writer.write("k", "new " + i))
-                .takeWhile(written -> reading.values().isEmpty())
+                .takeWhile(written -> subscriber.values().isEmpty())
                 .ignoreElements()
-                .timeout(PATIENCE, TimeUnit.SECONDS)
+                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .blockingAwait();
-        assertThat(reading.values()).allMatch(event -> event.startsWith("new "));
-        reading.cancel();
+        assertThat(subscriber.values()).allMatch(event -> event.startsWith("new "));
+        subscriber.cancel();
     }
 
     @Test
-    void nothingComesAfterTheEndOfASealedStream() {
+    void completesEmptyFromTailOfSealedStream() {
         StreamName stream = stream("a", 2);
         writeKeys(stream, 100, 0);
         // Leave one segment from the first epoch in the final epoch.
@@ -124,7 +125,7 @@ final class ReadingTest extends ClientTest {
     }
 
     @Test
-    void everyPositionIsAPlaceToGoOn() {
+    void resumesFromAnyPosition() {
         StreamName stream = stream("a", 1);
         scale(stream, new KeyRange(0, 0.2), new KeyRange(0.2, 0.7), new KeyRange(0.7, 1));
         writeKeys(stream, 300, 0);
@@ -151,7 +152,7 @@ final class ReadingTest extends ClientTest {
     }
 
     @Test
-    void aBoundedReadingEndsAtItsCut() {
+    void stopsAtEndCut() {
         StreamName stream = stream("a", 2);
         writeKeys(stream, 100, 0);
         StreamCut first = admin.tail(stream).blockingGet();
@@ -172,7 +173,7 @@ final class ReadingTest extends ClientTest {
     }
 
     @Test
-    void aMergedSegmentWaitsForBothThatItTakesOverFrom() {
+    void readsMergedSegmentAfterAllPredecessors() {
         StreamName stream = stream("a", 1);
         scale(stream, new KeyRange(0, 0.2), new KeyRange(0.2, 0.4), new KeyRange(0.4, 1));
         writeKeys(stream, 400, 0);
@@ -194,20 +195,20 @@ final class ReadingTest extends ClientTest {
      * another still depends on the second segment.
      */
     @Test
-    void aReadingMayEndAndBeginInTheMiddleOfAScaling() {
+    void stopsAndResumesAtCutSpanningEpochs() {
         StreamName stream = stream("a", 2);
         writeKeys(stream, 300, 0);
         scale(stream, new KeyRange(0, 0.3), new KeyRange(0.3, 0.7), new KeyRange(0.7, 1));
         writeKeys(stream, 300, 300);
         StreamCut tail = admin.tail(stream).blockingGet();
-        long begun = tail.offsets().firstKey();
+        long successorId = tail.offsets().firstKey();
         StreamCut middle =
-                new StreamCut(stream, Map.of(1L, 0L, begun, tail.offsets().getOrDefault(begun, 0L)));
+                new StreamCut(stream, Map.of(1L, 0L, successorId, tail.offsets().getOrDefault(successorId, 0L)));
         scale(stream, new KeyRange(0, 0.5), new KeyRange(0.5, 1));
         writeKeys(stream, 300, 600);
 
         EventReader<String> reader = client.reader(stream, Serializers.utf8());
-        Set<Long> read = Set.of(0L, begun);
+        Set<Long> read = Set.of(0L, successorId);
         List<String> before = new ArrayList<>();
         List<String> after = new ArrayList<>();
         reader.until(admin.tail(stream).blockingGet()).events().blockingForEach(event -> (read.contains(
@@ -218,13 +219,13 @@ final class ReadingTest extends ClientTest {
                         : after)
                 .add(event.value()));
         assertThat(values(reader.until(middle))
-                        .timeout(PATIENCE, TimeUnit.SECONDS)
+                        .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .toList()
                         .blockingGet())
                 .containsExactlyInAnyOrderElementsOf(before);
         // The stream is left unsealed, because reaching its end would release any successors that are still blocked.
-        TestSubscriber<String> rest =
-                Received.await(values(reader.from(ReadFrom.cut(middle))).test(), after.size());
+        TestSubscriber<String> rest = SubscriberAwaiter.await(
+                values(reader.from(ReadFrom.cut(middle))).test(), after.size());
         assertThat(rest.values()).containsExactlyInAnyOrderElementsOf(after);
         for (int key = 0; key < 20; key++) {
             String prefix = key + "/";
@@ -241,25 +242,25 @@ final class ReadingTest extends ClientTest {
      * that segment's successors.
      */
     @Test
-    void aReadingMayBeginAndEndWhileOneSegmentWaitsForAnother() {
+    void readsBetweenCutsWithBlockedSuccessor() {
         StreamName stream = stream("a", 2);
         scale(stream, new KeyRange(0, 0.3), new KeyRange(0.3, 0.7), new KeyRange(0.7, 1));
         writeKeys(stream, 300, 0);
-        long begun = admin.tail(stream).blockingGet().offsets().firstKey();
+        long successorId = admin.tail(stream).blockingGet().offsets().firstKey();
         scale(stream, new KeyRange(0, 0.5), new KeyRange(0.5, 1));
         writeKeys(stream, 300, 300);
         EventReader<String> reader = client.reader(stream, Serializers.utf8());
-        String segment = SegmentName.of(scope, "a", begun).qualified();
+        String segment = SegmentName.of(scope, "a", successorId).qualified();
         List<String> expected = reader.until(admin.tail(stream).blockingGet())
                 .events()
                 .filter(event -> event.pointer().segment().equals(segment))
                 .map(Event::value)
                 .toList()
                 .blockingGet();
-        StreamCut first = new StreamCut(stream, Map.of(1L, 0L, begun, 0L));
+        StreamCut first = new StreamCut(stream, Map.of(1L, 0L, successorId, 0L));
         StreamCut second = new StreamCut(stream, Map.of(1L, 0L));
         assertThat(values(reader.from(ReadFrom.cut(first)).until(second))
-                        .timeout(PATIENCE, TimeUnit.SECONDS)
+                        .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .toList()
                         .blockingGet())
                 .isNotEmpty()
@@ -267,24 +268,24 @@ final class ReadingTest extends ClientTest {
     }
 
     @Test
-    void aStreamIsReadOnOverScalingAndRestart() {
+    void continuesAcrossScalingAndRestart() {
         StreamName stream = stream("a", 1);
-        TestSubscriber<String> reading =
+        TestSubscriber<String> subscriber =
                 values(client.reader(stream, Serializers.utf8())).test();
         writeKeys(stream, 100, 0);
-        Received.await(reading, 100);
+        SubscriberAwaiter.await(subscriber, 100);
         scale(stream, new KeyRange(0, 0.5), new KeyRange(0.5, 1));
         writeKeys(stream, 100, 100);
-        Received.await(reading, 200);
+        SubscriberAwaiter.await(subscriber, 200);
         server.pause();
         server.resume();
         writeKeys(stream, 100, 200);
-        assertOrder(Received.await(reading, 300).values(), 20, 300);
-        reading.cancel();
+        assertOrder(SubscriberAwaiter.await(subscriber, 300).values(), 20, 300);
+        subscriber.cancel();
     }
 
     @Test
-    void truncatedDataIsAnErrorOrSkipped() {
+    void failsOnTruncationUnlessSkippingIsEnabled() {
         StreamName stream = stream("a", 1);
         writeKeys(stream, 100, 0);
         StreamCut cut = admin.tail(stream).blockingGet();
@@ -305,7 +306,7 @@ final class ReadingTest extends ClientTest {
     }
 
     @Test
-    void anEventIsFetchedByItsPointer() {
+    void fetchesEventByPointer() {
         StreamName stream = stream("a", 1);
         writeKeys(stream, 10, 0);
         EventReader<String> reader = client.reader(stream, Serializers.utf8());
@@ -322,29 +323,31 @@ final class ReadingTest extends ClientTest {
 
     /** The start position depends on ingestion time, not on the writer or its timestamps. */
     @Test
-    void readingFromATimeBeginsWithWhatCameThen() {
+    void startsAtIngestionTime() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         EventReader<String> reader = client.reader(stream, Serializers.utf8());
         write(writer, "early");
         writer.noteTime(Instant.parse("2100-01-01T00:00:00Z")).blockingAwait();
-        Instant came = timeOf(admin.head(stream).blockingGet());
+        Instant ingestionTime = timeOf(admin.head(stream).blockingGet());
         assertThat(admin.timesOf(admin.tail(stream).blockingGet()).blockingGet())
                 .isEmpty();
         // Find the tail just before the first event that is received in a later second.
         StreamCut end = Flowable.rangeLong(0, Long.MAX_VALUE)
                 .concatMapSingle(i -> admin.tail(stream)
                         .flatMap(tail -> writer.write("k", "later " + i).map(written -> tail)))
-                .filter(tail -> timeOf(tail).isAfter(came))
-                .timeout(PATIENCE, TimeUnit.SECONDS)
+                .filter(tail -> timeOf(tail).isAfter(ingestionTime))
+                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .blockingFirst();
         Instant next = timeOf(end);
-        assertThat(reader.from(ReadFrom.time(came)).start().blockingGet())
+        assertThat(reader.from(ReadFrom.time(ingestionTime)).start().blockingGet())
                 .isEqualTo(admin.head(stream).blockingGet());
-        assertThat(reader.from(ReadFrom.time(came.plusMillis(999))).start().blockingGet())
+        assertThat(reader.from(ReadFrom.time(ingestionTime.plusMillis(999)))
+                        .start()
+                        .blockingGet())
                 .isEqualTo(admin.head(stream).blockingGet());
         assertThat(reader.from(ReadFrom.time(next)).start().blockingGet()).isEqualTo(end);
-        assertThat(reader.oldest().blockingGet()).isEqualTo(came);
+        assertThat(reader.oldest().blockingGet()).isEqualTo(ingestionTime);
         assertThat(reader.from(ReadFrom.cut(end)).oldest().blockingGet()).isEqualTo(next);
         assertThat(reader.until(admin.head(stream).blockingGet()).oldest().blockingGet())
                 .isNull();
@@ -361,7 +364,7 @@ final class ReadingTest extends ClientTest {
     }
 
     @Test
-    void timeWindowsFollowFromWhatWritersNote() {
+    void derivesTimeWindowsFromWriterTimestamps() {
         // Use a recreated stream, whose segment numbers differ from those of the original.
         admin.sealStream(stream("a", 1)).blockingAwait();
         admin.deleteStream(new StreamName(scope, "a")).ignoreElement().blockingAwait();
@@ -384,8 +387,8 @@ final class ReadingTest extends ClientTest {
         assertThat(mark.cut().offsets().values()).allMatch(offset -> offset > 0);
 
         long segment = admin.currentSegments(stream).blockingGet().get(0).id();
-        Position start = new Position(
-                Map.of(SegmentName.of(scope, "a", segment).qualified(), new Position.Place(0, Optional.empty())));
+        Position start = new Position(Map.of(
+                SegmentName.of(scope, "a", segment).qualified(), new Position.SegmentPosition(0, Optional.empty())));
         TimeWindow early = reader.timeWindow(start).blockingGet();
         assertThat(early.lower()).isEmpty();
         assertThat(early.upper()).hasValueSatisfying(upper -> assertThat(upper).isBefore(Instant.ofEpochMilli(1000)));
@@ -399,16 +402,16 @@ final class ReadingTest extends ClientTest {
     }
 
     @Test
-    void largeEventsMayStayWhereTheyAre() {
+    void omitsValuesAboveMaxValueBytes() {
         StreamName stream = stream("a", 1);
         String large = "x".repeat(3 << 20);
         write(client.writer(stream, Serializers.utf8()), "1", large, large, "4", large);
         EventReader<String> reader = client.reader(stream, Serializers.utf8())
                 .with(ReaderOptions.defaults().withMaxBytesAhead(64 << 10).withMaxValueBytes(64 << 10));
-        long before = store().getLong("bytesSent");
+        long before = storeStats().getLong("bytesSent");
         List<Event<String>> events =
                 reader.until(admin.tail(stream).blockingGet()).events().toList().blockingGet();
-        assertThat(store().getLong("bytesSent") - before).isLessThan(1 << 20);
+        assertThat(storeStats().getLong("bytesSent") - before).isLessThan(1 << 20);
         assertThat(events).extracting(Event::hasValue).containsExactly(true, false, false, true, false);
         assertThat(events.get(3).value()).isEqualTo("4");
         assertThat(reader.fetch(events.get(2).pointer()).blockingGet()).hasSameSizeAs(large);
@@ -418,7 +421,7 @@ final class ReadingTest extends ClientTest {
     }
 
     @Test
-    void readingWhatIsNotThereFails() {
+    void failsForMissingStream() {
         assertThatThrownBy(() -> values(client.reader(new StreamName(scope, "absent"), Serializers.utf8()))
                         .ignoreElements()
                         .blockingAwait())
@@ -427,7 +430,7 @@ final class ReadingTest extends ClientTest {
 
     /** Both streams have the same segment IDs, so the cuts would otherwise appear valid. */
     @Test
-    void cutsOfOtherStreamsAreRefused() {
+    void rejectsCutsFromOtherStreams() {
         StreamName stream = new StreamName(scope, "a");
         StreamName other = new StreamName(scope, "b");
         StreamCut cut = new StreamCut(other, Map.of(0L, 0L));
@@ -484,7 +487,7 @@ final class ReadingTest extends ClientTest {
     }
 
     @Test
-    void whateverASerializerThrowsEndsTheReader() {
+    void propagatesDeserializerError() {
         StreamName stream = stream("a", 1);
         client.writer(stream, Serializers.utf8()).write("1").ignoreElement().blockingAwait();
         AssertionError thrown = new AssertionError("mine");
@@ -502,7 +505,7 @@ final class ReadingTest extends ClientTest {
         client.reader(stream, throwing)
                 .events()
                 .test()
-                .awaitDone(PATIENCE, TimeUnit.SECONDS)
+                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .assertError(thrown);
     }
 }

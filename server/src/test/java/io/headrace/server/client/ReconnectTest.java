@@ -19,7 +19,7 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
-import io.headrace.server.Received;
+import io.headrace.server.SubscriberAwaiter;
 import io.headrace.server.TestServer;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
@@ -49,10 +49,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests recovery from connections that are reset mid-transfer while the server keeps running and retains its state. */
 final class ReconnectTest {
     private static final String SCOPE = "scope";
-    private static final int CUTS = 12;
+    private static final int DISCONNECTS = 12;
 
     /** Larger than an append block, so that every connection makes progress. */
-    private static final int BYTES_BETWEEN_CUTS = 300_000;
+    private static final int BYTES_BETWEEN_DISCONNECTS = 300_000;
 
     /** The wire type of the append response. */
     private static final int DATA_APPENDED = 7;
@@ -64,19 +64,19 @@ final class ReconnectTest {
     static Path data;
 
     private static TestServer server;
-    private static CuttingProxy proxy;
+    private static DisconnectingProxy proxy;
     private static HeadraceClient client;
 
     @BeforeAll
     static void start() {
-        server = TestServer.advertising(data, CuttingProxy.HOST);
-        proxy = CuttingProxy.before(server.storePort());
+        server = TestServer.advertising(data, DisconnectingProxy.HOST);
+        proxy = DisconnectingProxy.start(server.storePort());
         client = HeadraceClient.connect(controller());
         client.administration().createScope(SCOPE).ignoreElement().blockingAwait();
     }
 
     @AfterAll
-    static void end() throws IOException {
+    static void stop() throws IOException {
         client.close();
         proxy.close();
         server.close();
@@ -87,9 +87,9 @@ final class ReconnectTest {
     }
 
     @BeforeEach
-    void leaveConnectionsAlone() {
-        proxy.cut(0, 1);
-        proxy.mend();
+    void resetProxy() {
+        proxy.scheduleDisconnects(0, 1);
+        proxy.unblock();
     }
 
     private static StreamName stream(String name, int segments) {
@@ -102,28 +102,28 @@ final class ReconnectTest {
     }
 
     @Test
-    void everyByteIsStoredOnceAndInOrder() {
+    void storesBytesExactlyOnceInOrder() {
         StreamName stream = stream("bytes", 1);
         byte[] bytes = new byte[12_000_000];
         new Random(1).nextBytes(bytes);
         ByteStreamWriter writer = client.byteWriter(stream);
-        proxy.cut(CUTS, BYTES_BETWEEN_CUTS);
+        proxy.scheduleDisconnects(DISCONNECTS, BYTES_BETWEEN_DISCONNECTS);
         // Mix small buffers that are batched into blocks with buffers larger than a block.
-        Flowable<ByteBuffer> pieces = Flowable.generate(() -> 0, (at, out) -> {
-            int length = Math.min(bytes.length - at, at % 7 == 0 ? 400_000 : 1 + at % 20_011);
+        Flowable<ByteBuffer> pieces = Flowable.generate(() -> 0, (offset, out) -> {
+            int length = Math.min(bytes.length - offset, offset % 7 == 0 ? 400_000 : 1 + offset % 20_011);
             if (length == 0) {
                 out.onComplete();
             } else {
-                out.onNext(ByteBuffer.wrap(bytes, at, length).slice());
+                out.onNext(ByteBuffer.wrap(bytes, offset, length).slice());
             }
-            return at + length;
+            return offset + length;
         });
         writer.writeAll(pieces).blockingAwait();
-        assertThat(proxy.cutsLeft()).isZero();
+        assertThat(proxy.remainingDisconnects()).isZero();
         assertThat(writer.tailOffset().blockingGet()).isEqualTo(bytes.length);
         writer.seal().blockingAwait();
 
-        proxy.cut(CUTS, BYTES_BETWEEN_CUTS);
+        proxy.scheduleDisconnects(DISCONNECTS, BYTES_BETWEEN_DISCONNECTS);
         byte[] read = client.byteReader(stream)
                 .bytes(0)
                 .collect(ByteArrayOutputStream::new, (all, buffer) -> {
@@ -133,45 +133,45 @@ final class ReconnectTest {
                 })
                 .blockingGet()
                 .toByteArray();
-        assertThat(proxy.cutsLeft()).isZero();
+        assertThat(proxy.remainingDisconnects()).isZero();
         assertThat(read).isEqualTo(bytes);
     }
 
     @Test
-    void everyEventIsStoredOnceAndReadOnce() {
+    void storesAndReadsEventsExactlyOnce() {
         StreamName stream = stream("events", 3);
         int events = 60_000;
         String padding = "x".repeat(150);
-        proxy.cut(CUTS, BYTES_BETWEEN_CUTS);
+        proxy.scheduleDisconnects(DISCONNECTS, BYTES_BETWEEN_DISCONNECTS);
         client.writer(stream, Serializers.utf8())
                 .writeAll(
                         Flowable.range(0, events).map(i -> i % 10 + "/" + i + "/" + padding),
                         event -> event.substring(0, 1))
                 .blockingAwait();
-        assertThat(proxy.cutsLeft()).isZero();
+        assertThat(proxy.remainingDisconnects()).isZero();
 
-        proxy.cut(CUTS, BYTES_BETWEEN_CUTS);
+        proxy.scheduleDisconnects(DISCONNECTS, BYTES_BETWEEN_DISCONNECTS);
         List<String> read = new ArrayList<>();
         client.reader(stream, Serializers.utf8())
                 .until(client.administration().tail(stream).blockingGet())
                 .events()
                 .map(Event::value)
-                .timeout(ClientTest.PATIENCE, TimeUnit.SECONDS)
+                .timeout(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .blockingForEach(event -> read.add(event.substring(0, event.lastIndexOf('/'))));
-        assertThat(proxy.cutsLeft()).isZero();
+        assertThat(proxy.remainingDisconnects()).isZero();
         ClientTest.assertOrder(read, 10, events);
     }
 
     /** Without the response, the client has no confirmation that the merge succeeded. */
     @Test
-    void aLargeEventIsStoredOnceThoughTheAnswerIsLost() {
+    void storesLargeEventOnceAfterLostResponse() {
         StreamName stream = stream("large", 1);
-        proxy.lose(SEGMENTS_MERGED);
+        proxy.dropNext(SEGMENTS_MERGED);
         client.writer(stream, Serializers.bytes())
                 .write("k", new byte[9_000_000])
                 .ignoreElement()
                 .blockingAwait();
-        assertThat(proxy.hasLost()).isTrue();
+        assertThat(proxy.hasDropped()).isTrue();
         assertThat(client.administration().tail(stream).blockingGet().offsets().values())
                 .containsExactly(9_000_008L);
     }
@@ -179,24 +179,24 @@ final class ReconnectTest {
     /** Resending the event to the successors would duplicate it for readers that read it before the deletion. */
     @ParameterizedTest
     @ValueSource(ints = {100, 9_000_000})
-    void anEventFailsIfItsAnswerIsLostAndItsSegmentDeleted(int bytes) {
+    void failsWriteWhenResponseIsLostAndSegmentIsDeleted(int bytes) {
         StreamName stream = stream("deleted-" + bytes, 1);
         Administration admin = client.administration();
-        proxy.loseAll(bytes < 1_000_000 ? DATA_APPENDED : SEGMENTS_MERGED);
+        proxy.dropNextAndBlock(bytes < 1_000_000 ? DATA_APPENDED : SEGMENTS_MERGED);
         var written = client.writer(stream, Serializers.bytes())
                 .write("k", new byte[bytes])
                 .test();
-        eventually(proxy::hasLost);
+        eventually(proxy::hasDropped);
         admin.scale(stream, Set.of(0L), List.of(new KeyRange(0, 1))).blockingAwait();
-        StreamCut behind = new StreamCut(
+        StreamCut successorStart = new StreamCut(
                 stream,
                 Map.of(admin.currentSegments(stream).blockingGet().get(0).id(), 0L));
-        admin.truncate(behind).blockingAwait();
-        proxy.mend();
+        admin.truncate(successorStart).blockingAwait();
+        proxy.unblock();
 
-        written.awaitDone(ClientTest.PATIENCE, TimeUnit.SECONDS)
+        written.awaitDone(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .assertError(failure -> String.valueOf(failure.getMessage()).contains("it is unknown whether"));
-        assertThat(admin.tail(stream).blockingGet()).isEqualTo(behind);
+        assertThat(admin.tail(stream).blockingGet()).isEqualTo(successorStart);
     }
 
     /**
@@ -204,19 +204,19 @@ final class ReconnectTest {
      * after the first.
      */
     @Test
-    void aReaderThatWaitsForDataMayLoseItsConnectionNowAndThen() {
+    void reconnectsIdleReaderRepeatedly() {
         StreamName stream = stream("quiet", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         ClientOptions options = ClientOptions.of(controller()).withDeadline(Duration.ofSeconds(10));
         try (HeadraceClient other = HeadraceClient.connect(options)) {
             var reading = other.reader(stream, Serializers.utf8()).events().test();
             writer.write("1").ignoreElement().blockingAwait();
-            Received.await(reading, 1);
-            cutOnce();
+            SubscriberAwaiter.await(reading, 1);
+            disconnectOnce();
             Completable.timer(15, TimeUnit.SECONDS).blockingAwait();
-            cutOnce();
+            disconnectOnce();
             writer.write("2").ignoreElement().blockingAwait();
-            Received.await(reading, 2).assertNoErrors().assertValueCount(2);
+            SubscriberAwaiter.await(reading, 2).assertNoErrors().assertValueCount(2);
             reading.cancel();
         }
     }
@@ -226,7 +226,7 @@ final class ReconnectTest {
      * indefinitely.
      */
     @Test
-    void whoGivesUpJoiningAGroupLeavesIt() {
+    void leavesGroupAfterJoinTimeout() {
         StreamName stream = stream("joined", 1);
         client.writer(stream, Serializers.utf8()).write("1").ignoreElement().blockingAwait();
         client.readerGroups(SCOPE)
@@ -236,50 +236,52 @@ final class ReconnectTest {
         ClientOptions options = ClientOptions.of(controller()).withDeadline(Duration.ofSeconds(10));
         try (HeadraceClient other = HeadraceClient.connect(options)) {
             GroupReader<String> reader = other.readerGroups(SCOPE).group("g").reader("r", Serializers.utf8());
-            proxy.loseAll(DATA_APPENDED);
+            proxy.dropNextAndBlock(DATA_APPENDED);
             reader.events()
                     .test()
-                    .awaitDone(ClientTest.PATIENCE, TimeUnit.SECONDS)
+                    .awaitDone(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .assertError(UnavailableException.class);
-            assertThat(proxy.hasLost()).isTrue();
-            proxy.mend();
-            Received.await(reader.events().test(), 1).assertNoErrors().cancel();
+            assertThat(proxy.hasDropped()).isTrue();
+            proxy.unblock();
+            SubscriberAwaiter.await(reader.events().test(), 1).assertNoErrors().cancel();
         }
     }
 
     /** The operating system would take many minutes to detect the dead connection. */
     @Test
-    void aDeadConnectionToTheControllerIsReplaced() throws IOException {
+    void replacesDeadControllerConnection() throws IOException {
         int port = server.controller().getPort();
-        try (CuttingProxy between = CuttingProxy.before(port);
-                HeadraceClient other = HeadraceClient.connect(URI.create("tcp://" + CuttingProxy.HOST + ":" + port))) {
+        try (DisconnectingProxy controllerProxy = DisconnectingProxy.start(port);
+                HeadraceClient other =
+                        HeadraceClient.connect(URI.create("tcp://" + DisconnectingProxy.HOST + ":" + port))) {
             Administration admin = other.administration();
             assertThat(admin.scopeExists(SCOPE).blockingGet()).isTrue();
-            between.silence();
+            controllerProxy.blackhole();
             assertThat(admin.scopeExists(SCOPE).blockingGet()).isTrue();
         }
     }
 
     /** A smaller window would limit throughput on slow disks and high-latency links. */
     @Test
-    void aWriterHasTwelveMegabytesInFlightForASegmentAndSendsThemAgain() {
+    void fillsSegmentWindowAndResendsAfterDisconnect() {
         StreamName stream = stream("window", 1);
         int events = 24 << 10;
         EventWriter<byte[]> writer = client.writer(
                 stream, Serializers.bytes(), WriterOptions.defaults().withMaxBytesInFlight(32 << 20));
         writer.write(numbered(0)).ignoreElement().blockingAwait();
-        long before = proxy.swallowedBytes();
-        proxy.silence();
+        long before = proxy.discardedBytes();
+        proxy.blackhole();
 
-        AtomicBoolean isAllTaken = new AtomicBoolean();
-        TestObserver<Void> written = writer.writeAll(
-                        Flowable.range(1, events).map(ReconnectTest::numbered).doOnComplete(() -> isAllTaken.set(true)))
+        AtomicBoolean isInputConsumed = new AtomicBoolean();
+        TestObserver<Void> written = writer.writeAll(Flowable.range(1, events)
+                        .map(ReconnectTest::numbered)
+                        .doOnComplete(() -> isInputConsumed.set(true)))
                 .test();
-        eventually(() -> isAllTaken.get() && proxy.swallowedBytes() - before >= 12 << 20);
-        proxy.cutAll();
-        written.awaitDone(ClientTest.PATIENCE, TimeUnit.SECONDS).assertComplete();
+        eventually(() -> isInputConsumed.get() && proxy.discardedBytes() - before >= 12 << 20);
+        proxy.disconnectAll();
+        written.awaitDone(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS).assertComplete();
 
-        assertThat(proxy.swallowedBytes() - before).isLessThan(16 << 20);
+        assertThat(proxy.discardedBytes() - before).isLessThan(16 << 20);
         client.administration().sealStream(stream).blockingAwait();
         assertThat(client.reader(stream, Serializers.bytes())
                         .events()
@@ -294,8 +296,8 @@ final class ReconnectTest {
     }
 
     /** Disconnects once. Keep-alive probes generate enough traffic to trigger this. */
-    private static void cutOnce() {
-        proxy.cut(1, 1);
-        eventually(() -> proxy.cutsLeft() == 0);
+    private static void disconnectOnce() {
+        proxy.scheduleDisconnects(1, 1);
+        eventually(() -> proxy.remainingDisconnects() == 0);
     }
 }

@@ -15,9 +15,9 @@ import io.headrace.client.StateModel;
 import io.headrace.client.StateSynchronizer;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.loop.Loop;
-import io.headrace.client.internal.loop.Loops;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.loop.ClientLoopGroup;
 import io.headrace.client.internal.revision.SharedState;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 final class RevisionedStreamTest extends ClientTest {
 
     @Test
-    void aConditionalWriteNeedsTheLatestRevision() {
+    void requiresLatestRevisionForConditionalWrite() {
         RevisionedStream<String> log = log("a");
         Revision start = log.oldest().blockingGet();
         assertThat(log.latest().blockingGet()).isEqualTo(start);
@@ -56,7 +56,7 @@ final class RevisionedStreamTest extends ClientTest {
     }
 
     @Test
-    void muchIsReadByPagesAndWhatIsTruncatedIsNot() {
+    void readsInPagesAndFailsOnTruncatedRevision() {
         RevisionedStream<String> log = log("a");
         Revision start = log.oldest().blockingGet();
         String filler = "x".repeat(50_000);
@@ -75,28 +75,28 @@ final class RevisionedStreamTest extends ClientTest {
     }
 
     @Test
-    void theMark() {
+    void comparesAndSetsMark() {
         RevisionedStream<String> log = log("a");
         Revision start = log.oldest().blockingGet();
         Revision first = log.writeIf(start, "1").blockingGet();
         assertThat(log.mark().isEmpty().blockingGet()).isTrue();
-        assertThat(move(log, Optional.of(start), Optional.of(first))).isFalse();
-        assertThat(move(log, Optional.empty(), Optional.of(first))).isTrue();
-        assertThat(move(log, Optional.empty(), Optional.of(start))).isFalse();
+        assertThat(moveMark(log, Optional.of(start), Optional.of(first))).isFalse();
+        assertThat(moveMark(log, Optional.empty(), Optional.of(first))).isTrue();
+        assertThat(moveMark(log, Optional.empty(), Optional.of(start))).isFalse();
         assertThat(log.mark().blockingGet()).isEqualTo(first);
-        assertThat(move(log, Optional.of(first), Optional.empty())).isTrue();
+        assertThat(moveMark(log, Optional.of(first), Optional.empty())).isTrue();
         assertThat(log.mark().isEmpty().blockingGet()).isTrue();
     }
 
     @Test
-    void concurrentChangesHaveOneOrder() {
+    void ordersConcurrentUpdatesConsistently() {
         StreamName stream = stream("a", 1);
-        StateSynchronizer<List<String>, String> first = client.synchronizer(stream, new Words());
-        StateSynchronizer<List<String>, String> second = client.synchronizer(stream, new Words());
+        StateSynchronizer<List<String>, String> first = client.synchronizer(stream, new WordListModel());
+        StateSynchronizer<List<String>, String> second = client.synchronizer(stream, new WordListModel());
         assertThatThrownBy(() -> first.fetch().blockingGet()).isInstanceOf(NotFoundException.class);
         assertThat(first.initialize(List.of()).blockingGet()).isTrue();
         assertThat(second.initialize(List.of("late")).blockingGet()).isFalse();
-        Completable.mergeArray(count(first, "a"), count(second, "b"), count(first, "c"))
+        Completable.mergeArray(appendWords(first, "a"), appendWords(second, "b"), appendWords(first, "c"))
                 .blockingAwait();
         List<String> state = first.fetch().blockingGet();
         assertThat(second.fetch().blockingGet()).isEqualTo(state).hasSize(60).doesNotHaveDuplicates();
@@ -107,49 +107,49 @@ final class RevisionedStreamTest extends ClientTest {
     }
 
     @Test
-    void aCompactedStateIsWhereOthersBegin() {
+    void restoresStateFromSnapshotAfterCompaction() {
         StreamName stream = stream("a", 1);
         RevisionedStream<String> log = client.revisionedStream(stream, Serializers.utf8());
-        StateSynchronizer<List<String>, String> writing = client.synchronizer(stream, new Words());
-        StateSynchronizer<List<String>, String> slow = client.synchronizer(stream, new Words());
-        writing.initialize(List.of("0")).ignoreElement().blockingAwait();
+        StateSynchronizer<List<String>, String> writer = client.synchronizer(stream, new WordListModel());
+        StateSynchronizer<List<String>, String> slow = client.synchronizer(stream, new WordListModel());
+        writer.initialize(List.of("0")).ignoreElement().blockingAwait();
         assertThat(slow.fetch().blockingGet()).containsExactly("0");
         for (int i = 1; i <= 3; i++) {
-            writing.append(List.of(Integer.toString(i))).blockingAwait();
-            writing.compact().blockingAwait();
+            writer.append(List.of(Integer.toString(i))).blockingAwait();
+            writer.compact().blockingAwait();
         }
-        writing.append(List.of("4", "5")).blockingAwait();
+        writer.append(List.of("4", "5")).blockingAwait();
         assertThat(log.oldest().blockingGet().offset()).isPositive();
         assertThat(log.mark().blockingGet()).isGreaterThan(log.oldest().blockingGet());
         List<String> all = List.of("0", "1", "2", "3", "4", "5");
         assertThat(slow.fetch().blockingGet()).isEqualTo(all);
-        assertThat(writing.fetch().blockingGet()).isEqualTo(all);
-        assertThat(client.synchronizer(stream, new Words()).fetch().blockingGet())
+        assertThat(writer.fetch().blockingGet()).isEqualTo(all);
+        assertThat(client.synchronizer(stream, new WordListModel()).fetch().blockingGet())
                 .isEqualTo(all);
     }
 
     /** A reader group member may access the local state at any time. */
     @Test
-    void whoWasLeftBehindHasItsCopyUntilThereIsAnother() {
+    void keepsLocalStateWhileLoadingSnapshot() {
         StreamName stream = stream("a", 1);
-        StateSynchronizer<List<String>, String> writing = client.synchronizer(stream, new Words());
-        writing.initialize(List.of("0")).ignoreElement().blockingAwait();
+        StateSynchronizer<List<String>, String> writer = client.synchronizer(stream, new WordListModel());
+        writer.initialize(List.of("0")).ignoreElement().blockingAwait();
         AtomicReference<@Nullable SharedState<List<String>, String>> slow = new AtomicReference<>();
-        List<String> known = new CopyOnWriteArrayList<>();
-        StateModel<List<String>, String> model = new Words() {
+        List<String> observed = new CopyOnWriteArrayList<>();
+        StateModel<List<String>, String> model = new WordListModel() {
             @Override
             public Serializer<List<String>> states() {
                 SharedState<List<String>, String> reading = slow.get();
                 if (reading != null) {
-                    known.addAll(reading.current());
+                    observed.addAll(reading.current());
                 }
                 return super.states();
             }
         };
-        Loops loops = Loops.start(1);
-        Loop loop = loops.all().get(0);
+        ClientLoopGroup loops = ClientLoopGroup.start(1);
+        ClientLoop loop = loops.all().get(0);
         SharedState<List<String>, String> shared = new SharedState<>(
-                Resources.on(
+                LoopResources.create(
                         loop,
                         GrpcClient.client(loops.vertx()),
                         loops.vertx().createNetClient(),
@@ -160,16 +160,16 @@ final class RevisionedStreamTest extends ClientTest {
         assertThat(loop.single(shared::fetch).blockingGet()).containsExactly("0");
         slow.set(shared);
         for (int i = 1; i <= 3; i++) {
-            writing.append(List.of(Integer.toString(i))).blockingAwait();
-            writing.compact().blockingAwait();
+            writer.append(List.of(Integer.toString(i))).blockingAwait();
+            writer.compact().blockingAwait();
         }
         assertThat(loop.single(shared::fetch).blockingGet()).containsExactly("0", "1", "2", "3");
-        assertThat(known).containsExactly("0");
-        loops.end().toCompletionStage().toCompletableFuture().join();
+        assertThat(observed).containsExactly("0");
+        loops.close().toCompletionStage().toCompletableFuture().join();
     }
 
     @Test
-    void aRevisionOfADeletedStreamMeansNothingInTheNextOne() {
+    void rejectsRevisionFromDeletedStream() {
         StreamName stream = stream("a", 1);
         RevisionedStream<String> deleted = client.revisionedStream(stream, Serializers.utf8());
         Revision old = deleted.write("old").andThen(deleted.latest()).blockingGet();
@@ -194,10 +194,10 @@ final class RevisionedStreamTest extends ClientTest {
     }
 
     @Test
-    void whoKnewADeletedStreamFindsTheNextOneOfThatName() {
+    void recoversAfterStreamIsRecreated() {
         StreamName stream = stream("a", 1);
         RevisionedStream<String> log = client.revisionedStream(stream, Serializers.utf8());
-        StateSynchronizer<List<String>, String> words = client.synchronizer(stream, new Words());
+        StateSynchronizer<List<String>, String> words = client.synchronizer(stream, new WordListModel());
         words.initialize(List.of("old")).ignoreElement().blockingAwait();
         assertThat(words.fetch().blockingGet()).containsExactly("old");
         assertThat(log.latest().blockingGet().offset()).isPositive();
@@ -216,7 +216,7 @@ final class RevisionedStreamTest extends ClientTest {
         return client.revisionedStream(stream(name, 1), Serializers.utf8());
     }
 
-    private static boolean move(RevisionedStream<String> log, Optional<Revision> from, Optional<Revision> to) {
+    private static boolean moveMark(RevisionedStream<String> log, Optional<Revision> from, Optional<Revision> to) {
         return log.compareAndSetMark(from, to).blockingGet();
     }
 
@@ -224,14 +224,14 @@ final class RevisionedStreamTest extends ClientTest {
         return log.read(from).toList().blockingGet();
     }
 
-    private static Completable count(StateSynchronizer<List<String>, String> words, String prefix) {
+    private static Completable appendWords(StateSynchronizer<List<String>, String> words, String prefix) {
         return Flowable.range(0, 20)
                 .concatMapSingle(i -> words.update(state -> List.of(prefix + i + "#" + state.size())))
                 .ignoreElements();
     }
 
     /** Models an append-only list of words. */
-    private static class Words implements StateModel<List<String>, String> {
+    private static class WordListModel implements StateModel<List<String>, String> {
         @Override
         public List<String> apply(List<String> state, String change) {
             List<String> next = new ArrayList<>(state);

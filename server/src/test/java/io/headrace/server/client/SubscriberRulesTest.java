@@ -24,20 +24,21 @@ import org.testng.annotations.Test;
 /** Runs the Reactive Streams TCK against the subscriber used by {@code writeAll}. */
 final class SubscriberRulesTest extends ClientTest {
     private static final long TIMEOUT_MILLIS = 10_000;
-    private static final long QUIET_MILLIS = 100;
+    private static final long NO_SIGNALS_TIMEOUT_MILLIS = 100;
 
     @TestFactory
-    Stream<DynamicTest> rules() {
+    Stream<DynamicTest> verifiesWriteSubscriber() {
         StreamName stream = stream("a", 2);
         return Arrays.stream(SubscriberBlackboxVerification.class.getMethods())
                 .filter(method -> method.isAnnotationPresent(Test.class))
                 .filter(method -> !method.getName().startsWith("untested_"))
-                .map(method -> DynamicTest.dynamicTest(method.getName(), () -> check(method, new Writing(stream))));
+                .map(method ->
+                        DynamicTest.dynamicTest(method.getName(), () -> check(method, new WriterVerification(stream))));
     }
 
-    private static void check(Method rule, Writing writing) throws Throwable {
+    private static void check(Method rule, WriterVerification verification) throws Throwable {
         try {
-            rule.invoke(writing);
+            rule.invoke(verification);
         } catch (InvocationTargetException e) {
             if (e.getCause() instanceof SkipException skipped) {
                 throw new TestAbortedException(skipped.getMessage(), skipped);
@@ -46,11 +47,11 @@ final class SubscriberRulesTest extends ClientTest {
         }
     }
 
-    private final class Writing extends SubscriberBlackboxVerification<String> {
+    private final class WriterVerification extends SubscriberBlackboxVerification<String> {
         private final StreamName stream;
 
-        Writing(StreamName stream) {
-            super(new TestEnvironment(TIMEOUT_MILLIS, QUIET_MILLIS));
+        WriterVerification(StreamName stream) {
+            super(new TestEnvironment(TIMEOUT_MILLIS, NO_SIGNALS_TIMEOUT_MILLIS));
             this.stream = stream;
         }
 
@@ -62,8 +63,8 @@ final class SubscriberRulesTest extends ClientTest {
                     .onErrorComplete()
                     .subscribe();
             @SuppressWarnings("unchecked") // safe: the subscriber accepts a supertype of String
-            Subscriber<String> made = (Subscriber<String>) Objects.requireNonNull(subscriber.get());
-            return made;
+            Subscriber<String> result = (Subscriber<String>) Objects.requireNonNull(subscriber.get());
+            return result;
         }
 
         /** Replaces the default helper publisher, which is not included in the TCK artifact. */

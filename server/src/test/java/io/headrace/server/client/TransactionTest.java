@@ -29,7 +29,7 @@ final class TransactionTest extends ClientTest {
     private static final int MORE_THAN_A_PAGE = 501;
 
     @Test
-    void eventsAreSeenWhenTheTransactionIsCommitted() {
+    void makesEventsVisibleOnCommit() {
         StreamName stream = stream("a", 2);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         Transaction<String> transaction = writer.begin().blockingGet();
@@ -50,7 +50,7 @@ final class TransactionTest extends ClientTest {
     }
 
     @Test
-    void nothingIsSeenOfAnAbortedTransaction() {
+    void discardsEventsOnAbort() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         Transaction<String> transaction = writer.begin().blockingGet();
@@ -64,7 +64,7 @@ final class TransactionTest extends ClientTest {
     }
 
     @Test
-    void aTransactionThatWasAbortedElsewhereFailsItsWriter() {
+    void failsWritesAfterExternalAbort() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         Transaction<String> transaction = writer.begin().blockingGet();
@@ -78,7 +78,7 @@ final class TransactionTest extends ClientTest {
     }
 
     @Test
-    void aTransactionGoesOnOverScalingAndInAnotherPlace() {
+    void resumesTransactionInAnotherWriterAfterScaling() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         Transaction<String> transaction = writer.begin().blockingGet();
@@ -101,21 +101,21 @@ final class TransactionTest extends ClientTest {
 
     /** The server returns 500 transactions per page. */
     @Test
-    void allThatAreOpenAreListedTheOldestFirst() {
+    void listsOpenTransactionsOldestFirst() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
-        List<UUID> begun = Flowable.range(0, MORE_THAN_A_PAGE)
+        List<UUID> ids = Flowable.range(0, MORE_THAN_A_PAGE)
                 .concatMapSingle(i -> writer.begin())
                 .map(Transaction::id)
                 .toList()
                 .blockingGet();
         List<OpenTransaction> open = client.transactions(stream).open().toList().blockingGet();
-        assertThat(open).extracting(OpenTransaction::id).containsExactlyElementsOf(begun);
-        assertThat(open).allSatisfy(one -> {
-            assertThat(one.isPrepared()).isFalse();
-            assertThat(one.lease()).isPresent();
+        assertThat(open).extracting(OpenTransaction::id).containsExactlyElementsOf(ids);
+        assertThat(open).allSatisfy(transaction -> {
+            assertThat(transaction.isPrepared()).isFalse();
+            assertThat(transaction.lease()).isPresent();
         });
-        Transaction<String> oldest = writer.resume(begun.get(0)).blockingGet();
+        Transaction<String> oldest = writer.resume(ids.get(0)).blockingGet();
         oldest.abort().blockingAwait();
         awaitStatus(oldest, Transaction.Status.ABORTED);
         assertThat(client.transactions(stream)
@@ -123,12 +123,12 @@ final class TransactionTest extends ClientTest {
                         .map(OpenTransaction::id)
                         .toList()
                         .blockingGet())
-                .doesNotContain(begun.get(0))
+                .doesNotContain(ids.get(0))
                 .hasSize(MORE_THAN_A_PAGE - 1);
     }
 
     @Test
-    void pingsKeepATransactionOpen() {
+    void renewsLeaseOfOpenTransaction() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(
                 stream, Serializers.utf8(), WriterOptions.defaults().withLease(Duration.ofSeconds(10)));
@@ -140,7 +140,7 @@ final class TransactionTest extends ClientTest {
     }
 
     @Test
-    void aFlowIsWrittenAsAWholeOrNotAtAll() {
+    void writesPublisherAtomically() {
         StreamName stream = stream("a", 3);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         writer.writeExactlyOnce(Flowable.range(0, 1000).map(i -> i % 10 + "/" + i), e -> e.substring(0, 1))
@@ -163,22 +163,23 @@ final class TransactionTest extends ClientTest {
 
     /** All commit responses are dropped until the call times out, so the client must query the outcome. */
     @Test
-    void aFlowIsWrittenOnceIfTheAnswerToItsCommitIsLost() {
+    void writesOnceAfterLostCommitResponse() {
         StreamName stream = stream("a", 1);
-        try (LossyController lossy = LossyController.before(server.controller(), "commitTransaction");
+        try (FaultyControllerProxy lossy =
+                        FaultyControllerProxy.droppingResponses(server.controller(), "commitTransaction");
                 HeadraceClient other = HeadraceClient.connect(
                         ClientOptions.of(lossy.address()).withDeadline(Duration.ofSeconds(10)))) {
             other.writer(stream, Serializers.utf8())
                     .writeExactlyOnce(Flowable.just("1", "2"), e -> "k")
                     .blockingAwait();
-            assertThat(lossy.lost()).isPositive();
+            assertThat(lossy.droppedResponses()).isPositive();
         }
         awaitCount(stream, 2);
         assertThat(readAll(stream)).containsExactly("1", "2");
     }
 
     @Test
-    void aTransactionThatNobodyWaitsForIsAborted() {
+    void abortsTransactionOnDispose() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         writer.begin().subscribe().dispose();
@@ -189,7 +190,7 @@ final class TransactionTest extends ClientTest {
                 .filter(i -> events.hasSubscribers())
                 .firstOrError()
                 .ignoreElement()
-                .timeout(PATIENCE, TimeUnit.SECONDS)
+                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .blockingAwait();
         events.onNext("lost");
         writing.dispose();
@@ -200,10 +201,10 @@ final class TransactionTest extends ClientTest {
     private void awaitAborted(StreamName stream, int number) {
         admin.completedTransactions(stream)
                 .repeatWhen(again -> again.delay(50, TimeUnit.MILLISECONDS))
-                .takeUntil(ended -> ended.size() == number)
-                .timeout(PATIENCE, TimeUnit.SECONDS)
-                .blockingForEach(
-                        ended -> assertThat(ended.values()).allMatch(status -> status == Transaction.Status.ABORTED));
+                .takeUntil(completed -> completed.size() == number)
+                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .blockingForEach(completed ->
+                        assertThat(completed.values()).allMatch(status -> status == Transaction.Status.ABORTED));
     }
 
     /** Waits for committed events, which become visible asynchronously. */
@@ -221,7 +222,7 @@ final class TransactionTest extends ClientTest {
                 .repeatWhen(again -> again.delay(50, TimeUnit.MILLISECONDS))
                 .takeUntil(status -> status == expected)
                 .ignoreElements()
-                .timeout(PATIENCE, TimeUnit.SECONDS)
+                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .blockingAwait();
     }
 }

@@ -38,7 +38,7 @@ import org.reactivestreams.Subscription;
 final class WritingTest extends ClientTest {
 
     @Test
-    void anEventIsEmittedWhenItIsDurable() {
+    void emitsEventOnceDurable() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         Single<String> write = writer.write("key", "event");
@@ -49,7 +49,7 @@ final class WritingTest extends ClientTest {
     }
 
     @Test
-    void eventsOfAKeyKeepTheOrderOfSubscription() {
+    void preservesSubscriptionOrderPerKey() {
         StreamName stream = stream("a", 3);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         Flowable.range(0, 5000)
@@ -60,26 +60,26 @@ final class WritingTest extends ClientTest {
     }
 
     @Test
-    void aFlowIsWrittenNoFasterThanItIsStored() {
+    void appliesBackpressureToPublisher() {
         StreamName stream = stream("a", 1);
         EventWriter<byte[]> writer = client.writer(
                 stream, Serializers.bytes(), WriterOptions.defaults().withMaxBytesInFlight(100_000));
         AtomicLong emitted = new AtomicLong();
-        AtomicLong most = new AtomicLong();
+        AtomicLong maxAhead = new AtomicLong();
         AtomicLong durable = new AtomicLong();
         Flowable<byte[]> events = Flowable.range(0, 3000).map(i -> {
             long ahead = emitted.incrementAndGet() - durable.get();
-            most.accumulateAndGet(ahead, Math::max);
+            maxAhead.accumulateAndGet(ahead, Math::max);
             return new byte[1000];
         });
         writer.writeAll(events.doOnRequest(n -> durable.set(emitted.get()))).blockingAwait();
         assertThat(emitted).hasValue(3000);
-        assertThat(most.get()).isLessThan(300);
+        assertThat(maxAhead.get()).isLessThan(300);
         assertThat(admin.tail(stream).blockingGet().offsets().values()).containsExactly(3000 * 1008L);
     }
 
     @Test
-    void singleWritesBeyondTheBoundAreRefused() {
+    void rejectsSingleWritesAboveInFlightLimit() {
         StreamName stream = stream("a", 1);
         EventWriter<byte[]> writer = client.writer(
                 stream, Serializers.bytes(), WriterOptions.defaults().withMaxBytesInFlight(10_000));
@@ -96,7 +96,7 @@ final class WritingTest extends ClientTest {
     }
 
     @Test
-    void orderIsKeptAndNothingIsLostOrDoubledOverScaling() {
+    void writesExactlyOnceInOrderAcrossScaling() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         AtomicInteger written = new AtomicInteger();
@@ -122,7 +122,7 @@ final class WritingTest extends ClientTest {
     }
 
     @Test
-    void everyEventIsStoredOnceOverRestartsOfTheServer() throws Exception {
+    void writesExactlyOnceAcrossServerRestarts() throws Exception {
         StreamName stream = stream("a", 2);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         AtomicInteger written = new AtomicInteger();
@@ -150,26 +150,26 @@ final class WritingTest extends ClientTest {
             server.resume();
         }
         stop.set(written.get() + 1000);
-        done.get(PATIENCE, TimeUnit.SECONDS);
+        done.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertOrder(readAll(stream), 5, written.get());
     }
 
     @Test
-    void aStreamMayHaveMoreSegmentsThanAConnectionHasWriters() {
+    void supportsMoreSegmentsThanConnectionWriterLimit() {
         StreamName stream = stream("a", AppendStream.MAX_WRITERS + 100);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
-        long closedByError = store().getLong("connectionsClosedByError");
+        long closedByError = storeStats().getLong("connectionsClosedByError");
         for (int round = 0; round < 2; round++) {
             writer.writeAll(Flowable.range(0, 60_000).map(i -> "k" + i), event -> event)
                     .blockingAwait();
         }
-        assertThat(store().getLong("connectionsClosedByError")).isEqualTo(closedByError);
+        assertThat(storeStats().getLong("connectionsClosedByError")).isEqualTo(closedByError);
         Collection<Long> lengths = admin.tail(stream).blockingGet().offsets().values();
         assertThat(lengths).hasSize(AppendStream.MAX_WRITERS + 100).doesNotContain(0L);
     }
 
     @Test
-    void largeEventsKeepTheirPlace() {
+    void preservesOrderOfLargeEvents() {
         StreamName stream = stream("a", 1);
         EventWriter<byte[]> writer = client.writer(stream, Serializers.bytes());
         byte[] large = new byte[20_000_000];
@@ -185,7 +185,7 @@ final class WritingTest extends ClientTest {
     }
 
     @Test
-    void emptyEventsAreEvents() {
+    void storesEmptyEvents() {
         StreamName stream = stream("a", 1);
         client.writer(stream, Serializers.utf8())
                 .writeAll(Flowable.just("", "a", ""))
@@ -194,7 +194,7 @@ final class WritingTest extends ClientTest {
     }
 
     @Test
-    void writingToWhatIsNotThereFails() {
+    void failsForMissingOrSealedStream() {
         assertFails(new StreamName(scope, "absent"), NotFoundException.class);
         StreamName sealed = stream("a", 1);
         admin.sealStream(sealed).blockingAwait();
@@ -211,7 +211,7 @@ final class WritingTest extends ClientTest {
     }
 
     @Test
-    void sealingTheStreamFailsTheWriter() {
+    void failsWriterWhenStreamIsSealed() {
         StreamName stream = stream("a", 2);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         writer.write("k", "1").ignoreElement().blockingAwait();
@@ -222,7 +222,7 @@ final class WritingTest extends ClientTest {
     }
 
     @Test
-    void whatIsDurableIsCountedEvenIfTheRestFails() {
+    void countsDurableEventsOnPartialFailure() {
         StreamName stream = stream("a", 2);
         AtomicLong durable = new AtomicLong();
         Flowable<String> events = Flowable.concat(
@@ -238,7 +238,7 @@ final class WritingTest extends ClientTest {
     }
 
     @Test
-    void aClosedWriterHasWrittenEverythingBefore() {
+    void flushesPendingEventsOnClose() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         for (int i = 0; i < 100; i++) {
@@ -252,7 +252,7 @@ final class WritingTest extends ClientTest {
     }
 
     @Test
-    void aFailingFlowFailsBehindWhatCameBefore() {
+    void propagatesPublisherErrorAfterPrecedingEventsAreDurable() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         IllegalStateException failure = new IllegalStateException("mine");
@@ -274,21 +274,21 @@ final class WritingTest extends ClientTest {
                     return event;
                 })
                 .test()
-                .awaitDone(PATIENCE, TimeUnit.SECONDS)
+                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .assertError(error);
         writer.write("4").ignoreElement().blockingAwait();
     }
 
     /** A publisher may keep emitting for a while after cancellation. */
     @Test
-    void nothingIsWrittenBehindAnEventThatCouldNotBe() {
+    void dropsEventsAfterFailedEvent() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
-        AtomicBoolean begun = new AtomicBoolean();
-        Publisher<String> heedless = subscriber -> subscriber.onSubscribe(new Subscription() {
+        AtomicBoolean started = new AtomicBoolean();
+        Publisher<String> ignoringCancel = subscriber -> subscriber.onSubscribe(new Subscription() {
             @Override
             public void request(long number) {
-                if (!begun.getAndSet(true)) {
+                if (!started.getAndSet(true)) {
                     List.of("1", "2", "3").forEach(subscriber::onNext);
                 }
             }
@@ -297,7 +297,7 @@ final class WritingTest extends ClientTest {
             public void cancel() {}
         });
         IllegalStateException failure = new IllegalStateException("mine");
-        assertThatThrownBy(() -> writer.writeAll(heedless, event -> {
+        assertThatThrownBy(() -> writer.writeAll(ignoringCancel, event -> {
                             if (event.equals("2")) {
                                 throw failure;
                             }

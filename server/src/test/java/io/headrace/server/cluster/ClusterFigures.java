@@ -21,7 +21,7 @@ final class ClusterFigures {
     private static final int ROUNDS = 3;
     private static final int EVENT_BYTES = 100;
     private static final int EVENTS_PER_SECOND = 2_000;
-    private static final long CALM_SECONDS = 5;
+    private static final long SETTLE_SECONDS = 5;
     private static final long LOG_BYTES = 1L << 30;
 
     private ClusterFigures() {}
@@ -33,95 +33,102 @@ final class ClusterFigures {
      */
     public static void main(String[] arguments) throws Exception {
         Path directory = Path.of(arguments[0]);
-        moves(Files.createDirectory(directory.resolve("moves")));
-        takesOver(Files.createDirectory(directory.resolve("log")));
+        measureMembershipChanges(Files.createDirectory(directory.resolve("moves")));
+        measureLargeLogFailover(Files.createDirectory(directory.resolve("log")));
         System.exit(0);
     }
 
     /** Measures the effect of adding a third node, and of killing and draining nodes. */
-    private static void moves(Path directory) throws Exception {
-        try (TestCluster cluster = TestCluster.start(directory, Network.direct(), List.of(), 2);
+    private static void measureMembershipChanges(Path directory) throws Exception {
+        try (TestCluster cluster = TestCluster.start(directory, TestClusterNetwork.direct(), List.of(), 2);
                 HeadraceClient client = cluster.connect();
-                SteadyWriting writing = SteadyWriting.begin(client, "steady", EVENT_BYTES, EVENTS_PER_SECOND)) {
-            calm(writing);
-            row("steady state: maximum write latency", "%d ms", writing.longestWaitMillis());
+                ConstantRateWriter writer =
+                        ConstantRateWriter.start(client, "steady", EVENT_BYTES, EVENTS_PER_SECOND)) {
+            settle(writer);
+            printRow("steady state: maximum write latency", "%d ms", writer.maxLatencyMillis());
 
-            Party third = Party.node(2);
-            cluster.begin(third);
+            TestMember third = TestMember.node(2);
+            cluster.launch(third);
             cluster.awaitServing(third);
-            long known = System.nanoTime();
-            cluster.awaitView("partitions are balanced", view -> isEven(view, Party.OF_A_KIND));
-            row("third node joins: time to rebalance", "%d ms", millisSince(known));
-            writing.millisUntilAllAcknowledged(System.nanoTime());
-            row("third node joins: maximum write latency", "%d ms", writing.longestWaitMillis());
+            long joinedNanos = System.nanoTime();
+            cluster.awaitView("partitions are balanced", view -> isBalanced(view, TestMember.COUNT_PER_KIND));
+            printRow("third node joins: time to rebalance", "%d ms", millisSince(joinedNanos));
+            writer.millisUntilAllAcknowledged(System.nanoTime());
+            printRow("third node joins: maximum write latency", "%d ms", writer.maxLatencyMillis());
 
-            List<Long> killed = new ArrayList<>();
+            List<Long> failoverMillis = new ArrayList<>();
             for (int round = 0; round < ROUNDS; round++) {
-                killed.add(killOne(cluster, writing, Party.node(round)));
+                failoverMillis.add(killOne(cluster, writer, TestMember.node(round)));
             }
-            row("kill -9 of a node: time until writes resume on all segments", "%s ms", text(killed));
+            printRow(
+                    "kill -9 of a node: time until writes resume on all segments",
+                    "%s ms",
+                    formatSorted(failoverMillis));
 
-            List<Long> waits = new ArrayList<>();
+            List<Long> latencies = new ArrayList<>();
             for (int round = 0; round < ROUNDS; round++) {
-                waits.add(drainOne(cluster, writing, Party.node(round)));
+                latencies.add(drainOne(cluster, writer, TestMember.node(round)));
             }
-            row("node drain: maximum write latency", "%s ms", text(waits));
+            printRow("node drain: maximum write latency", "%s ms", formatSorted(latencies));
         }
     }
 
     /** Measures failover with a large log. */
-    private static void takesOver(Path directory) throws Exception {
-        List<String> everythingStaysInTheLog = List.of("--tier2-delay", "1h", "--tier2-lag-mib", "16384");
-        try (TestCluster cluster =
-                        TestCluster.start(directory, Network.direct(), everythingStaysInTheLog, Party.OF_A_KIND);
+    private static void measureLargeLogFailover(Path directory) throws Exception {
+        List<String> delayedTiering = List.of("--tier2-delay", "1h", "--tier2-lag-mib", "16384");
+        try (TestCluster cluster = TestCluster.start(
+                        directory, TestClusterNetwork.direct(), delayedTiering, TestMember.COUNT_PER_KIND);
                 HeadraceClient client = cluster.connect();
-                SteadyWriting writing = SteadyWriting.begin(client, "long", EVENT_BYTES, EVENTS_PER_SECOND)) {
-            List<Long> killed = new ArrayList<>();
+                ConstantRateWriter writer = ConstantRateWriter.start(client, "long", EVENT_BYTES, EVENTS_PER_SECOND)) {
+            List<Long> failoverMillis = new ArrayList<>();
             for (int round = 0; round < ROUNDS; round++) {
-                long begun = System.nanoTime();
-                writing.fill(client, LOG_BYTES);
+                long startNanos = System.nanoTime();
+                writer.fill(client, LOG_BYTES);
                 if (round == 0) {
-                    row("time to write 1 GiB", "%d ms", millisSince(begun));
+                    printRow("time to write 1 GiB", "%d ms", millisSince(startNanos));
                 }
-                calm(writing);
-                killed.add(killOne(cluster, writing, Party.node(round)));
+                settle(writer);
+                failoverMillis.add(killOne(cluster, writer, TestMember.node(round)));
             }
-            row(
+            printRow(
                     "kill -9 of a node with the last 1 GiB still in the log: time until writes resume",
                     "%s ms",
-                    text(killed));
+                    formatSorted(failoverMillis));
         }
     }
 
-    private static long killOne(TestCluster cluster, SteadyWriting writing, Party node) throws Exception {
-        calm(writing);
+    private static long killOne(TestCluster cluster, ConstantRateWriter writer, TestMember node) throws Exception {
+        settle(writer);
         cluster.process(node).kill();
-        long millis = writing.millisUntilAllAcknowledged(System.nanoTime());
+        long millis = writer.millisUntilAllAcknowledged(System.nanoTime());
         cluster.start(node);
-        cluster.awaitView("partitions are balanced after the restart", view -> isEven(view, Party.OF_A_KIND));
+        cluster.awaitView(
+                "partitions are balanced after the restart", view -> isBalanced(view, TestMember.COUNT_PER_KIND));
         return millis;
     }
 
-    private static long drainOne(TestCluster cluster, SteadyWriting writing, Party node) throws Exception {
-        calm(writing);
+    private static long drainOne(TestCluster cluster, ConstantRateWriter writer, TestMember node) throws Exception {
+        settle(writer);
         cluster.command("drain", node.host());
-        cluster.awaitView("the node is drained", view -> !view.owners().containsValue(node.host()) && isEven(view, 2));
-        writing.millisUntilAllAcknowledged(System.nanoTime());
-        long longest = writing.longestWaitMillis();
+        cluster.awaitView(
+                "the node is drained", view -> !view.owners().containsValue(node.host()) && isBalanced(view, 2));
+        writer.millisUntilAllAcknowledged(System.nanoTime());
+        long maxLatency = writer.maxLatencyMillis();
         cluster.command("weigh", node.host(), "1");
-        cluster.awaitView("partitions are balanced after the drain", view -> isEven(view, Party.OF_A_KIND));
-        return longest;
+        cluster.awaitView(
+                "partitions are balanced after the drain", view -> isBalanced(view, TestMember.COUNT_PER_KIND));
+        return maxLatency;
     }
 
     /** Waits for writes to catch up, resets the maximum latency, and runs undisturbed for a few seconds. */
-    private static void calm(SteadyWriting writing) throws InterruptedException {
-        writing.millisUntilAllAcknowledged(System.nanoTime());
-        writing.forgetWaits();
-        TimeUnit.SECONDS.sleep(CALM_SECONDS);
+    private static void settle(ConstantRateWriter writer) throws InterruptedException {
+        writer.millisUntilAllAcknowledged(System.nanoTime());
+        writer.resetMaxLatency();
+        TimeUnit.SECONDS.sleep(SETTLE_SECONDS);
     }
 
     /** Returns whether every partition has an owner and exactly {@code nodes} nodes own segments partitions. */
-    private static boolean isEven(ClusterView view, int nodes) {
+    private static boolean isBalanced(ClusterView view, int nodes) {
         // Four segments partitions and one streams partition.
         return view.owners().size() == 5
                 && view.owners().entrySet().stream()
@@ -136,13 +143,13 @@ final class ClusterFigures {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - nanos);
     }
 
-    private static String text(List<Long> millis) {
+    private static String formatSorted(List<Long> millis) {
         List<Long> sorted = new ArrayList<>(millis);
         Collections.sort(sorted, Comparator.naturalOrder());
         return sorted.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
-    private static void row(String what, String format, Object... values) {
-        System.out.println("| " + what + " | " + String.format(Locale.ROOT, format, values) + " |");
+    private static void printRow(String label, String format, Object... values) {
+        System.out.println("| " + label + " | " + String.format(Locale.ROOT, format, values) + " |");
     }
 }

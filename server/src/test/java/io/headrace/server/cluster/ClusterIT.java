@@ -41,25 +41,25 @@ final class ClusterIT {
 
     @Test
     @Timeout(1_200)
-    void whateverEndsTheClusterGoesOn() throws Exception {
+    void survivesProcessAndNetworkFaults() throws Exception {
         try (TestCluster cluster = TestCluster.start(temporary);
-                HeadraceClient writing = cluster.connect();
-                HeadraceClient looking = cluster.connect();
-                Traffic traffic = new Traffic(writing, looking, List.of(), 1)) {
+                HeadraceClient writeClient = cluster.connect();
+                HeadraceClient readClient = cluster.connect();
+                ClusterTraffic traffic = new ClusterTraffic(writeClient, readClient, List.of(), 1)) {
             traffic.start();
             traffic.awaitProgress();
-            FaultRun run = new FaultRun(cluster, traffic, LOG::info);
+            FaultRunner run = new FaultRunner(cluster, traffic, LOG::info);
 
-            run.befall(Fault.KILLED_NODE, Party.node(0));
-            run.befall(Fault.KILLED_ZOOKEEPER, Party.zooKeeper(2));
-            run.befall(Fault.STOPPED_NODE, Party.node(1));
-            run.befall(Fault.KILLED_BOOKIE, Party.bookie(0));
-            run.befall(Fault.ISOLATED_NODE, Party.node(2));
-            run.befall(Fault.NODE_WITHOUT_ZOOKEEPER, Party.node(0));
-            run.befall(Fault.NODE_DEAF_TO_ZOOKEEPER, Party.node(1));
-            run.befall(Fault.MUTE_NODE, Party.node(2));
-            run.befall(Fault.NODE_WITHOUT_OTHERS, Party.node(1));
-            run.befall(Fault.SLOW_NODE, Party.node(0));
+            run.inject(Fault.KILLED_NODE, TestMember.node(0));
+            run.inject(Fault.KILLED_ZOOKEEPER, TestMember.zooKeeper(2));
+            run.inject(Fault.STOPPED_NODE, TestMember.node(1));
+            run.inject(Fault.KILLED_BOOKIE, TestMember.bookie(0));
+            run.inject(Fault.ISOLATED_NODE, TestMember.node(2));
+            run.inject(Fault.NODE_WITHOUT_ZOOKEEPER, TestMember.node(0));
+            run.inject(Fault.NODE_DEAF_TO_ZOOKEEPER, TestMember.node(1));
+            run.inject(Fault.MUTE_NODE, TestMember.node(2));
+            run.inject(Fault.NODE_WITHOUT_OTHERS, TestMember.node(1));
+            run.inject(Fault.SLOW_NODE, TestMember.node(0));
             run.restartAllNodes();
 
             assertThat(cluster.command("drain", "node-0")).contains("node-0 gives away its partitions");
@@ -67,7 +67,7 @@ final class ClusterIT {
                 traffic.awaitProgress();
             }
             traffic.awaitProgress();
-            assertThat(cluster.refused("--segments-partitions", "7"))
+            assertThat(cluster.startExpectingFailure("--segments-partitions", "7"))
                     .contains("segments-partitions is 4 in this cluster");
             traffic.check();
         }
@@ -126,11 +126,11 @@ final class ClusterIT {
                 plan.count(name -> name.startsWith(DiskFaults.FULL)) > 0,
                 List.of("--tier2-delay", "5s", "--session-timeout", property("session-timeout", "5s")),
                 List.of("--bookie-timeout", property("bookie-timeout", "6s")));
-        return TestCluster.start(temporary, Network.ofLinks(), setup, Party.OF_A_KIND);
+        return TestCluster.start(temporary, TestClusterNetwork.proxied(), setup, TestMember.COUNT_PER_KIND);
     }
 
-    private static String property(String name, String byDefault) {
-        return System.getProperty(PROPERTIES + name, byDefault);
+    private static String property(String name, String defaultValue) {
+        return System.getProperty(PROPERTIES + name, defaultValue);
     }
 
     private static void report(String line) {

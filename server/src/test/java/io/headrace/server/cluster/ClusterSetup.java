@@ -20,13 +20,13 @@ record ClusterSetup(
         List<String> nodeOptions,
         List<String> bookieOptions) {
     /** Returns all processes, including one spare bookie so that writes continue while a bookie is down. */
-    List<Party> parties() {
+    List<TestMember> members() {
         int ensemble = Integer.parseInt(quorums.substring(0, quorums.indexOf('/')));
         return Stream.of(
-                        Party.all(Party.Kind.ZOOKEEPER),
-                        IntStream.rangeClosed(0, ensemble).mapToObj(Party::bookie),
-                        Party.all(Party.Kind.NODE))
-                .flatMap(parties -> parties)
+                        TestMember.all(TestMember.Kind.ZOOKEEPER),
+                        IntStream.rangeClosed(0, ensemble).mapToObj(TestMember::bookie),
+                        TestMember.all(TestMember.Kind.NODE))
+                .flatMap(members -> members)
                 .toList();
     }
 }

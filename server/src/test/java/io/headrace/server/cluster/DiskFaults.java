@@ -31,30 +31,30 @@ final class DiskFaults {
 
     private interface DiskChange {
         /** Returns the change to make after the victim has been killed. */
-        Work prepare(Context context, Party victim) throws Exception;
+        Work prepare(Context context, TestMember victim) throws Exception;
     }
 
     private DiskFaults() {}
 
     static List<FaultType> all() {
         List<FaultType> faults = new ArrayList<>();
-        for (Party.Kind kind : Party.Kind.values()) {
+        for (TestMember.Kind kind : TestMember.Kind.values()) {
             faults.add(afterCrash("wiped-" + kind, kind, DiskFaults::wipe));
             faults.add(afterCrash("rolled-back-" + kind, kind, DiskFaults::rollBack));
             faults.add(new FaultType(FULL + kind, Layer.of(kind), context -> fill(context, context.victim(kind))));
         }
         for (FileDamage damage : FileDamage.values()) {
-            faults.add(afterCrash(damage + "-bookie-file", Party.Kind.BOOKIE, damageOneFile(damage)));
-            faults.add(afterCrash(damage + "-rows", Party.Kind.NODE, damageAllFiles(damage)));
+            faults.add(afterCrash(damage + "-bookie-file", TestMember.Kind.BOOKIE, damageOneFile(damage)));
+            faults.add(afterCrash(damage + "-rows", TestMember.Kind.NODE, damageAllFiles(damage)));
         }
         faults.add(beforeFailover("wiped-bookie", DiskFaults::wipe));
         faults.add(beforeFailover("rolled-back-bookie", DiskFaults::rollBack));
         return faults;
     }
 
-    private static FaultType afterCrash(String name, Party.Kind kind, DiskChange change) {
+    private static FaultType afterCrash(String name, TestMember.Kind kind, DiskChange change) {
         return new FaultType(name, Layer.of(kind), context -> {
-            Party victim = context.victim(kind);
+            TestMember victim = context.victim(kind);
             Work damage = change.prepare(context, victim);
             return new Steps(
                     () -> {
@@ -70,8 +70,8 @@ final class DiskFaults {
     private static FaultType beforeFailover(String name, DiskChange change) {
         return new FaultType(name + "-before-failover", Layer.CLUSTER, context -> {
             TestCluster cluster = context.cluster();
-            Party bookie = context.victim(Party.Kind.BOOKIE);
-            Party node = context.victim(Party.Kind.NODE);
+            TestMember bookie = context.victim(TestMember.Kind.BOOKIE);
+            TestMember node = context.victim(TestMember.Kind.NODE);
             Work damage = change.prepare(context, bookie);
             StaleRegistration registration = new StaleRegistration(cluster, bookie);
             return new Steps(
@@ -91,25 +91,25 @@ final class DiskFaults {
     }
 
     /** Starts a process. If a bookie rejects its directory, follows the advice in its error message. */
-    private static void restart(Context context, Party victim) throws Exception {
+    private static void restart(Context context, TestMember victim) throws Exception {
         TestCluster cluster = context.cluster();
-        cluster.begin(victim);
+        cluster.launch(victim);
         ServerProcess process = cluster.process(victim);
         eventually(process, () -> !process.isAlive() || !process.output().isEmpty());
-        if (victim.kind() == Party.Kind.BOOKIE && !process.isAlive()) {
+        if (victim.kind() == TestMember.Kind.BOOKIE && !process.isAlive()) {
             assertThat(process.toString()).contains("empty directory");
             context.note().accept("failed to start and was wiped");
             wipe(context, victim).run();
-            cluster.begin(victim);
+            cluster.launch(victim);
         }
         cluster.awaitServing(victim);
     }
 
-    private static Work wipe(Context context, Party victim) {
+    private static Work wipe(Context context, TestMember victim) {
         return () -> DirectoryTrees.delete(context.cluster().dataDirectory(victim));
     }
 
-    private static Work rollBack(Context context, Party victim) throws Exception {
+    private static Work rollBack(Context context, TestMember victim) throws Exception {
         TestCluster cluster = context.cluster();
         Path data = cluster.dataDirectory(victim);
         cluster.process(victim).signal("STOP");
@@ -149,14 +149,14 @@ final class DiskFaults {
         };
     }
 
-    private static List<Path> dataFiles(Context context, Party victim) throws IOException {
+    private static List<Path> dataFiles(Context context, TestMember victim) throws IOException {
         return DirectoryTrees.files(context.cluster().dataDirectory(victim)).stream()
                 .filter(file -> DATA_FILE.matcher(file.getFileName().toString()).matches()
                         && file.toFile().length() > 0)
                 .toList();
     }
 
-    private static Steps fill(Context context, Party victim) {
+    private static Steps fill(Context context, TestMember victim) {
         TestCluster cluster = context.cluster();
         SmallDisk disk = cluster.disk(victim);
         Path filler = disk.path().resolve("filler");

@@ -1,167 +1,167 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
-import io.headrace.server.cluster.Link.Line;
+import io.headrace.server.cluster.ProxyLink.TrafficType;
 
 /** A temporary process or network fault that affects one process. */
 enum Fault {
-    KILLED_NODE(Party.Kind.NODE) {
+    KILLED_NODE(TestMember.Kind.NODE) {
         @Override
-        void begin(TestCluster cluster, Party victim) throws Exception {
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
             kill(cluster, victim);
         }
     },
-    KILLED_BOOKIE(Party.Kind.BOOKIE) {
+    KILLED_BOOKIE(TestMember.Kind.BOOKIE) {
         @Override
-        void begin(TestCluster cluster, Party victim) throws Exception {
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
             kill(cluster, victim);
         }
     },
-    KILLED_ZOOKEEPER(Party.Kind.ZOOKEEPER) {
+    KILLED_ZOOKEEPER(TestMember.Kind.ZOOKEEPER) {
         @Override
-        void begin(TestCluster cluster, Party victim) throws Exception {
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
             kill(cluster, victim);
         }
     },
     /** The node is suspended for longer than its session timeout. */
-    STOPPED_NODE(Party.Kind.NODE) {
+    STOPPED_NODE(TestMember.Kind.NODE) {
         @Override
-        void begin(TestCluster cluster, Party victim) throws Exception {
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
             cluster.process(victim).signal("STOP");
-            cluster.awaitGone(victim);
+            cluster.awaitDeregistered(victim);
         }
     },
-    STOPPED_BOOKIE(Party.Kind.BOOKIE) {
+    STOPPED_BOOKIE(TestMember.Kind.BOOKIE) {
         @Override
-        void begin(TestCluster cluster, Party victim) throws Exception {
-            cluster.process(victim).signal("STOP");
-        }
-    },
-    STOPPED_ZOOKEEPER(Party.Kind.ZOOKEEPER) {
-        @Override
-        void begin(TestCluster cluster, Party victim) throws Exception {
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
             cluster.process(victim).signal("STOP");
         }
     },
-    RESTARTED_NODE(Party.Kind.NODE) {
+    STOPPED_ZOOKEEPER(TestMember.Kind.ZOOKEEPER) {
         @Override
-        void begin(TestCluster cluster, Party victim) throws Exception {
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
+            cluster.process(victim).signal("STOP");
+        }
+    },
+    RESTARTED_NODE(TestMember.Kind.NODE) {
+        @Override
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
             cluster.process(victim).terminate();
-            cluster.process(victim).awaitEnd();
+            cluster.process(victim).awaitExit();
         }
     },
     /** Only clients can reach the node. */
-    ISOLATED_NODE(Party.Kind.NODE) {
+    ISOLATED_NODE(TestMember.Kind.NODE) {
         @Override
-        void begin(TestCluster cluster, Party victim) throws Exception {
-            cluster.network().cut(link -> link.touches(victim));
-            cluster.awaitGone(victim);
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
+            cluster.network().cut(link -> link.involves(victim));
+            cluster.awaitDeregistered(victim);
         }
     },
-    ISOLATED_BOOKIE(Party.Kind.BOOKIE) {
+    ISOLATED_BOOKIE(TestMember.Kind.BOOKIE) {
         @Override
-        void begin(TestCluster cluster, Party victim) {
-            cluster.network().cut(link -> link.touches(victim));
+        void inject(TestCluster cluster, TestMember victim) {
+            cluster.network().cut(link -> link.involves(victim));
         }
     },
-    ISOLATED_ZOOKEEPER(Party.Kind.ZOOKEEPER) {
+    ISOLATED_ZOOKEEPER(TestMember.Kind.ZOOKEEPER) {
         @Override
-        void begin(TestCluster cluster, Party victim) {
-            cluster.network().cut(link -> link.touches(victim));
+        void inject(TestCluster cluster, TestMember victim) {
+            cluster.network().cut(link -> link.involves(victim));
         }
     },
     /** The node's outbound traffic is blocked. */
-    MUTE_NODE(Party.Kind.NODE) {
+    MUTE_NODE(TestMember.Kind.NODE) {
         @Override
-        void begin(TestCluster cluster, Party victim) throws Exception {
-            cluster.network().mute(victim, link -> true);
-            cluster.awaitGone(victim);
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
+            cluster.network().blockOutbound(victim, link -> true);
+            cluster.awaitDeregistered(victim);
         }
     },
     /** The node's inbound traffic is blocked. */
-    DEAF_NODE(Party.Kind.NODE) {
+    DEAF_NODE(TestMember.Kind.NODE) {
         @Override
-        void begin(TestCluster cluster, Party victim) throws Exception {
-            cluster.network().deafen(victim, link -> true);
-            cluster.awaitGone(victim);
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
+            cluster.network().blockInbound(victim, link -> true);
+            cluster.awaitDeregistered(victim);
         }
     },
-    NODE_WITHOUT_ZOOKEEPER(Party.Kind.NODE) {
+    NODE_WITHOUT_ZOOKEEPER(TestMember.Kind.NODE) {
         @Override
-        void begin(TestCluster cluster, Party victim) throws Exception {
-            cluster.network().cut(link -> link.touches(victim) && link.line == Line.ZOOKEEPER);
-            cluster.awaitGone(victim);
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
+            cluster.network().cut(link -> link.involves(victim) && link.type == TrafficType.ZOOKEEPER);
+            cluster.awaitDeregistered(victim);
         }
     },
-    NODE_DEAF_TO_ZOOKEEPER(Party.Kind.NODE) {
+    NODE_DEAF_TO_ZOOKEEPER(TestMember.Kind.NODE) {
         @Override
-        void begin(TestCluster cluster, Party victim) throws Exception {
-            cluster.network().deafen(victim, link -> link.line == Line.ZOOKEEPER);
-            cluster.awaitGone(victim);
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
+            cluster.network().blockInbound(victim, link -> link.type == TrafficType.ZOOKEEPER);
+            cluster.awaitDeregistered(victim);
         }
     },
     /** The node is cut off from other nodes until the event bus closes its connections. */
-    NODE_WITHOUT_OTHERS(Party.Kind.NODE) {
+    NODE_WITHOUT_OTHERS(TestMember.Kind.NODE) {
         @Override
-        void begin(TestCluster cluster, Party victim) {
-            cluster.network().cut(link -> link.touches(victim) && link.line == Line.BUS);
+        void inject(TestCluster cluster, TestMember victim) {
+            cluster.network().cut(link -> link.involves(victim) && link.type == TrafficType.BUS);
         }
 
         @Override
-        void last(Traffic traffic) throws InterruptedException {
-            long end = System.nanoTime() + BUS_NANOS;
+        void hold(ClusterTraffic traffic) throws InterruptedException {
+            long end = System.nanoTime() + BUS_OUTAGE_NANOS;
             while (System.nanoTime() < end) {
                 traffic.awaitProgressWithoutBus();
             }
         }
     },
-    NODE_WITHOUT_A_BOOKIE(Party.Kind.NODE) {
+    NODE_WITHOUT_A_BOOKIE(TestMember.Kind.NODE) {
         @Override
-        void begin(TestCluster cluster, Party victim) {
-            cluster.network().cut(link -> link.touches(victim) && link.touches(Party.bookie(victim.number())));
+        void inject(TestCluster cluster, TestMember victim) {
+            cluster.network().cut(link -> link.involves(victim) && link.involves(TestMember.bookie(victim.number())));
         }
     },
-    SLOW_NODE(Party.Kind.NODE) {
+    SLOW_NODE(TestMember.Kind.NODE) {
         @Override
-        void begin(TestCluster cluster, Party victim) {
-            cluster.network().slow(link -> link.touches(victim), SLOW_MILLIS);
+        void inject(TestCluster cluster, TestMember victim) {
+            cluster.network().delay(link -> link.involves(victim), DELAY_MILLIS);
         }
     },
-    SLOW_BOOKIE(Party.Kind.BOOKIE) {
+    SLOW_BOOKIE(TestMember.Kind.BOOKIE) {
         @Override
-        void begin(TestCluster cluster, Party victim) {
-            cluster.network().slow(link -> link.touches(victim), SLOW_MILLIS);
+        void inject(TestCluster cluster, TestMember victim) {
+            cluster.network().delay(link -> link.involves(victim), DELAY_MILLIS);
         }
     },
-    SLOW_ZOOKEEPER(Party.Kind.ZOOKEEPER) {
+    SLOW_ZOOKEEPER(TestMember.Kind.ZOOKEEPER) {
         @Override
-        void begin(TestCluster cluster, Party victim) {
-            cluster.network().slow(link -> link.touches(victim), SLOW_MILLIS);
+        void inject(TestCluster cluster, TestMember victim) {
+            cluster.network().delay(link -> link.involves(victim), DELAY_MILLIS);
         }
     };
 
-    private static final long SLOW_MILLIS = 50;
+    private static final long DELAY_MILLIS = 50;
 
     /** Exceeds the event bus timeout for unresponsive nodes. */
-    private static final long BUS_NANOS = 13_000_000_000L;
+    private static final long BUS_OUTAGE_NANOS = 13_000_000_000L;
 
     /** The kind of process that the fault affects. */
-    final Party.Kind kind;
+    final TestMember.Kind kind;
 
-    Fault(Party.Kind kind) {
+    Fault(TestMember.Kind kind) {
         this.kind = kind;
     }
 
     /** Injects the fault and blocks until it has taken effect. */
-    abstract void begin(TestCluster cluster, Party victim) throws Exception;
+    abstract void inject(TestCluster cluster, TestMember victim) throws Exception;
 
     /** Keeps the fault active until all workloads that can make progress have done so. */
-    void last(Traffic traffic) throws InterruptedException {
+    void hold(ClusterTraffic traffic) throws InterruptedException {
         traffic.awaitProgress();
     }
 
     /** Repairs the fault and blocks until the victim is serving again. */
-    final void end(TestCluster cluster, Party victim) throws Exception {
+    final void repair(TestCluster cluster, TestMember victim) throws Exception {
         cluster.network().heal();
         if (cluster.process(victim).isAlive()) {
             cluster.process(victim).signal("CONT");
@@ -171,10 +171,10 @@ enum Fault {
         }
     }
 
-    private static void kill(TestCluster cluster, Party victim) throws Exception {
+    private static void kill(TestCluster cluster, TestMember victim) throws Exception {
         cluster.process(victim).kill();
-        if (victim.kind() == Party.Kind.NODE) {
-            cluster.awaitGone(victim);
+        if (victim.kind() == TestMember.Kind.NODE) {
+            cluster.awaitDeregistered(victim);
         }
     }
 }

@@ -25,8 +25,8 @@ final class FaultCampaign implements AutoCloseable {
     private final TestCluster cluster;
     private final Consumer<String> report;
     private final HeadraceClient client;
-    private final List<EventClient> others = new ArrayList<>();
-    private final Traffic traffic;
+    private final List<EventClient> otherClients = new ArrayList<>();
+    private final ClusterTraffic traffic;
     private final ColdStreams coldStreams;
     private int injected;
 
@@ -35,12 +35,12 @@ final class FaultCampaign implements AutoCloseable {
         this.cluster = cluster;
         this.report = report;
         client = cluster.connect(Duration.ofMinutes(5));
-        others.add(new WebSocketEventClient(cluster.gateways()));
+        otherClients.add(new WebSocketEventClient(cluster.gateways()));
         if (!pravegaClassPath.isEmpty()) {
-            others.add(new PravegaEventClient(cluster, pravegaClassPath));
+            otherClients.add(new PravegaEventClient(cluster, pravegaClassPath));
         }
-        traffic = new Traffic(client, client, others, SLOWDOWN);
-        coldStreams = new ColdStreams(cluster, client, others);
+        traffic = new ClusterTraffic(client, client, otherClients, SLOWDOWN);
+        coldStreams = new ColdStreams(cluster, client, otherClients);
     }
 
     /**
@@ -60,7 +60,7 @@ final class FaultCampaign implements AutoCloseable {
             }
         }
         traffic.finish();
-        cluster.crashAndWipe(cluster.parties(Party.Kind.NODE));
+        cluster.crashAndWipe(cluster.members(TestMember.Kind.NODE));
         traffic.check();
         report.accept("\nVerified after " + injected + " faults: " + traffic.totals() + ".");
     }
@@ -72,7 +72,7 @@ final class FaultCampaign implements AutoCloseable {
         List<String> details = new ArrayList<>();
         String outcome = "FAILED";
         injected += faults.size();
-        traffic.count();
+        traffic.resetStats();
         try {
             injectAndRepair(faults, new Context(cluster, traffic, coldStreams, random, details::add));
             traffic.awaitProgressOfAllClients();
@@ -114,17 +114,17 @@ final class FaultCampaign implements AutoCloseable {
      * report a failure. The cluster is unusable afterwards.
      */
     void exceedReplicationFactor() throws Exception {
-        List<Party> bookies = cluster.parties(Party.Kind.BOOKIE);
+        List<TestMember> bookies = cluster.members(TestMember.Kind.BOOKIE);
         traffic.events().writeOnePerKey();
         cluster.failOverAfter(() -> cluster.crashAndWipe(bookies.subList(1, bookies.size())));
-        try (HeadraceClient impatient = cluster.connect(Duration.ofSeconds(30))) {
-            String error = traffic.events().assertCompleteOrFailed(impatient);
+        try (HeadraceClient reader = cluster.connect(Duration.ofSeconds(30))) {
+            String error = traffic.events().assertCompleteOrFailed(reader);
             for (int attempt = 1; !error.isEmpty() && !cluster.health().reports("partition_unavailable"); attempt++) {
                 assertThat(attempt)
                         .as("failed reads without a reported problem: %s", error)
                         .isLessThan(6);
                 // The failover may merely have been slow.
-                error = traffic.events().assertCompleteOrFailed(impatient);
+                error = traffic.events().assertCompleteOrFailed(reader);
             }
             report.accept("\nAfter wiping all bookies but one: " + (error.isEmpty() ? "all events were read." : error));
         }
@@ -133,7 +133,7 @@ final class FaultCampaign implements AutoCloseable {
     @Override
     public void close() {
         traffic.close();
-        others.forEach(EventClient::close);
+        otherClients.forEach(EventClient::close);
         client.close();
     }
 }

@@ -26,16 +26,20 @@ record FaultType(String name, Layer layer, Preparation preparation) {
         /** Involves several layers itself, and does not overlap with other faults. */
         CLUSTER;
 
-        static Layer of(Party.Kind kind) {
+        static Layer of(TestMember.Kind kind) {
             return valueOf(kind.name());
         }
     }
 
     /** @param note adds a detail, such as the victim, to the report */
     record Context(
-            TestCluster cluster, Traffic traffic, ColdStreams coldStreams, Random random, Consumer<String> note) {
-        Party victim(Party.Kind kind) {
-            Party victim = anyOf(cluster.parties(kind));
+            TestCluster cluster,
+            ClusterTraffic traffic,
+            ColdStreams coldStreams,
+            Random random,
+            Consumer<String> note) {
+        TestMember victim(TestMember.Kind kind) {
+            TestMember victim = anyOf(cluster.members(kind));
             note.accept(victim.toString());
             return victim;
         }
@@ -59,11 +63,11 @@ record FaultType(String name, Layer layer, Preparation preparation) {
     /** A process or network fault. */
     static FaultType of(Fault fault) {
         return new FaultType(fault.name(), Layer.of(fault.kind), context -> {
-            Party victim = context.victim(fault.kind);
+            TestMember victim = context.victim(fault.kind);
             return new Steps(
-                    () -> fault.begin(context.cluster(), victim),
-                    () -> fault.last(context.traffic()),
-                    () -> fault.end(context.cluster(), victim));
+                    () -> fault.inject(context.cluster(), victim),
+                    () -> fault.hold(context.traffic()),
+                    () -> fault.repair(context.cluster(), victim));
         });
     }
 

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 
 /** Polls {@code /health} on all nodes. */
 final class HealthProbe {
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
     private static final long POLL_MILLIS = 1_000;
 
     private final HttpClient http =
@@ -46,7 +46,7 @@ final class HealthProbe {
     private void await(String expected, Predicate<List<ReportedProblem>> condition) throws InterruptedException {
         long start = System.nanoTime();
         for (List<ReportedProblem> problems = problems(); !condition.test(problems); problems = problems()) {
-            if (System.nanoTime() - start > PATIENCE.toNanos()) {
+            if (System.nanoTime() - start > TIMEOUT.toNanos()) {
                 throw new AssertionError("expected " + expected + ", but the nodes report " + problems);
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);

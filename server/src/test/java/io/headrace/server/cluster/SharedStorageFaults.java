@@ -86,7 +86,7 @@ final class SharedStorageFaults {
         context.note().accept(corrupted + " blocks");
     }
 
-    /** Unlike {@code Files.walk}, tolerates concurrent deletions. */
+    /** Unlike {@code ArchiveFileStore.walk}, tolerates concurrent deletions. */
     private static Stream<File> finalizedBlocks(File root) {
         File[] children = root.listFiles();
         return children == null

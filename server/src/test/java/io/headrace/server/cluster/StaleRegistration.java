@@ -20,7 +20,7 @@ final class StaleRegistration {
     private boolean kept;
 
     /** Reads the registration of a running bookie. */
-    StaleRegistration(TestCluster cluster, Party bookie) throws Exception {
+    StaleRegistration(TestCluster cluster, TestMember bookie) throws Exception {
         zooKeeper = cluster.ledgers().zooKeeper();
         nameFile = cluster.dataDirectory(bookie).resolve("bookie-name");
         path = "/ledgers/available/bookie-" + Files.readString(nameFile).strip();

@@ -12,8 +12,8 @@ import io.headrace.persistence.bookkeeper.ReplicationReport;
 import io.headrace.server.DirectoryTrees;
 import io.headrace.server.ServerProcess;
 import io.headrace.server.SmallDisk;
-import io.headrace.server.cluster.Link.Line;
-import io.headrace.server.cluster.Party.Kind;
+import io.headrace.server.cluster.ProxyLink.TrafficType;
+import io.headrace.server.cluster.TestMember.Kind;
 import io.headrace.server.cluster.Workload.Work;
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.cluster.ClusterView;
@@ -57,25 +57,26 @@ final class TestCluster implements AutoCloseable {
 
     private static final int CONNECT_MILLIS = 6_000;
 
-    /** Makes both the JDK and Vert.x resolve host names only through the file from {@link Network#hosts}. */
+    /** Makes both the JDK and Vert.x resolve host names only through the file from {@link TestClusterNetwork#writeHostsFile}. */
     private static final String JAVA_OPTIONS = "-Xms64m -Xmx512m -Dvertx.disableDnsResolver=true -Djdk.net.hosts.file=";
 
     private final Path directory;
-    private final Network network;
+    private final TestClusterNetwork network;
     private final ClusterSetup setup;
     private final SharedStorage storage;
     private final HealthProbe health;
-    private final Map<Party, SmallDisk> disks = new HashMap<>();
-    private final Map<Party, List<Integer>> portsOf;
+    private final Map<TestMember, SmallDisk> disks = new HashMap<>();
+    private final Map<TestMember, List<Integer>> portsByMember;
     private @Nullable ClusterAdmin admin;
     private @Nullable BookKeeperMetadata ledgers;
-    private final Map<Party, ServerProcess> processes = new TreeMap<>((one, other) -> one.index() - other.index());
+    private final Map<TestMember, ServerProcess> processes = new TreeMap<>((one, other) -> one.index() - other.index());
 
-    private TestCluster(Path directory, Network network, ClusterSetup setup) throws Exception {
+    private TestCluster(Path directory, TestClusterNetwork network, ClusterSetup setup) throws Exception {
         this.directory = directory;
         this.network = network;
         this.setup = setup;
-        portsOf = setup.parties().stream().collect(Collectors.toMap(party -> party, party -> ports(party.kind())));
+        portsByMember =
+                setup.members().stream().collect(Collectors.toMap(member -> member, member -> ports(member.kind())));
         health = new HealthProbe(gateways());
         storage = SharedStorage.start(setup.storage(), directory);
     }
@@ -96,36 +97,37 @@ final class TestCluster implements AutoCloseable {
 
     /** Starts a cluster with short node sessions and blocks until it is ready. */
     static TestCluster start(Path directory) throws Exception {
-        return start(directory, Network.ofLinks(), SHORT_SESSIONS, Party.OF_A_KIND);
+        return start(directory, TestClusterNetwork.proxied(), SHORT_SESSIONS, TestMember.COUNT_PER_KIND);
     }
 
     /**
      * Starts a cluster and blocks until it is ready.
      *
-     * @param settingsOfNodes options for {@code headrace server}
+     * @param nodeOptions options for {@code headrace server}
      * @param nodes the number of nodes to start; the rest can be started later
      */
-    static TestCluster start(Path directory, Network network, List<String> settingsOfNodes, int nodes)
+    static TestCluster start(Path directory, TestClusterNetwork network, List<String> nodeOptions, int nodes)
             throws Exception {
         return start(
                 directory,
                 network,
-                new ClusterSetup("2/2/2", SharedStorage.Type.FILES, false, settingsOfNodes, List.of()),
+                new ClusterSetup("2/2/2", SharedStorage.Type.FILES, false, nodeOptions, List.of()),
                 nodes);
     }
 
-    static TestCluster start(Path directory, Network network, ClusterSetup setup, int nodes) throws Exception {
+    static TestCluster start(Path directory, TestClusterNetwork network, ClusterSetup setup, int nodes)
+            throws Exception {
         TestCluster cluster = new TestCluster(directory, network, setup);
         try {
             if (setup.smallDisks()) {
-                for (Party party : setup.parties()) {
-                    cluster.disks.put(party, SmallDisk.mount(directory.resolve(party.host()), DISK_MIB));
+                for (TestMember member : setup.members()) {
+                    cluster.disks.put(member, SmallDisk.mount(directory.resolve(member.host()), DISK_MIB));
                 }
             }
             cluster.openLinks();
-            cluster.startAll(Party.all(Kind.ZOOKEEPER).toList());
-            cluster.startAll(cluster.parties(Kind.BOOKIE));
-            cluster.startAll(Party.all(Kind.NODE).limit(nodes).toList());
+            cluster.startAll(TestMember.all(Kind.ZOOKEEPER).toList());
+            cluster.startAll(cluster.members(Kind.BOOKIE));
+            cluster.startAll(TestMember.all(Kind.NODE).limit(nodes).toList());
             return cluster;
         } catch (Exception | AssertionError e) {
             cluster.close();
@@ -134,27 +136,27 @@ final class TestCluster implements AutoCloseable {
     }
 
     private void openLinks() throws Exception {
-        for (Party to : setup.parties()) {
-            for (Party from : setup.parties()) {
+        for (TestMember to : setup.members()) {
+            for (TestMember from : setup.members()) {
                 switch (to.kind()) {
                     case ZOOKEEPER -> {
                         if (from.kind() == Kind.ZOOKEEPER) {
-                            network.open(from, to, Line.QUORUM, port(to, 1));
-                            network.open(from, to, Line.QUORUM, port(to, 2));
+                            network.open(from, to, TrafficType.QUORUM, port(to, 1));
+                            network.open(from, to, TrafficType.QUORUM, port(to, 2));
                         } else {
-                            network.open(from, to, Line.ZOOKEEPER, port(to, 0));
+                            network.open(from, to, TrafficType.ZOOKEEPER, port(to, 0));
                         }
                     }
                     case BOOKIE -> {
                         if (from.kind() != Kind.ZOOKEEPER) {
-                            network.open(from, to, Line.BOOKIE, port(to, 0));
+                            network.open(from, to, TrafficType.BOOKIE, port(to, 0));
                         }
                     }
                     case NODE -> {
                         if (from.kind() == Kind.NODE) {
                             // A gateway is also a client of the other nodes.
                             for (int i = 0; i < PORT_OPTIONS.size(); i++) {
-                                network.open(from, to, Line.BUS, port(to, i));
+                                network.open(from, to, TrafficType.BUS, port(to, i));
                             }
                         }
                     }
@@ -163,29 +165,29 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    private void startAll(List<Party> parties) throws Exception {
-        for (Party party : parties) {
-            begin(party);
+    private void startAll(List<TestMember> members) throws Exception {
+        for (TestMember member : members) {
+            launch(member);
         }
-        for (Party party : parties) {
-            awaitServing(party);
+        for (TestMember member : members) {
+            awaitServing(member);
         }
     }
 
-    List<Party> parties(Kind kind) {
-        return setup.parties().stream().filter(party -> party.kind() == kind).toList();
+    List<TestMember> members(Kind kind) {
+        return setup.members().stream().filter(member -> member.kind() == kind).toList();
     }
 
     Path directory() {
         return directory;
     }
 
-    Path dataDirectory(Party party) {
-        return directory.resolve(party.host()).resolve("data");
+    Path dataDirectory(TestMember member) {
+        return directory.resolve(member.host()).resolve("data");
     }
 
-    SmallDisk disk(Party party) {
-        return Objects.requireNonNull(disks.get(party), "the cluster has no small disks");
+    SmallDisk disk(TestMember member) {
+        return Objects.requireNonNull(disks.get(member), "the cluster has no small disks");
     }
 
     SharedStorage storage() {
@@ -197,9 +199,9 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Kills processes and restarts them with empty directories. */
-    void crashAndWipe(List<Party> victims) throws Exception {
+    void crashAndWipe(List<TestMember> victims) throws Exception {
         victims.forEach(victim -> process(victim).kill());
-        for (Party victim : victims) {
+        for (TestMember victim : victims) {
             DirectoryTrees.delete(dataDirectory(victim));
         }
         startAll(victims);
@@ -207,18 +209,18 @@ final class TestCluster implements AutoCloseable {
 
     /** Suspends all nodes during an action and until their sessions expire. Every partition is then recovered, with empty caches. */
     void failOverAfter(Work action) throws Exception {
-        for (Party node : parties(Kind.NODE)) {
+        for (TestMember node : members(Kind.NODE)) {
             process(node).signal("STOP");
         }
         action.run();
         awaitView("all sessions have expired", view -> view.nodes().isEmpty());
-        List<Party> survivors = parties(Kind.NODE).stream()
+        List<TestMember> survivors = members(Kind.NODE).stream()
                 .filter(node -> process(node).isAlive())
                 .toList();
-        for (Party node : survivors) {
+        for (TestMember node : survivors) {
             process(node).signal("CONT");
         }
-        for (Party node : survivors) {
+        for (TestMember node : survivors) {
             awaitServing(node);
         }
     }
@@ -240,7 +242,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     boolean areAllWritable(ReplicationReport report) {
-        return report.writable().size() == parties(Kind.BOOKIE).size();
+        return report.writable().size() == members(Kind.BOOKIE).size();
     }
 
     void awaitReplication(Predicate<ReplicationReport> expected) {
@@ -262,45 +264,45 @@ final class TestCluster implements AutoCloseable {
 
     /** No process may exit because of a fault in another. */
     void assertAllRunning() {
-        processes.forEach((party, process) ->
-                assertThat(process.isAlive()).as("%s is running", party).isTrue());
+        processes.forEach((member, process) ->
+                assertThat(process.isAlive()).as("%s is running", member).isTrue());
     }
 
-    Network network() {
+    TestClusterNetwork network() {
         return network;
     }
 
-    ServerProcess process(Party party) {
-        ServerProcess process = processes.get(party);
+    ServerProcess process(TestMember member) {
+        ServerProcess process = processes.get(member);
         if (process == null) {
-            throw new IllegalStateException(party + " has not been started");
+            throw new IllegalStateException(member + " has not been started");
         }
         return process;
     }
 
     /** Starts a stopped process and blocks until it is serving. */
-    void start(Party party) throws Exception {
-        begin(party);
-        awaitServing(party);
+    void start(TestMember member) throws Exception {
+        launch(member);
+        awaitServing(member);
     }
 
     /** Starts a stopped process without waiting for it. */
-    void begin(Party party) throws IOException {
+    void launch(TestMember member) throws IOException {
         List<String> arguments =
-                switch (party.kind()) {
-                    case ZOOKEEPER -> zooKeeper(party);
+                switch (member.kind()) {
+                    case ZOOKEEPER -> zooKeeper(member);
                     case BOOKIE ->
-                        Stream.concat(bookie(party).stream(), setup.bookieOptions().stream())
+                        Stream.concat(bookie(member).stream(), setup.bookieOptions().stream())
                                 .toList();
-                    case NODE -> node(party);
+                    case NODE -> node(member);
                 };
-        String options = JAVA_OPTIONS + network.hosts(party, setup.parties(), directory);
-        Path logs = Files.createDirectories(directory.resolve("logs").resolve(party.host()));
-        processes.put(party, ServerProcess.start(options, logs, arguments.toArray(new String[0])));
+        String options = JAVA_OPTIONS + network.writeHostsFile(member, setup.members(), directory);
+        Path logs = Files.createDirectories(directory.resolve("logs").resolve(member.host()));
+        processes.put(member, ServerProcess.start(options, logs, arguments.toArray(new String[0])));
     }
 
-    private List<String> zooKeeper(Party member) {
-        String servers = Party.all(Kind.ZOOKEEPER)
+    private List<String> zooKeeper(TestMember member) {
+        String servers = TestMember.all(Kind.ZOOKEEPER)
                 .map(other -> other.number() + 1 + "=" + network.address(member, other) + ":" + port(other, 1) + ":"
                         + port(other, 2))
                 .collect(Collectors.joining(","));
@@ -316,7 +318,7 @@ final class TestCluster implements AutoCloseable {
                 servers);
     }
 
-    private List<String> bookie(Party bookie) {
+    private List<String> bookie(TestMember bookie) {
         return List.of(
                 "bookie",
                 "--data",
@@ -329,7 +331,7 @@ final class TestCluster implements AutoCloseable {
                 Integer.toString(port(bookie, 0)));
     }
 
-    private List<String> node(Party node) {
+    private List<String> node(TestMember node) {
         List<String> arguments = new ArrayList<>(List.of(
                 "server",
                 "--data",
@@ -352,44 +354,44 @@ final class TestCluster implements AutoCloseable {
         return arguments;
     }
 
-    private String data(Party party) {
-        return dataDirectory(party).toString();
+    private String data(TestMember member) {
+        return dataDirectory(member).toString();
     }
 
     private String tier2() {
         return storage.address().toString();
     }
 
-    private int port(Party party, int index) {
-        return Objects.requireNonNull(portsOf.get(party)).get(index);
+    private int port(TestMember member, int index) {
+        return Objects.requireNonNull(portsByMember.get(member)).get(index);
     }
 
-    private String zooKeeperFor(Party party) {
-        return Party.all(Kind.ZOOKEEPER)
-                .map(member -> network.address(party, member) + ":" + port(member, 0))
+    private String zooKeeperFor(TestMember member) {
+        return TestMember.all(Kind.ZOOKEEPER)
+                .map(server -> network.address(member, server) + ":" + port(server, 0))
                 .collect(Collectors.joining(","));
     }
 
     /** Returns the ZooKeeper connect string for the test process. */
     private String zooKeeper() {
-        return Party.all(Kind.ZOOKEEPER)
+        return TestMember.all(Kind.ZOOKEEPER)
                 .map(member -> "127.0.0.1:" + port(member, 0))
                 .collect(Collectors.joining(","));
     }
 
     /** Waits until a process is ready and has joined the cluster. */
-    void awaitServing(Party party) throws Exception {
-        process(party).awaitReadyLine();
-        switch (party.kind()) {
-            case ZOOKEEPER -> eventually(party + " has joined the ensemble", () -> hasJoined(party));
+    void awaitServing(TestMember member) throws Exception {
+        process(member).awaitReadyLine();
+        switch (member.kind()) {
+            case ZOOKEEPER -> eventually(member + " has joined the ensemble", () -> hasJoined(member));
             case BOOKIE -> {}
             case NODE ->
-                awaitView(party + " is registered", view -> view.nodes().containsKey(party.host()));
+                awaitView(member + " is registered", view -> view.nodes().containsKey(member.host()));
         }
     }
 
     /** Returns whether a ZooKeeper server is a leader or follower. */
-    private boolean hasJoined(Party member) {
+    private boolean hasJoined(TestMember member) {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port(member, 0)), 1_000);
             socket.setSoTimeout(1_000);
@@ -401,13 +403,13 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Waits until a node has left the cluster view. */
-    void awaitGone(Party node) throws Exception {
+    void awaitDeregistered(TestMember node) throws Exception {
         awaitView(node + " has left the cluster", view -> !view.nodes().containsKey(node.host()));
     }
 
     /** Waits until the cluster view in ZooKeeper satisfies the predicate. */
-    void awaitView(String what, Predicate<ClusterView> expected) throws Exception {
-        eventually(what, () -> {
+    void awaitView(String description, Predicate<ClusterView> expected) throws Exception {
+        eventually(description, () -> {
             try {
                 ClusterAdmin connected = admin;
                 if (connected == null) {
@@ -416,7 +418,7 @@ final class TestCluster implements AutoCloseable {
                 }
                 return expected.test(connected.view());
             } catch (ClusterException e) {
-                forgetAdmin(); // the connected ZooKeeper server has stopped
+                closeAdmin(); // the connected ZooKeeper server has stopped
                 return false;
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
@@ -424,7 +426,7 @@ final class TestCluster implements AutoCloseable {
         });
     }
 
-    private void forgetAdmin() {
+    private void closeAdmin() {
         if (admin != null) {
             admin.close();
             admin = null;
@@ -437,13 +439,13 @@ final class TestCluster implements AutoCloseable {
         all.addAll(List.of(arguments));
         all.addAll(List.of("--zookeeper", zooKeeper()));
         try (ServerProcess process = ServerProcess.start(directory, all.toArray(new String[0]))) {
-            assertThat(process.awaitEnd()).as(process.toString()).isZero();
+            assertThat(process.awaitExit()).as(process.toString()).isZero();
             return process.output();
         }
     }
 
     /** Starts a node, asserts that startup fails, and returns its error output. */
-    String refused(String... arguments) throws Exception {
+    String startExpectingFailure(String... arguments) throws Exception {
         List<String> all = new ArrayList<>(List.of(
                 "server",
                 "--data",
@@ -455,7 +457,7 @@ final class TestCluster implements AutoCloseable {
         PORT_OPTIONS.forEach(option -> all.addAll(List.of(option, "0")));
         all.addAll(List.of(arguments));
         try (ServerProcess process = ServerProcess.start(directory, all.toArray(new String[0]))) {
-            assertThat(process.awaitEnd()).as(process.toString()).isEqualTo(1);
+            assertThat(process.awaitExit()).as(process.toString()).isEqualTo(1);
             return String.join("\n", process.errorLines());
         }
     }
@@ -479,14 +481,14 @@ final class TestCluster implements AutoCloseable {
     }
 
     private List<URI> nodeAddresses(String scheme, int portIndex) {
-        return Party.all(Kind.NODE)
+        return TestMember.all(Kind.NODE)
                 .map(node -> URI.create(scheme + "://127.0.0.1:" + port(node, portIndex)))
                 .toList();
     }
 
     @Override
     public void close() throws IOException {
-        forgetAdmin();
+        closeAdmin();
         if (ledgers != null) {
             ledgers.close();
         }

@@ -13,16 +13,16 @@ import java.util.concurrent.locks.LockSupport;
 
 /** A continuous client workload whose results are verified at the end of a test. */
 abstract class Workload {
-    private static final long END_MINUTES = 4;
+    private static final long STOP_TIMEOUT_MINUTES = 4;
 
     private final String name;
-    private final int pace;
+    private final int progressThreshold;
     private final int clients;
     private final List<Thread> threads = new ArrayList<>();
-    private final AtomicReference<Throwable> broken = new AtomicReference<>();
+    private final AtomicReference<Throwable> fatalError = new AtomicReference<>();
     private final AtomicLong successes = new AtomicLong();
-    private final AtomicInteger failedInARow = new AtomicInteger();
-    private final AtomicInteger mostFailedInARow = new AtomicInteger();
+    private final AtomicInteger consecutiveFailures = new AtomicInteger();
+    private final AtomicInteger maxConsecutiveFailures = new AtomicInteger();
     private final AtomicLong lastNanos = new AtomicLong(System.nanoTime());
     private final AtomicLong longestPause = new AtomicLong();
     private volatile boolean stopped;
@@ -31,12 +31,12 @@ abstract class Workload {
     /**
      * Creates a workload without starting it.
      *
-     * @param pace the number of successes that proves progress on all segments
+     * @param progressThreshold the number of successes that proves progress on all segments
      * @param clients the number of concurrent clients
      */
-    Workload(String name, int pace, int clients) {
+    Workload(String name, int progressThreshold, int clients) {
         this.name = name;
-        this.pace = pace;
+        this.progressThreshold = progressThreshold;
         this.clients = clients;
     }
 
@@ -45,7 +45,7 @@ abstract class Workload {
     }
 
     /** Starts the workload, calling {@link #run} once per thread. */
-    abstract void begin();
+    abstract void start();
 
     /** Verifies the results. Called once, after all threads have exited. */
     abstract void check() throws Exception;
@@ -56,7 +56,7 @@ abstract class Workload {
                     try {
                         work.run();
                     } catch (Throwable e) {
-                        broken(e);
+                        recordFatalError(e);
                     }
                 },
                 name);
@@ -74,15 +74,15 @@ abstract class Workload {
         return stopped;
     }
 
-    final void awaitEnd() throws InterruptedException {
+    final void awaitTermination() throws InterruptedException {
         for (Thread thread : threads) {
-            thread.join(TimeUnit.MINUTES.toMillis(END_MINUTES));
+            thread.join(TimeUnit.MINUTES.toMillis(STOP_TIMEOUT_MINUTES));
             assertThat(thread.isAlive()).as("%s is still running", name).isFalse();
         }
-        assertNotBroken();
+        assertNoFatalError();
     }
 
-    /** Divides the rate by {@code factor}. Call before {@link #begin}. */
+    /** Divides the rate by {@code factor}. Call before {@link #start}. */
     final void slowDown(int factor) {
         slowdown = factor;
     }
@@ -97,25 +97,25 @@ abstract class Workload {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(millis * slowdown));
     }
 
-    final void succeeded() {
+    final void recordSuccess() {
         successes.incrementAndGet();
-        failedInARow.set(0);
+        consecutiveFailures.set(0);
         long now = System.nanoTime();
         longestPause.accumulateAndGet(now - lastNanos.getAndSet(now), Math::max);
     }
 
     /** Records a tolerated failure: the operation was not applied, or its outcome is unknown. */
-    final void failed() {
-        mostFailedInARow.accumulateAndGet(failedInARow.incrementAndGet(), Math::max);
+    final void recordFailure() {
+        maxConsecutiveFailures.accumulateAndGet(consecutiveFailures.incrementAndGet(), Math::max);
     }
 
     /** Records a fatal error, which fails the test. */
-    final void broken(Throwable cause) {
-        broken.compareAndSet(null, cause);
+    final void recordFatalError(Throwable cause) {
+        fatalError.compareAndSet(null, cause);
     }
 
-    final void assertNotBroken() {
-        Throwable cause = broken.get();
+    final void assertNoFatalError() {
+        Throwable cause = fatalError.get();
         if (cause != null) {
             throw new AssertionError(name, cause);
         }
@@ -130,24 +130,24 @@ abstract class Workload {
     }
 
     /** Returns the success count that the workload must reach to prove progress. */
-    final long goal() {
-        return successes.get() + scaled(pace);
+    final long progressTarget() {
+        return successes.get() + scaled(progressThreshold);
     }
 
     /** Resets the failure and pause statistics. */
-    final void count() {
-        failedInARow.set(0);
-        mostFailedInARow.set(0);
+    final void resetStats() {
+        consecutiveFailures.set(0);
+        maxConsecutiveFailures.set(0);
         longestPause.set(0);
         lastNanos.set(System.nanoTime());
     }
 
-    /** Returns whether a retry has failed since {@link #count()}. */
+    /** Returns whether a retry has failed since {@link #resetStats()}. */
     final boolean hasFailedTwice() {
-        return mostFailedInARow.get() > clients;
+        return maxConsecutiveFailures.get() > clients;
     }
 
-    /** Returns the longest interval between two successes since {@link #count()}, in milliseconds. */
+    /** Returns the longest interval between two successes since {@link #resetStats()}, in milliseconds. */
     final long longestPauseMillis() {
         return TimeUnit.NANOSECONDS.toMillis(Math.max(longestPause.get(), System.nanoTime() - lastNanos.get()));
     }

@@ -15,7 +15,7 @@ final class DemoDataTest {
     private final List<Edit> edits = WikipediaEdits.all();
 
     @Test
-    void theDataSetIsRealAndLargeEnough() {
+    void loadsCompleteDataSet() {
         assertThat(edits).hasSize(39_244).isSortedAccordingTo(Comparator.comparing(Edit::time));
         assertThat(edits.stream().map(Edit::wiki).distinct()).hasSize(51);
         assertThat(edits.stream().map(Edit::json).distinct()).hasSameSizeAs(edits);
@@ -25,8 +25,8 @@ final class DemoDataTest {
     }
 
     @Test
-    void theFactsAreThoseOfTheData() {
-        assertThat(EditFacts.of(edits))
+    void computesStatistics() {
+        assertThat(EditStatistics.of(edits))
                 .contains("en.wikipedia: 11,549 edits")
                 .contains("Wikipedia:Vandalismusmeldung in de.wikipedia: 33 edits")
                 .contains("15,420 edits, 39 % of total")
@@ -34,50 +34,50 @@ final class DemoDataTest {
     }
 
     @Test
-    void whatIsNoEditIsRefused() {
+    void rejectsInvalidEdit() {
         for (String text : List.of("", "not even JSON", "{}", "{\"channel\":7}")) {
             assertThatThrownBy(() -> Edit.parse(text)).isInstanceOf(IllegalArgumentException.class);
         }
     }
 
     @Test
-    void everythingInOrderIsAccepted() {
+    void acceptsEventsInOrder() {
         assertThat(check(edits).problems()).isEmpty();
         assertThat(check(edits).edits()).isEqualTo(edits);
     }
 
     @Test
-    void orderBetweenKeysDoesNotMatter() {
+    void ignoresOrderAcrossKeys() {
         List<Edit> byWiki = new ArrayList<>(edits);
         byWiki.sort(Comparator.comparing(Edit::wiki));
         assertThat(check(byWiki).problems()).isEmpty();
     }
 
     @Test
-    void aMissingEventIsFound() {
-        List<Edit> without = new ArrayList<>(edits);
-        without.remove(without.size() - 1);
-        assertThat(check(without).problems()).containsExactly("missing: 1");
+    void detectsMissingEvent() {
+        List<Edit> incomplete = new ArrayList<>(edits);
+        incomplete.remove(incomplete.size() - 1);
+        assertThat(check(incomplete).problems()).containsExactly("missing: 1");
     }
 
     @Test
-    void aRepeatedEventIsFound() {
-        List<Edit> twice = new ArrayList<>(edits);
-        twice.add(edits.get(7));
-        assertThat(check(twice).problems()).singleElement().asString().startsWith("not sent, or read twice");
+    void detectsDuplicateEvent() {
+        List<Edit> duplicated = new ArrayList<>(edits);
+        duplicated.add(edits.get(7));
+        assertThat(check(duplicated).problems()).singleElement().asString().startsWith("not sent, or read twice");
     }
 
     @Test
-    void anUnknownEventIsFound() {
+    void detectsUnknownEvent() {
         OrderCheck check = check(edits);
         check.read("not even JSON");
         assertThat(check.problems()).containsExactly("not sent: not even JSON");
     }
 
     @Test
-    void twoExchangedEventsOfOneKeyAreFound() {
-        List<Edit> exchanged = DemoIT.exchangedInOneWiki(edits);
-        assertThat(check(exchanged).problems())
+    void detectsReorderingWithinKey() {
+        List<Edit> swapped = DemoIT.swapWithinWiki(edits);
+        assertThat(check(swapped).problems())
                 .isNotEmpty()
                 .first()
                 .asString()
@@ -85,7 +85,7 @@ final class DemoDataTest {
     }
 
     @Test
-    void aFloodOfProblemsIsCutShort() {
+    void limitsReportedProblems() {
         List<Edit> reversed = new ArrayList<>(edits);
         Collections.reverse(reversed);
         assertThat(check(reversed).problems()).hasSizeLessThan(8);

@@ -25,7 +25,7 @@ final class DemoIT {
     Path temporary;
 
     @Test
-    void onlyWhatComesBackWholeAndInOrderIsGood() throws Exception {
+    void detectsLostReorderedAndDuplicatedEvents() throws Exception {
         List<Edit> lost = new ArrayList<>(edits);
         lost.remove(edits.size() / 2);
         List<Edit> repeated = new ArrayList<>(edits);
@@ -39,7 +39,7 @@ final class DemoIT {
             assertThat(run(controller, lost)).isFalse();
             assertThat(text()).contains("FAILED", "missing: 1").doesNotContain("Every edit was read exactly once");
 
-            assertThat(run(controller, exchangedInOneWiki(edits))).isFalse();
+            assertThat(run(controller, swapWithinWiki(edits))).isFalse();
             assertThat(text()).contains("FAILED", "out of order in en.wikipedia");
 
             assertThat(run(controller, repeated)).isFalse();
@@ -48,14 +48,14 @@ final class DemoIT {
     }
 
     /** Returns a copy with the first two edits of one wiki swapped. */
-    static List<Edit> exchangedInOneWiki(List<Edit> edits) {
-        List<Edit> exchanged = new ArrayList<>(edits);
+    static List<Edit> swapWithinWiki(List<Edit> edits) {
+        List<Edit> swapped = new ArrayList<>(edits);
         int next = 1;
         while (!edits.get(next).wiki().equals(edits.get(0).wiki())) {
             next++;
         }
-        Collections.swap(exchanged, 0, next);
-        return exchanged;
+        Collections.swap(swapped, 0, next);
+        return swapped;
     }
 
     private boolean run(Endpoint controller, List<Edit> sent) {

@@ -22,22 +22,24 @@ import org.jspecify.annotations.Nullable;
 
 /** Drives a page in headless Chromium over the DevTools protocol. */
 final class BrowserPage implements AutoCloseable {
-    private static final long PATIENCE_SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = 60;
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
-    private final OutsideProgram browser;
-    private final LinkedBlockingQueue<JsonObject> answers = new LinkedBlockingQueue<>();
+    private final ExternalProgram browser;
+    private final LinkedBlockingQueue<JsonObject> responses = new LinkedBlockingQueue<>();
     private final WebSocket socket;
     private int lastId;
 
-    private BrowserPage(OutsideProgram browser, URI page) {
+    private BrowserPage(ExternalProgram browser, URI page) {
         this.browser = browser;
-        this.socket = HTTP.newWebSocketBuilder().buildAsync(page, new Answers()).join();
+        this.socket = HTTP.newWebSocketBuilder()
+                .buildAsync(page, new ResponseListener())
+                .join();
     }
 
     /** Returns the command line that opens a page in a browser with a per-test data directory. */
-    static List<String> command(Path browser, Path data, String page, String... more) {
+    static List<String> command(Path browser, Path data, String page, String... extraArguments) {
         List<String> command = new ArrayList<>(List.of(
                 browser.toString(),
                 "--headless=new",
@@ -52,14 +54,14 @@ final class BrowserPage implements AutoCloseable {
         if (System.getProperty("user.name").equals("root")) {
             command.add("--no-sandbox"); // required to run as root
         }
-        command.addAll(Arrays.asList(more));
+        command.addAll(Arrays.asList(extraArguments));
         command.add(page);
         return command;
     }
 
     static BrowserPage open(Path browser, Path temporary, URI page) throws Exception {
         Path data = temporary.resolve("browser");
-        OutsideProgram program = OutsideProgram.start(
+        ExternalProgram program = ExternalProgram.start(
                 temporary,
                 command(
                         browser,
@@ -69,7 +71,8 @@ final class BrowserPage implements AutoCloseable {
                         // The browser does not trust the server's generated CA.
                         "--ignore-certificate-errors"));
         try {
-            BrowserPage opened = new BrowserPage(program, address(program, data.resolve("DevToolsActivePort"), page));
+            BrowserPage opened =
+                    new BrowserPage(program, debuggerUrl(program, data.resolve("DevToolsActivePort"), page));
             // The browser lists a page before it has loaded; until then, scripts run in a blank page.
             opened.await("location.href !== 'about:blank' && document.readyState === 'complete'");
             return opened;
@@ -80,16 +83,16 @@ final class BrowserPage implements AutoCloseable {
     }
 
     /** Returns the page's debugger URL, using the DevTools port that the browser writes to a file. */
-    private static URI address(OutsideProgram program, Path port, URI page) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+    private static URI debuggerUrl(ExternalProgram program, Path port, URI page) throws Exception {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (System.nanoTime() < deadline) {
             if (Files.exists(port) && !Files.readString(port).isEmpty()) {
                 URI list = URI.create(
                         "http://127.0.0.1:" + Files.readAllLines(port).get(0) + "/json/list");
                 String pages = HTTP.send(HttpRequest.newBuilder(list).build(), BodyHandlers.ofString())
                         .body();
-                for (Object one : new JsonArray(pages)) {
-                    JsonObject found = (JsonObject) one;
+                for (Object element : new JsonArray(pages)) {
+                    JsonObject found = (JsonObject) element;
                     if (found.getString("url").startsWith(page.toString())) {
                         return URI.create(found.getString("webSocketDebuggerUrl"));
                     }
@@ -116,7 +119,7 @@ final class BrowserPage implements AutoCloseable {
     }
 
     /** Emulates a screen with the given color scheme and size. */
-    void show(boolean dark, int width, int height) throws InterruptedException {
+    void emulateScreen(boolean dark, int width, int height) throws InterruptedException {
         command(
                 "Emulation.setEmulatedMedia",
                 new JsonObject()
@@ -136,7 +139,7 @@ final class BrowserPage implements AutoCloseable {
     }
 
     /** Captures a screenshot in WebP format. */
-    byte[] picture() throws InterruptedException {
+    byte[] screenshot() throws InterruptedException {
         String data = command(
                         "Page.captureScreenshot",
                         new JsonObject().put("format", "webp").put("quality", 85))
@@ -152,7 +155,7 @@ final class BrowserPage implements AutoCloseable {
     }
 
     /** Registers a script to run before the page's own scripts on every subsequent load. */
-    void addFirst(String script) throws InterruptedException {
+    void addInitScript(String script) throws InterruptedException {
         command("Page.enable", new JsonObject());
         command("Page.addScriptToEvaluateOnNewDocument", new JsonObject().put("source", script));
     }
@@ -176,16 +179,16 @@ final class BrowserPage implements AutoCloseable {
         JsonObject command =
                 new JsonObject().put("id", ++lastId).put("method", method).put("params", parameters);
         socket.sendText(command.encode(), true).join();
-        JsonObject answer = answers.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
-        if (answer == null || answer.getInteger("id") != lastId || answer.containsKey("error")) {
-            throw new AssertionError("expected a response to " + command + ", got " + answer);
+        JsonObject response = responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        if (response == null || response.getInteger("id") != lastId || response.containsKey("error")) {
+            throw new AssertionError("expected a response to " + command + ", got " + response);
         }
-        return answer.getJsonObject("result", new JsonObject());
+        return response.getJsonObject("result", new JsonObject());
     }
 
     /** Waits until a script evaluates to true. */
     void await(String script) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (!Boolean.TRUE.equals(evaluate(script))) {
             if (System.nanoTime() > deadline) {
                 throw new AssertionError(
@@ -201,7 +204,7 @@ final class BrowserPage implements AutoCloseable {
         browser.close();
     }
 
-    private final class Answers implements WebSocket.Listener {
+    private final class ResponseListener implements WebSocket.Listener {
         private final StringBuilder text = new StringBuilder();
 
         @Override
@@ -211,7 +214,7 @@ final class BrowserPage implements AutoCloseable {
                 JsonObject message = new JsonObject(text.toString());
                 // Messages without an ID are page events.
                 if (message.containsKey("id")) {
-                    answers.add(message);
+                    responses.add(message);
                 }
                 text.setLength(0);
             }

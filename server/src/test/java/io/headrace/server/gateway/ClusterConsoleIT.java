@@ -11,13 +11,13 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that the console of a cluster node lists all nodes and moves partitions between them. */
 @Timeout(600)
 final class ClusterConsoleIT {
-    private static final String EVERYTHING_IN_PLACE = "All partitions are on their assigned nodes.";
+    private static final String BALANCED_MESSAGE = "All partitions are on their assigned nodes.";
 
     @TempDir
     Path temporary;
 
     @Test
-    void aNodeGivesItsPartitionsAwayAndGetsThemBack() throws Exception {
+    void drainsAndRestoresNode() throws Exception {
         try (ServerProcess cluster = ServerProcess.start(
                 temporary,
                 "cluster",
@@ -31,28 +31,29 @@ final class ClusterConsoleIT {
                 "--http-port",
                 "0")) {
             String http = cluster.awaitReadyLine().getString("http").split(",", 2)[0];
-            try (ConsoleView page = ConsoleView.open(temporary, URI.create("http://" + http))) {
-                page.sees("3 of 3 ready");
+            try (ConsoleDriver page = ConsoleDriver.open(temporary, URI.create("http://" + http))) {
+                page.awaitText("3 of 3 ready");
                 page.click("Servers");
-                page.await(nodes("row.cells[1].innerText === 'ready' && row.cells[5].innerText.includes('serving')"));
-                page.sees(EVERYTHING_IN_PLACE);
-                page.look("cluster");
+                page.await(allNodesMatch(
+                        "row.cells[1].innerText === 'ready' && row.cells[5].innerText.includes('serving')"));
+                page.awaitText(BALANCED_MESSAGE);
+                page.verifyView("cluster");
 
                 page.click("Drain");
                 page.await("[...document.querySelectorAll('tbody tr')].some(row => row.cells[4]?.innerText === '0'"
                         + " && row.cells[5].innerText === '')");
-                page.sees(EVERYTHING_IN_PLACE);
+                page.awaitText(BALANCED_MESSAGE);
                 page.click("Undrain");
-                page.await(nodes("row.cells[5].innerText.includes('serving')"));
+                page.await(allNodesMatch("row.cells[5].innerText.includes('serving')"));
 
                 page.click("Run checks");
-                page.sees("checks passed");
+                page.awaitText("checks passed");
             }
         }
     }
 
     /** Returns a script that checks a condition on all three node rows. */
-    private static String nodes(String condition) {
+    private static String allNodesMatch(String condition) {
         return "document.querySelectorAll('tbody tr').length === 3 && [...document.querySelectorAll('tbody tr')].every(row => "
                 + condition + ")";
     }

@@ -36,38 +36,38 @@ final class ConsoleIT {
     private static final int MAX_BYTES = 200_000;
 
     private static final int MANY_STREAMS = 10_000;
-    private static final int CREATED_AT_A_TIME = 64;
+    private static final int CREATE_CONCURRENCY = 64;
 
     /** Upper bound on the number of rows that fit on a screen. */
-    private static final int IN_SIGHT = 100;
+    private static final int MAX_VISIBLE_ROWS = 100;
 
     @TempDir
     static Path data;
 
     private static TestServer server;
-    private static Shop shop;
+    private static ShopWorkload shop;
 
     @TempDir
     Path temporary;
 
-    private ConsoleView page;
+    private ConsoleDriver page;
 
     @BeforeAll
     static void startServer() {
         // Make segments split within seconds instead of minutes.
         server = TestServer.with(data, Map.of("scaling-pace", "60"));
-        shop = Shop.open(server.controller());
+        shop = ShopWorkload.open(server.controller());
     }
 
     @AfterAll
-    static void endServer() {
+    static void stopServer() {
         shop.close();
         server.close();
     }
 
     @BeforeEach
     void openBrowser() throws Exception {
-        page = ConsoleView.open(temporary, server.http());
+        page = ConsoleDriver.open(temporary, server.http());
     }
 
     @AfterEach
@@ -78,8 +78,8 @@ final class ConsoleIT {
     }
 
     @Test
-    void theFirstViewIsSmallAndHasTheSlowestGroup() throws Exception {
-        page.sees("Healthy");
+    void loadsOverviewWithinSizeLimitAndShowsSlowestGroup() throws Exception {
+        page.awaitText("Healthy");
         assertThat(page.evaluate("performance.getEntriesByType('resource').every(one => one.name.startsWith(origin))"))
                 .isEqualTo(true);
         assertThat(
@@ -90,38 +90,38 @@ final class ConsoleIT {
                 .satisfies(bytes -> assertThat(bytes.intValue()).isBetween(MAX_BYTES / 10, MAX_BYTES));
         page.await("document.querySelector('tbody td')?.innerText === 'shop/kitchen'");
         page.await("document.querySelectorAll('.chart canvas').length === 4");
-        page.look("overview");
+        page.verifyView("overview");
         page.click("Servers");
-        page.sees("streams-0 serving");
+        page.awaitText("streams-0 serving");
         page.click("Run checks");
         page.await("[...document.querySelectorAll('summary')].some(one => one.innerText === 'All checks')");
-        page.look("servers");
+        page.verifyView("servers");
 
-        page.go("#/");
+        page.navigate("#/");
         page.reloadWith("unwell.js");
-        page.sees("3 problems need attention");
-        page.sees("segments-2: both copies are corrupt.");
-        page.sees("behind: writers are throttled.");
-        page.sees("1 partition has no owner: segments-1.");
+        page.awaitText("3 problems need attention");
+        page.awaitText("segments-2: both copies are corrupt.");
+        page.awaitText("behind: writers are throttled.");
+        page.awaitText("1 partition has no owner: segments-1.");
     }
 
     @Test
-    void anyStreamIsFoundWithTheKeyboard() throws Exception {
-        page.sees("Healthy");
+    void findsStreamWithKeyboard() throws Exception {
+        page.awaitText("Healthy");
         page.press("/");
         for (String key : List.of("r", "e", "t")) {
             page.press(key);
         }
         page.await("document.querySelector('[aria-selected=true]')?.innerText.includes('shop/returns')");
-        page.look("find");
+        page.verifyView("find");
         page.press("Enter");
         page.await("location.hash === '#/streams/shop/returns'");
         page.await("!document.querySelector('dialog').open");
     }
 
     @Test
-    void aStreamIsMadeWrittenScaledAndDeleted() throws Exception {
-        page.go("#/streams");
+    void createsWritesScalesAndDeletesStream() throws Exception {
+        page.navigate("#/streams");
         page.click("Scopes");
         page.fill("newScope", "tour");
         page.click("Create scope");
@@ -135,22 +135,22 @@ final class ConsoleIT {
         page.fill("segments", "3");
         page.click("Scale");
         page.await("document.querySelectorAll('.now li').length === 3");
-        page.sees("scaling was requested manually");
+        page.awaitText("scaling was requested manually");
 
         page.click("Events");
-        page.sees("No events yet");
-        page.look("empty");
+        page.awaitText("No events yet");
+        page.verifyView("empty");
         page.click("Write an event");
         page.fill("text", "<b>hello</b>");
         page.click("Write");
-        page.sees("Stored durably.");
+        page.awaitText("Stored durably.");
         page.await("document.querySelector('.events summary')?.innerText === '<b>hello</b>'");
 
         page.click("Settings");
         page.fill("tags", "post mail");
         page.click("Save settings");
-        page.sees("Settings saved.");
-        page.look("settings");
+        page.awaitText("Settings saved.");
+        page.verifyView("settings");
         // Update the settings from another client. The page refetches them after the truncation at the latest.
         RetentionPolicy retention = new RetentionPolicy.ByTime(Duration.ofHours(36), Duration.ofDays(3));
         shop.client()
@@ -161,15 +161,15 @@ final class ConsoleIT {
                 .blockingAwait();
         page.fill("time", "2020-01-01T00:00");
         page.click("Preview deletion");
-        page.sees("0 B would be deleted");
+        page.awaitText("0 B would be deleted");
         page.fill("time", "2020-01-02T00:00");
         page.await("!document.body.innerText.includes('Delete these events')");
-        page.choose("time", "latest");
+        page.select("time", "latest");
         page.click("Preview deletion");
-        page.sees("would be deleted, and 0 B left.");
+        page.awaitText("would be deleted, and 0 B left.");
         page.click("Delete these events");
         page.await("document.querySelector('.facts').innerText.includes('\\n0 B')");
-        keepsTheRetention();
+        assertRetentionPreserved();
         page.click("Seal stream");
         page.click("Delete stream");
         page.await("location.hash === '#/streams/tour'");
@@ -179,27 +179,27 @@ final class ConsoleIT {
     }
 
     /** Verifies that the form reflects external updates, and that editing one setting preserves the others. */
-    private void keepsTheRetention() throws Exception {
+    private void assertRetentionPreserved() throws Exception {
         page.await("document.querySelector('[name=keep]').value === 'hours'"
                 + " && document.querySelector('[name=keepValue]').value === '36'");
         page.fill("tags", "parcels");
         page.click("Save settings");
         page.await("document.querySelector('.facts').innerText.includes('parcels')");
-        page.sees("1 d 12 h, 3 d for lagging readers");
+        page.awaitText("1 d 12 h, 3 d for lagging readers");
         page.click("On the command line");
-        page.sees("--retention 36h --retention-max 72h");
+        page.awaitText("--retention 36h --retention-max 72h");
     }
 
     @Test
-    void thePictureOfTheKeysTellsWhyASegmentSplit() throws Exception {
-        page.go("#/streams/shop/orders");
+    void showsSplitReasonInKeyRangeChart() throws Exception {
+        page.navigate("#/streams/shop/orders");
         page.await("document.querySelectorAll('.mark').length >= 4");
         if (Boolean.getBoolean("headrace.pictures")) {
             page.await("document.querySelectorAll('.mark').length >= 8");
         }
         page.evaluate("[...document.querySelectorAll('.mark.split')].at(-1).click()");
         page.await("document.querySelector('.said').innerText.includes('split threshold')");
-        page.look("keys");
+        page.verifyView("keys");
         page.evaluate("document.querySelector('a.keys').click()");
         page.await("location.hash.includes('low=')");
         page.click("Zoom out");
@@ -207,24 +207,24 @@ final class ConsoleIT {
     }
 
     @Test
-    void anEventIsFoundAndRead() throws Exception {
-        page.go("#/streams/shop/orders/events?from=earliest&find=id%3D17");
+    void findsAndDisplaysEvent() throws Exception {
+        page.navigate("#/streams/shop/orders/events?from=earliest&find=id%3D17");
         page.await("document.querySelectorAll('.events li').length === 1");
         page.evaluate("document.querySelector('.events summary').click()");
         page.await("document.querySelector('.event pre')?.innerText.includes('\"id\": 17')");
         page.click("CLI and Java examples");
-        page.sees("./headrace read shop/orders --from position:");
-        page.look("events");
-        page.go("#/streams/shop/orders/events");
+        page.awaitText("./headrace read shop/orders --from position:");
+        page.verifyView("events");
+        page.navigate("#/streams/shop/orders/events");
         page.await("document.querySelectorAll('.events li').length >= 100");
 
         // An Avro record with the number 150 and a string.
         shop.client()
-                .writer(Shop.RETURNS, Serializers.bytes())
+                .writer(ShopWorkload.RETURNS, Serializers.bytes())
                 .write(new byte[] {(byte) 0xac, 2, 6, 't', 'e', 'a'})
                 .ignoreElement()
                 .blockingAwait();
-        page.go("#/streams/shop/returns/events?from=earliest&as=avro");
+        page.navigate("#/streams/shop/returns/events?from=earliest&as=avro");
         page.await("document.querySelector('textarea') !== null");
         page.evaluate(
                 "{ const schema = document.querySelector('textarea'); schema.value = JSON.stringify({ type: 'record',"
@@ -234,7 +234,7 @@ final class ConsoleIT {
     }
 
     @Test
-    void theNewestEventsAreShownAsTheyWereWritten() throws Exception {
+    void showsLatestEventsWithoutPrecisionLoss() throws Exception {
         StreamName stream = new StreamName("ids", "long");
         Administration admin = shop.client().administration();
         admin.createScope(stream.scope()).ignoreElement().blockingAwait();
@@ -245,88 +245,88 @@ final class ConsoleIT {
                         .repeat(1_500)
                         .concatWith(Flowable.just("{\"id\":9007199254740992}", "{\"id\":9007199254740993}")))
                 .blockingAwait();
-        page.go("#/streams/ids/long/events");
+        page.navigate("#/streams/ids/long/events");
         page.await("document.querySelector('.events summary')?.innerText.includes('9007199254740993')");
-        page.go("#/streams/ids/long/events?from=earliest&find=id%3D9007199254740993");
+        page.navigate("#/streams/ids/long/events?from=earliest&find=id%3D9007199254740993");
         page.await("document.querySelectorAll('.events li').length === 1");
         page.evaluate("document.querySelector('.events summary').click()");
         page.await("document.querySelector('.event pre')?.innerText.includes('\"id\": 9007199254740993')");
 
         // More events than the page scans, but too few bytes to trigger a search by time.
         writer.writeAll(Flowable.just("x").repeat(9_000)).blockingAwait();
-        page.go("#/streams/ids/long/events");
-        page.sees("Scan limit reached before the newest event");
+        page.navigate("#/streams/ids/long/events");
+        page.awaitText("Scan limit reached before the newest event");
     }
 
     @Test
-    void aReaderGroupIsSeenToBeBehindAndReset() throws Exception {
-        page.go("#/groups");
+    void showsLagAndResetsReaderGroup() throws Exception {
+        page.navigate("#/groups");
         page.await("document.querySelector('tbody a')?.innerText === 'shop/kitchen'");
-        page.look("groups");
-        page.go("#/groups/shop/billing");
+        page.verifyView("groups");
+        page.navigate("#/groups/shop/billing");
         page.await("[...document.querySelectorAll('td')].some(cell => cell.innerText === 'till-1')");
-        page.go("#/groups/shop/kitchen");
-        page.sees("No active readers.");
+        page.navigate("#/groups/shop/kitchen");
+        page.awaitText("No active readers.");
         page.click("Reset position");
-        page.choose("earliest", "time");
+        page.select("earliest", "time");
         page.fill("time", "2020-01-01T00:00");
         page.click("Preview reset");
-        page.sees("Reset the group");
+        page.awaitText("Reset the group");
         page.fill("time", "2020-01-02T00:00");
         page.await("!document.body.innerText.includes('Reset the group')");
-        page.choose("time", "latest");
+        page.select("time", "latest");
         page.click("Preview reset");
         page.await("[...document.querySelectorAll('td')].some(cell => cell.innerText.startsWith('skip '))");
-        page.look("group");
+        page.verifyView("group");
         page.click("Reset the group");
         page.await("!document.body.innerText.includes('Reset preview')");
 
-        page.go("#/groups");
+        page.navigate("#/groups");
         page.click("New reader group");
         page.fill("scope", "shop");
         page.fill("name", "archive");
         page.fill("streams", "shop/stock shop/payments");
         page.click("Create group");
         page.await("location.hash === '#/groups/shop/archive'");
-        page.sees("caught up");
+        page.awaitText("caught up");
         page.click("Delete this group");
         page.click("Delete group");
         page.await("location.hash === '#/groups'");
     }
 
     @Test
-    void transactionsAndTablesAreSeenAndChanged() throws Exception {
+    void managesTransactionsAndTables() throws Exception {
         UUID transaction = shop.client()
-                .writer(Shop.ORDERS, Serializers.utf8())
+                .writer(ShopWorkload.ORDERS, Serializers.utf8())
                 .begin()
                 .blockingGet()
                 .id();
-        page.go("#/streams/shop/orders/transactions");
-        page.sees(transaction.toString());
-        page.look("transactions");
+        page.navigate("#/streams/shop/orders/transactions");
+        page.awaitText(transaction.toString());
+        page.verifyView("transactions");
         page.click("Abort");
-        page.sees("aborted");
+        page.awaitText("aborted");
 
-        page.go("#/tables");
+        page.navigate("#/tables");
         page.click("New table");
         page.fill("scope", "shop");
         page.fill("name", "prices");
         page.fill("primary", "4");
         page.click("Create table");
-        page.sees("The table is empty.");
+        page.awaitText("The table is empty.");
         page.click("Put an entry");
         page.fill("key", "milk");
         page.fill("text", "1.20");
         page.click("Put");
         page.await("document.querySelector('td code')?.innerText === 'milk'");
-        page.look("table");
+        page.verifyView("table");
         page.click("Remove");
-        page.sees("The table is empty.");
+        page.awaitText("The table is empty.");
     }
 
     @Test
     @Tag("long")
-    void manyStreamsAreSearchedAtOnce() throws Exception {
+    void searchesLargeNumberOfStreams() throws Exception {
         Administration admin = shop.client().administration();
         admin.createScope("many").ignoreElement().blockingAwait();
         Flowable.range(0, MANY_STREAMS)
@@ -334,21 +334,21 @@ final class ConsoleIT {
                         i -> admin.createStream(
                                 new StreamName("many", "s" + (MANY_STREAMS + i)), StreamConfiguration.fixed(1)),
                         false,
-                        CREATED_AT_A_TIME)
+                        CREATE_CONCURRENCY)
                 .ignoreElements()
                 .blockingAwait();
-        page.go("#/streams?text=many");
+        page.navigate("#/streams?text=many");
         page.click("Show up to 1000");
         page.await("document.querySelectorAll('tbody tr').length === 1000");
-        page.go("#/streams?text=s1999");
+        page.navigate("#/streams?text=s1999");
         page.await("document.querySelectorAll('tbody tr').length === 10"
                 + " && [...document.querySelectorAll('td.number')].every(cell => cell.innerText !== '')");
-        Object asked = page.evaluate("new Set(performance.getEntriesByType('resource').map(one => one.name)"
+        Object requestCount = page.evaluate("new Set(performance.getEntriesByType('resource').map(one => one.name)"
                 + ".filter(name => name.endsWith('/segments'))).size");
-        assertThat((Integer) asked).isLessThan(IN_SIGHT);
-        page.go("#/streams?text=shop");
+        assertThat((Integer) requestCount).isLessThan(MAX_VISIBLE_ROWS);
+        page.navigate("#/streams?text=shop");
         page.await("document.querySelectorAll('tbody tr').length === 4"
                 + " && [...document.querySelectorAll('td.number')].every(cell => cell.innerText !== '')");
-        page.look("streams");
+        page.verifyView("streams");
     }
 }

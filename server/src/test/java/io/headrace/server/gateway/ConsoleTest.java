@@ -20,27 +20,27 @@ final class ConsoleTest extends GatewayTest {
             Pattern.compile("(?:src=|href=|from )[\"'](?:/console/|\\./)([^\"']+)[\"']");
 
     @Test
-    void allThatThePageRefersToIsServed() throws Exception {
-        Set<String> known = new HashSet<>(Set.of("/"));
-        Deque<String> left = new ArrayDeque<>(known);
-        while (!left.isEmpty()) {
-            String path = left.remove();
-            HttpResponse<String> answer = HTTP.send(request(path).build(), BodyHandlers.ofString());
-            assertStatus(200, answer);
-            assertThat(answer.headers().firstValue("Content-Security-Policy"))
+    void servesAllReferencedAssets() throws Exception {
+        Set<String> visited = new HashSet<>(Set.of("/"));
+        Deque<String> pending = new ArrayDeque<>(visited);
+        while (!pending.isEmpty()) {
+            String path = pending.remove();
+            HttpResponse<String> response = HTTP.send(request(path).build(), BodyHandlers.ofString());
+            assertStatus(200, response);
+            assertThat(response.headers().firstValue("Content-Security-Policy"))
                     .hasValueSatisfying(policy -> assertThat(policy).startsWith("default-src 'none'"));
             REFERENCE
-                    .matcher(answer.body())
+                    .matcher(response.body())
                     .results()
                     .map(found -> "/console/" + found.group(1))
-                    .filter(known::add)
-                    .forEach(left::add);
+                    .filter(visited::add)
+                    .forEach(pending::add);
         }
-        assertThat(known).contains("/console/console.css", "/console/console.js", "/console/icon.svg");
+        assertThat(visited).contains("/console/console.css", "/console/console.js", "/console/icon.svg");
     }
 
     @Test
-    void segmentsAreToldWithTheirKeysAndWhatTheyHold() throws Exception {
+    void reportsSegmentKeyRangesAndSizes() throws Exception {
         createStream("a", 2);
         assertStatus(201, post(events("a") + "?routingKey=k", "12345678"));
         String path = "/v1/scopes/" + scope + "/streams/a/segments";
@@ -50,19 +50,19 @@ final class ConsoleTest extends GatewayTest {
         List<JsonObject> segments = open.getJsonArray("segments").stream()
                 .map(JsonObject.class::cast)
                 .toList();
-        assertThat(segments).extracting(one -> one.getString("segment")).containsExactly("0.#epoch.0", "1.#epoch.0");
-        assertThat(segments).extracting(one -> one.getDouble("high")).containsExactly(0.5, 1.0);
-        assertThat(segments).extracting(one -> one.getLong("to")).containsExactlyInAnyOrder(0L, 16L);
+        assertThat(segments).extracting(item -> item.getString("segment")).containsExactly("0.#epoch.0", "1.#epoch.0");
+        assertThat(segments).extracting(item -> item.getDouble("high")).containsExactly(0.5, 1.0);
+        assertThat(segments).extracting(item -> item.getLong("to")).containsExactlyInAnyOrder(0L, 16L);
         seal("a");
         assertThat(get(path)).isEqualTo(new JsonObject("{\"state\": \"sealed\", \"bytes\": 16, \"segments\": []}"));
     }
 
     @Test
-    void whatWasWrittenOverTimeIsTold() throws Exception {
+    void reportsWriteHistory() throws Exception {
         createStream("a", 1);
-        long began = System.currentTimeMillis();
+        long startMillis = System.currentTimeMillis();
         assertStatus(201, post(events("a"), "12345678"));
-        String path = "/v1/scopes/" + scope + "/streams/a/writes?from=" + began;
+        String path = "/v1/scopes/" + scope + "/streams/a/writes?from=" + startMillis;
         List<Long> bytes =
                 get(path + "&step=2").getJsonArray("segments").getJsonObject(0).getJsonArray("bytes").stream()
                         .map(each -> ((Number) each).longValue())
@@ -72,31 +72,33 @@ final class ConsoleTest extends GatewayTest {
     }
 
     @Test
-    void namesOfAllScopesAreSearched() throws Exception {
+    void searchesNamesAcrossScopes() throws Exception {
         createStream("Letters", 1);
         createStream("lists", 1);
-        String only = "&text=" + scope;
-        assertThat(found("text=lett" + "&kind=stream")).contains("stream " + scope + "/Letters");
-        assertThat(found("kind=stream" + only))
+        String scopeFilter = "&text=" + scope;
+        assertThat(search("text=lett" + "&kind=stream")).contains("stream " + scope + "/Letters");
+        assertThat(search("kind=stream" + scopeFilter))
                 .containsExactly("stream " + scope + "/Letters", "stream " + scope + "/lists");
-        assertThat(found("limit=1" + only)).hasSize(1);
-        assertThat(get("/v1/search?limit=1" + only).getBoolean("isComplete")).isFalse();
-        assertThat(get("/v1/search?limit=2" + only).getBoolean("isComplete")).isTrue();
-        assertThat(found("kind=table" + only)).isEmpty();
+        assertThat(search("limit=1" + scopeFilter)).hasSize(1);
+        assertThat(get("/v1/search?limit=1" + scopeFilter).getBoolean("isComplete"))
+                .isFalse();
+        assertThat(get("/v1/search?limit=2" + scopeFilter).getBoolean("isComplete"))
+                .isTrue();
+        assertThat(search("kind=table" + scopeFilter)).isEmpty();
         assertStatus(400, HTTP.send(request("/v1/search?kind=scope").build(), BodyHandlers.ofString()));
     }
 
-    private static List<String> found(String query) throws Exception {
+    private static List<String> search(String query) throws Exception {
         return get("/v1/search?" + query).getJsonArray("found").stream()
                 .map(JsonObject.class::cast)
-                .map(one -> one.getString("kind") + " " + one.getString("scope") + "/" + one.getString("name"))
+                .map(item -> item.getString("kind") + " " + item.getString("scope") + "/" + item.getString("name"))
                 .toList();
     }
 
     @Test
-    void whoAsksForTheSegmentsOfNoStreamIsTold() throws Exception {
-        HttpResponse<String> answer = HTTP.send(
+    void returnsNotFoundForSegmentsOfMissingStream() throws Exception {
+        HttpResponse<String> response = HTTP.send(
                 request("/v1/scopes/" + scope + "/streams/absent/segments").build(), BodyHandlers.ofString());
-        assertStatus(404, answer);
+        assertStatus(404, response);
     }
 }

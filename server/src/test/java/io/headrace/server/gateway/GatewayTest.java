@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Base class that provides one server per test class, one scope per test, and a plain HTTP client. */
 abstract class GatewayTest {
     /** Timeout for operations that are expected to complete. */
-    static final Duration PATIENCE = Duration.ofSeconds(60);
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     static final HttpClient HTTP = HttpClient.newHttpClient();
 
@@ -40,7 +40,7 @@ abstract class GatewayTest {
     }
 
     @AfterAll
-    static void endServer() {
+    static void stopServer() {
         server.close();
     }
 
@@ -71,7 +71,7 @@ abstract class GatewayTest {
     }
 
     static HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create(server.http() + path)).timeout(PATIENCE);
+        return HttpRequest.newBuilder(URI.create(server.http() + path)).timeout(TIMEOUT);
     }
 
     static HttpResponse<String> post(String path, String body) throws Exception {

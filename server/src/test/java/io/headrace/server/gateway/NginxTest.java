@@ -29,24 +29,24 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the gateway behind an nginx reverse proxy. Skipped if nginx is not installed. */
 final class NginxTest extends GatewayTest {
-    private static final Pattern PRINTED = Pattern.compile("```nginx\n(.*?)```", Pattern.DOTALL);
+    private static final Pattern DOCUMENTED_CONFIG = Pattern.compile("```nginx\n(.*?)```", Pattern.DOTALL);
     private static final String LISTEN = "listen 80;";
 
     @TempDir
     Path directory;
 
     /** A running nginx process and its address. */
-    private record Nginx(OutsideProgram program, URI address) implements AutoCloseable {
+    private record Nginx(ExternalProgram program, URI address) implements AutoCloseable {
 
         HttpResponse<String> send(HttpRequest.Builder request) throws IOException, InterruptedException {
             return HTTP.send(request.build(), BodyHandlers.ofString());
         }
 
         HttpRequest.Builder request(String path) {
-            return HttpRequest.newBuilder(address.resolve(path)).timeout(PATIENCE);
+            return HttpRequest.newBuilder(address.resolve(path)).timeout(TIMEOUT);
         }
 
-        boolean answers() {
+        boolean isLive() {
             try {
                 return send(request("/health/live")).statusCode() == 200;
             } catch (IOException e) {
@@ -64,7 +64,7 @@ final class NginxTest extends GatewayTest {
 
     /** @param site an nginx server block that listens on port 80, which is replaced with a free port */
     private Nginx start(String site) throws Exception {
-        Optional<Path> program = Stream.of(OutsideProgram.find("nginx"), Optional.of(Path.of("/usr/sbin/nginx")))
+        Optional<Path> program = Stream.of(ExternalProgram.find("nginx"), Optional.of(Path.of("/usr/sbin/nginx")))
                 .flatMap(Optional::stream)
                 .filter(Files::isExecutable)
                 .findFirst();
@@ -88,8 +88,8 @@ final class NginxTest extends GatewayTest {
                     """ + site.replace(LISTEN, "listen " + address + ";") + "}\n");
             List<String> command = List.of(
                     program.get().toString(), "-p", directory.toString(), "-e", "stderr", "-c", settings.toString());
-            Nginx nginx = new Nginx(OutsideProgram.start(directory, command), URI.create("http://" + address));
-            eventually(() -> nginx.program.onExit().isDone() || nginx.answers());
+            Nginx nginx = new Nginx(ExternalProgram.start(directory, command), URI.create("http://" + address));
+            eventually(() -> nginx.program.onExit().isDone() || nginx.isLive());
             if (!nginx.program.onExit().isDone()) {
                 return nginx;
             }
@@ -99,7 +99,7 @@ final class NginxTest extends GatewayTest {
     }
 
     /** Publishes events one at a time and verifies that each arrives before the next is sent. */
-    private void assertEventsCome(Nginx nginx) throws Exception {
+    private void assertEventsDelivered(Nginx nginx) throws Exception {
         HttpRequest request = nginx.request(events("a") + "?from=earliest")
                 .header("Accept", "text/event-stream")
                 .build();
@@ -118,44 +118,46 @@ final class NginxTest extends GatewayTest {
     }
 
     @Test
-    void eventsComeAtOnceThroughNginxWithItsDefaults() throws Exception {
+    void streamsEventsUnbufferedWithDefaultConfig() throws Exception {
         createStream("a", 1);
         String site = "server { " + LISTEN + " location / { proxy_pass " + server.http() + "; } }";
         try (Nginx nginx = start(site)) {
-            assertEventsCome(nginx);
+            assertEventsDelivered(nginx);
         }
     }
 
     @Test
-    void allWorksWithThePrintedSettings() throws Exception {
+    void worksWithDocumentedConfig() throws Exception {
         createStream("a", 1);
-        Matcher printed = PRINTED.matcher(Files.readString(Path.of("../docs/operations/proxies.md")));
-        assertThat(printed.find()).isTrue();
-        assertThat(printed.group(1)).contains(LISTEN, "http://127.0.0.1:10081;");
-        try (Nginx nginx = start(printed.group(1).replace("http://127.0.0.1:10081;", server.http() + ";"))) {
-            assertEventsCome(nginx);
-            assertPagesMayPublish(nginx);
-            assertPathsAndHeadersArePassedOn(nginx);
+        Matcher documented = DOCUMENTED_CONFIG.matcher(Files.readString(Path.of("../docs/operations/proxies.md")));
+        assertThat(documented.find()).isTrue();
+        assertThat(documented.group(1)).contains(LISTEN, "http://127.0.0.1:10081;");
+        try (Nginx nginx = start(documented.group(1).replace("http://127.0.0.1:10081;", server.http() + ";"))) {
+            assertEventsDelivered(nginx);
+            assertBrowserCanPublish(nginx);
+            assertPathsAndHeadersForwarded(nginx);
         }
     }
 
-    private void assertPagesMayPublish(Nginx nginx) throws Exception {
+    private void assertBrowserCanPublish(Nginx nginx) throws Exception {
         URI socket = URI.create("ws://" + nginx.address.getAuthority() + "/v1/socket");
-        try (Peer page = new Peer(true, Peer.JSON, socket)) {
-            page.send(Peer.message("publish", "p").put("stream", scope + "/a").put("text", "four"));
-            assertThat(page.json().getString("op")).isEqualTo("published");
+        try (TestWebSocketPeer page = new TestWebSocketPeer(true, TestWebSocketPeer.JSON, socket)) {
+            page.send(TestWebSocketPeer.message("publish", "p")
+                    .put("stream", scope + "/a")
+                    .put("text", "four"));
+            assertThat(page.nextJson().getString("op")).isEqualTo("published");
         }
         HttpRequest.Builder page = nginx.request(events("a")).header("Origin", nginx.address.toString());
         assertStatus(201, nginx.send(page.POST(BodyPublishers.ofByteArray(new byte[1 << 20]))));
         assertStatus(413, nginx.send(page.POST(BodyPublishers.ofByteArray(new byte[(1 << 20) + 1]))));
     }
 
-    private void assertPathsAndHeadersArePassedOn(Nginx nginx) throws Exception {
-        HttpResponse<String> answer = nginx.send(nginx.request(events("a"))
+    private void assertPathsAndHeadersForwarded(Nginx nginx) throws Exception {
+        HttpResponse<String> response = nginx.send(nginx.request(events("a"))
                 .header("Accept", "text/event-stream")
                 .header("Last-Event-ID", "x".repeat(50_000)));
-        assertStatus(400, answer);
-        assertThat(new JsonObject(answer.body()).getString("detail")).contains("invalid position");
+        assertStatus(400, response);
+        assertThat(new JsonObject(response.body()).getString("detail")).contains("invalid position");
         assertStatus(403, nginx.send(nginx.request("/debug/threads")));
         String tables = "/v1/scopes/" + scope + "/kvtables";
         String table = "{\"keyValueTableName\": \"t\", \"partitions\": 1, \"primaryKeyBytes\": 6}";

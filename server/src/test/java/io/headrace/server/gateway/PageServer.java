@@ -20,11 +20,11 @@ final class PageServer implements AutoCloseable {
     private final HttpServer server;
     private final CompletableFuture<JsonObject> result = new CompletableFuture<>();
     private volatile JsonObject config = new JsonObject();
-    private volatile Runnable cut = () -> {};
+    private volatile Runnable disconnect = () -> {};
 
     PageServer() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", this::answer);
+        server.createContext("/", this::handle);
         server.start();
     }
 
@@ -32,10 +32,10 @@ final class PageServer implements AutoCloseable {
         return "http://127.0.0.1:" + server.getAddress().getPort();
     }
 
-    /** @param whenCut called when a page requests that its connections be dropped */
-    void tell(JsonObject known, Runnable whenCut) {
-        config = known;
-        cut = whenCut;
+    /** @param onDisconnectRequest called when a page requests that its connections be dropped */
+    void configure(JsonObject pageConfig, Runnable onDisconnectRequest) {
+        config = pageConfig;
+        disconnect = onDisconnectRequest;
     }
 
     /** Returns the result reported by the page. */
@@ -43,14 +43,14 @@ final class PageServer implements AutoCloseable {
         return result;
     }
 
-    private void answer(HttpExchange exchange) throws IOException {
+    private void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             String path = exchange.getRequestURI().getPath();
             switch (path) {
                 case "/config" ->
                     send(exchange, "application/json", config.encode().getBytes(StandardCharsets.UTF_8));
                 case "/cut" -> {
-                    cut.run();
+                    disconnect.run();
                     send(exchange, "text/plain", new byte[0]);
                 }
                 case "/result" -> {

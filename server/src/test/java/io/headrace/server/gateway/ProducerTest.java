@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.gateway;
 
-import static io.headrace.server.gateway.Peer.message;
+import static io.headrace.server.gateway.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.json.JsonObject;
@@ -25,13 +25,13 @@ final class ProducerTest extends GatewayTest {
                 .put("sequence", sequence);
     }
 
-    private JsonObject ask(String producer) {
+    private JsonObject queryProducer(String producer) {
         return message("producer", "o").put("stream", scope + "/a").put("producer", producer);
     }
 
-    private static int last(JsonObject answer) {
-        assertThat(answer.getString("op")).as(answer.encode()).isEqualTo("producer");
-        return answer.getInteger("last");
+    private static int lastSequence(JsonObject response) {
+        assertThat(response.getString("op")).as(response.encode()).isEqualTo("producer");
+        return response.getInteger("last");
     }
 
     private static JsonObject published(int sequence) {
@@ -64,56 +64,57 @@ final class ProducerTest extends GatewayTest {
     }
 
     @Test
-    void repeatsAreAcknowledgedAndGapsAreTold() throws Exception {
+    void acknowledgesDuplicatesAndReportsGaps() throws Exception {
         createStream("a", 3);
-        try (Peer peer = new Peer()) {
-            assertThat(last(peer.send(ask("p-1")).json())).isZero();
-            assertThat(peer.send(publish("p-1", 1)).json()).isEqualTo(published(1));
-            assertThat(peer.send(publish("p-1", 2)).json()).isEqualTo(published(2));
-            assertThat(peer.send(publish("p-1", 1)).json()).isEqualTo(duplicate(1));
-            JsonObject gap = peer.send(publish("p-1", 4)).json();
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            assertThat(lastSequence(peer.send(queryProducer("p-1")).nextJson())).isZero();
+            assertThat(peer.send(publish("p-1", 1)).nextJson()).isEqualTo(published(1));
+            assertThat(peer.send(publish("p-1", 2)).nextJson()).isEqualTo(published(2));
+            assertThat(peer.send(publish("p-1", 1)).nextJson()).isEqualTo(duplicate(1));
+            JsonObject gap = peer.send(publish("p-1", 4)).nextJson();
             assertThat(gap.getString("op")).isEqualTo("error");
             assertThat(gap.getInteger("status")).isEqualTo(409);
             assertThat(gap.getString("field")).isEqualTo("sequence");
             assertThat(gap.getInteger("last")).isEqualTo(2);
             assertThat(gap.getString("detail")).contains("must be 3").contains("not 4");
-            assertThat(peer.send(publish("p-1", 3)).json()).isEqualTo(published(3));
-            assertThat(last(peer.send(ask("p-1")).json())).isEqualTo(3);
+            assertThat(peer.send(publish("p-1", 3)).nextJson()).isEqualTo(published(3));
+            assertThat(lastSequence(peer.send(queryProducer("p-1")).nextJson())).isEqualTo(3);
             for (JsonObject wrong : List.of(
                     publish("p-1", 4).put("sequence", 0),
                     publish("p-1", 4).put("sequence", 1L << 53),
                     publish("p-1", 4).put("sequence", "4"),
                     publish("no name", 1),
-                    ask("").put("id", "p4"))) {
-                assertThat(peer.send(wrong).json().getInteger("status"))
+                    queryProducer("").put("id", "p4"))) {
+                assertThat(peer.send(wrong).nextJson().getInteger("status"))
                         .as(wrong.encode())
                         .isEqualTo(400);
             }
-            JsonObject half = publish("p-1", 4);
-            half.remove("producer");
-            assertThat(peer.send(half).json().getInteger("status")).isEqualTo(400);
+            JsonObject withoutProducer = publish("p-1", 4);
+            withoutProducer.remove("producer");
+            assertThat(peer.send(withoutProducer).nextJson().getInteger("status"))
+                    .isEqualTo(400);
         }
         assertThat(stored("p-1")).isEqualTo(upTo(3));
     }
 
     @Test
-    void whatWasSentBeforeTheConnectionWasLostIsStoredOnce() throws Exception {
+    void deduplicatesAcrossReconnects() throws Exception {
         createStream("a", 3);
         Random random = new Random(5);
         int acknowledged = 0;
         while (acknowledged < 300) {
-            try (Peer peer = new Peer()) {
-                int last = last(peer.send(ask("p-1")).json());
+            try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+                int last = lastSequence(peer.send(queryProducer("p-1")).nextJson());
                 assertThat(last).isGreaterThanOrEqualTo(acknowledged);
                 // Resend from the last acknowledgement, as a real peer would.
                 for (int sequence = acknowledged + 1; sequence <= Math.min(300, acknowledged + 60); sequence++) {
                     peer.send(publish("p-1", sequence));
                 }
-                for (int answers = random.nextInt(60); answers > 0 && acknowledged < 300; answers--) {
-                    JsonObject answer = peer.json();
-                    assertThat(answer.getString("op")).as(answer.encode()).isEqualTo("published");
+                for (int responses = random.nextInt(60); responses > 0 && acknowledged < 300; responses--) {
+                    JsonObject response = peer.nextJson();
+                    assertThat(response.getString("op")).as(response.encode()).isEqualTo("published");
                     acknowledged++;
-                    assertThat(answer.getInteger("sequence")).isEqualTo(acknowledged);
+                    assertThat(response.getInteger("sequence")).isEqualTo(acknowledged);
                 }
             }
         }
@@ -121,33 +122,33 @@ final class ProducerTest extends GatewayTest {
     }
 
     @Test
-    void aRestartOfTheServerChangesNothing() throws Exception {
+    void deduplicatesAcrossServerRestart() throws Exception {
         createStream("a", 2);
-        try (Peer peer = new Peer()) {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             for (int sequence = 1; sequence <= 100; sequence++) {
                 peer.send(publish("p-1", sequence));
             }
             for (int sequence = 1; sequence <= 50; sequence++) {
-                assertThat(peer.json()).isEqualTo(published(sequence));
+                assertThat(peer.nextJson()).isEqualTo(published(sequence));
             }
         }
         server.pause();
         server.resume();
-        try (Peer peer = new Peer()) {
-            int last = last(peer.send(ask("p-1")).json());
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            int last = lastSequence(peer.send(queryProducer("p-1")).nextJson());
             assertThat(last).isBetween(50, 100);
             for (int sequence = 1; sequence <= 120; sequence++) {
-                JsonObject answer = peer.send(publish("p-1", sequence)).json();
-                assertThat(answer).isEqualTo(sequence <= last ? duplicate(sequence) : published(sequence));
+                JsonObject response = peer.send(publish("p-1", sequence)).nextJson();
+                assertThat(response).isEqualTo(sequence <= last ? duplicate(sequence) : published(sequence));
             }
         }
         assertThat(stored("p-1")).isEqualTo(upTo(120));
     }
 
     @Test
-    void segmentsAreReplacedInTheMiddle() throws Exception {
+    void deduplicatesAcrossScaling() throws Exception {
         createStream("a", 2);
-        try (Peer peer = new Peer()) {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             for (int sequence = 1; sequence <= 200; sequence++) {
                 peer.send(publish("p-1", sequence));
                 if (sequence == 40 || sequence == 120) {
@@ -155,12 +156,12 @@ final class ProducerTest extends GatewayTest {
                 }
             }
             for (int sequence = 1; sequence <= 200; sequence++) {
-                assertThat(peer.json()).isEqualTo(published(sequence));
+                assertThat(peer.nextJson()).isEqualTo(published(sequence));
             }
         }
-        try (Peer peer = new Peer()) {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             for (int sequence = 1; sequence <= 200; sequence++) {
-                assertThat(peer.send(publish("p-1", sequence)).json()).isEqualTo(duplicate(sequence));
+                assertThat(peer.send(publish("p-1", sequence)).nextJson()).isEqualTo(duplicate(sequence));
             }
         }
         assertThat(stored("p-1")).isEqualTo(upTo(200));
@@ -181,41 +182,44 @@ final class ProducerTest extends GatewayTest {
     }
 
     @Test
-    void theLaterConnectionTakesOver() throws Exception {
+    void transfersProducerToNewerConnection() throws Exception {
         createStream("a", 3);
-        try (Peer first = new Peer();
-                Peer second = new Peer()) {
+        try (TestWebSocketPeer first = new TestWebSocketPeer();
+                TestWebSocketPeer second = new TestWebSocketPeer()) {
             for (int sequence = 1; sequence <= 40; sequence++) {
                 first.send(publish("p-1", sequence));
             }
-            int last = last(second.send(ask("p-1")).json());
+            int last = lastSequence(second.send(queryProducer("p-1")).nextJson());
             // Earlier events are acknowledged and later ones rejected. The rejections may arrive first.
             int acknowledged = 0;
             for (int i = 0; i < 40; i++) {
-                JsonObject answer = first.json();
-                if (!answer.containsKey("status")) {
+                JsonObject response = first.nextJson();
+                if (!response.containsKey("status")) {
                     acknowledged++;
-                    assertThat(answer).isEqualTo(published(acknowledged));
+                    assertThat(response).isEqualTo(published(acknowledged));
                 } else {
-                    assertThat(answer.getInteger("status")).as(answer.encode()).isEqualTo(409);
+                    assertThat(response.getInteger("status"))
+                            .as(response.encode())
+                            .isEqualTo(409);
                 }
             }
             assertThat(acknowledged).isEqualTo(last);
-            JsonObject refused = first.send(publish("p-1", last + 1)).json();
-            assertThat(refused.getInteger("status")).isEqualTo(409);
-            assertThat(refused.getString("detail")).contains("taken over");
-            assertThat(first.send(ask("p-1")).json().getInteger("status")).isEqualTo(409);
-            assertThat(second.send(publish("p-1", last)).json()).isEqualTo(duplicate(last));
-            assertThat(second.send(publish("p-1", last + 1)).json()).isEqualTo(published(last + 1));
+            JsonObject rejected = first.send(publish("p-1", last + 1)).nextJson();
+            assertThat(rejected.getInteger("status")).isEqualTo(409);
+            assertThat(rejected.getString("detail")).contains("taken over");
+            assertThat(first.send(queryProducer("p-1")).nextJson().getInteger("status"))
+                    .isEqualTo(409);
+            assertThat(second.send(publish("p-1", last)).nextJson()).isEqualTo(duplicate(last));
+            assertThat(second.send(publish("p-1", last + 1)).nextJson()).isEqualTo(published(last + 1));
             assertThat(stored("p-1")).isEqualTo(upTo(last + 1));
         }
     }
 
     @Test
-    void manyProducersAndRepeatsAtTheSameTime() throws Exception {
+    void deduplicatesConcurrentProducers() throws Exception {
         createStream("a", 4);
-        try (Peer first = new Peer();
-                Peer second = new Peer()) {
+        try (TestWebSocketPeer first = new TestWebSocketPeer();
+                TestWebSocketPeer second = new TestWebSocketPeer()) {
             for (int sequence = 1; sequence <= 100; sequence++) {
                 // Send each duplicate while the original is still in flight.
                 for (int times = 0; times < 2; times++) {
@@ -223,12 +227,12 @@ final class ProducerTest extends GatewayTest {
                     second.send(publish("p-3", sequence)).send(publish("p-4", sequence));
                 }
             }
-            for (Peer peer : List.of(first, second)) {
+            for (TestWebSocketPeer peer : List.of(first, second)) {
                 int duplicates = 0;
                 for (int i = 0; i < 400; i++) {
-                    JsonObject answer = peer.json();
-                    assertThat(answer.getString("op")).as(answer.encode()).isEqualTo("published");
-                    duplicates += answer.getBoolean("duplicate", false) ? 1 : 0;
+                    JsonObject response = peer.nextJson();
+                    assertThat(response.getString("op")).as(response.encode()).isEqualTo("published");
+                    duplicates += response.getBoolean("duplicate", false) ? 1 : 0;
                 }
                 assertThat(duplicates).isEqualTo(200);
             }

@@ -4,8 +4,8 @@ package io.headrace.server.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.server.Server;
-import io.headrace.server.node.Standalone;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.node.StandaloneServer;
+import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import java.net.URI;
 import java.nio.file.Files;
@@ -25,13 +25,13 @@ final class SecuredConsoleIT {
     @TempDir
     Path temporary;
 
-    private Server<Addresses> server;
-    private ConsoleView page;
+    private Server<ServerAddresses> server;
+    private ConsoleDriver page;
 
     @BeforeEach
     void start() throws Exception {
         Path data = temporary.resolve("data");
-        server = Standalone.start(Settings.resolve(
+        server = StandaloneServer.start(Settings.resolve(
                 Map.of(
                         "data", data.toString(),
                         "controller-port", "0",
@@ -40,16 +40,16 @@ final class SecuredConsoleIT {
                         "security", "on"),
                 Map.of(),
                 null));
-        page = ConsoleView.open(
+        page = ConsoleDriver.open(
                 temporary, URI.create("https://" + server.addresses().http()));
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         if (page != null) {
             page.close();
         }
-        server.end();
+        server.stop();
     }
 
     private void logIn(String user, String password) throws Exception {
@@ -66,42 +66,42 @@ final class SecuredConsoleIT {
     }
 
     @Test
-    void everybodySeesWhatIsHis() throws Exception {
-        page.sees("Password");
-        page.look("login");
+    void restrictsConsoleToUserPermissions() throws Exception {
+        page.awaitText("Password");
+        page.verifyView("login");
         logIn("admin", "wrong");
-        page.sees("Authentication failed");
-        Path own = Path.of(server.addresses().more().getString("passwordFile"));
-        logIn("admin", Files.readString(own).strip());
-        page.sees("Healthy");
+        page.awaitText("Authentication failed");
+        Path passwordFile = Path.of(server.addresses().securityFields().getString("passwordFile"));
+        logIn("admin", Files.readString(passwordFile).strip());
+        page.awaitText("Healthy");
         assertThat(page.evaluate("document.cookie")).isEqualTo("");
 
-        page.go("#/streams");
+        page.navigate("#/streams");
         page.click("New stream");
         page.fill("scopeName", "plant");
         page.fill("streamName", "raw");
         page.click("Create stream");
         page.await("document.querySelectorAll('.now li').length === 1");
         page.click("Access");
-        addSensor();
-        page.sees("createStream prn::/scope:plant/stream:raw");
+        addSensorUser();
+        page.awaitText("createStream prn::/scope:plant/stream:raw");
         // Opening the page must not be audited as a failed login.
         assertThat(page.evaluate("document.body.innerText.includes('sent no credentials')"))
                 .isEqualTo(false);
-        page.look("access");
+        page.verifyView("access");
 
         logOut();
         logIn("sensor", PASSWORD);
         page.click("Overview");
-        page.sees("Your resources");
+        page.awaitText("Your resources");
         page.click("plant/raw");
         page.await("document.querySelectorAll('.now li').length === 1");
         page.click("Settings");
         page.click("Seal stream");
-        page.sees("permission denied");
+        page.awaitText("permission denied");
 
         logOut();
-        logIn("admin", Files.readString(own).strip());
+        logIn("admin", Files.readString(passwordFile).strip());
         page.click("Access");
         page.click("Revoke");
         page.await("!document.querySelector('tbody').innerText.includes('stream:raw')");
@@ -110,17 +110,17 @@ final class SecuredConsoleIT {
     }
 
     /** Adds a user and verifies that the plaintext password is not retained anywhere. */
-    private void addSensor() throws Exception {
+    private void addSensorUser() throws Exception {
         page.click("New user");
         page.fill("name", "sensor");
         page.fill("password", PASSWORD);
         page.click("Add user");
         page.await("document.querySelector('tbody').innerText.includes('sensor')");
         page.click("Grant a permission");
-        page.choose("admin", "sensor");
+        page.select("admin", "sensor");
         page.fill("place", "plant/raw");
         page.click("Grant permission");
-        page.sees("prn::/scope:plant/stream:raw READ");
+        page.awaitText("prn::/scope:plant/stream:raw READ");
         assertThat(
                         page.evaluate(
                                 "[...document.querySelectorAll('[type=password]')].every(field => field.value === '')"

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.gateway;
 
-import static io.headrace.server.gateway.Peer.message;
+import static io.headrace.server.gateway.TestWebSocketPeer.message;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,7 +15,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
-import io.headrace.server.Received;
+import io.headrace.server.SubscriberAwaiter;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
 import io.vertx.core.json.JsonArray;
@@ -53,7 +53,7 @@ final class SocketGroupTest extends GatewayTest {
         client.close();
     }
 
-    private void make() {
+    private void createGroup() {
         client.readerGroups(scope)
                 .create(
                         "g",
@@ -79,9 +79,9 @@ final class SocketGroupTest extends GatewayTest {
                 .put("permits", permits);
     }
 
-    private static void joined(Peer peer) throws InterruptedException {
-        JsonObject answer = peer.json();
-        assertThat(answer.getString("op")).as(answer.encode()).isEqualTo("joined");
+    private static void assertJoined(TestWebSocketPeer peer) throws InterruptedException {
+        JsonObject response = peer.nextJson();
+        assertThat(response.getString("op")).as(response.encode()).isEqualTo("joined");
     }
 
     private static JsonObject acknowledge(JsonObject event) {
@@ -98,17 +98,17 @@ final class SocketGroupTest extends GatewayTest {
     }
 
     @Test
-    void whoTakesOverGoesOnBehindWhatWasAcknowledged() throws Exception {
+    void resumesAfterLastAcknowledgedEvent() throws Exception {
         createStream("a", 2);
         write(0, 100);
         List<Integer> done = new ArrayList<>();
-        try (Peer first = new Peer()) {
+        try (TestWebSocketPeer first = new TestWebSocketPeer()) {
             // Joining creates the group.
             first.send(join("r", 100).put("streams", new JsonArray().add(stream.toString())));
-            joined(first);
+            assertJoined(first);
             JsonObject last = new JsonObject();
             for (int i = 0; i < 60; i++) {
-                JsonObject event = first.json();
+                JsonObject event = first.nextJson();
                 assertThat(event.getString("stream")).isEqualTo(stream.toString());
                 if (i < 40) {
                     done.add(number(event));
@@ -117,30 +117,30 @@ final class SocketGroupTest extends GatewayTest {
             }
             first.send(acknowledge(last));
             // A duplicate reader name and an already acknowledged position are both rejected.
-            try (Peer other = new Peer()) {
+            try (TestWebSocketPeer other = new TestWebSocketPeer()) {
                 other.send(join("r", 1));
-                assertThat(other.json().getInteger("status")).isEqualTo(409);
+                assertThat(other.nextJson().getInteger("status")).isEqualTo(409);
             }
             first.send(acknowledge(last));
-            JsonObject refused = first.json();
-            while (!refused.getString("op").equals("error")) {
-                refused = first.json();
+            JsonObject rejected = first.nextJson();
+            while (!rejected.getString("op").equals("error")) {
+                rejected = first.nextJson();
             }
-            assertThat(refused.getInteger("status")).isEqualTo(400);
-            assertThat(refused.getString("field")).isEqualTo("position");
+            assertThat(rejected.getInteger("status")).isEqualTo(400);
+            assertThat(rejected.getString("field")).isEqualTo("position");
         }
         // Rejoin under the same name before the segments are reassigned.
-        try (Peer second = new Peer()) {
+        try (TestWebSocketPeer second = new TestWebSocketPeer()) {
             second.send(join("r", 60));
-            joined(second);
+            assertJoined(second);
             JsonObject last = new JsonObject();
             for (int i = 0; i < 60; i++) {
-                last = second.json();
+                last = second.nextJson();
                 done.add(number(last));
             }
             second.send(acknowledge(last));
             second.send(message("unsubscribe", "g"));
-            assertThat(second.json()).isEqualTo(message("ended", "g"));
+            assertThat(second.nextJson()).isEqualTo(message("ended", "g"));
             eventually(() -> group.readers().blockingGet().isEmpty());
         }
         assertThat(done.stream().sorted().toList()).isEqualTo(numbers(100));
@@ -148,16 +148,16 @@ final class SocketGroupTest extends GatewayTest {
 
     /** Otherwise, an event that every consumer fails on would go unnoticed. */
     @Test
-    void whatWasNotAcknowledgedIsUnreadAndIsKept() throws Exception {
+    void retainsUnacknowledgedEventsAsUnread() throws Exception {
         createStream("a", 1);
         write(0, 3);
-        try (Peer peer = new Peer()) {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             peer.send(join("r", 3).put("streams", new JsonArray().add(stream.toString())));
-            joined(peer);
-            peer.send(acknowledge(peer.json()));
-            number(peer.json());
+            assertJoined(peer);
+            peer.send(acknowledge(peer.nextJson()));
+            number(peer.nextJson());
             peer.send(message("unsubscribe", "g"));
-            while (!peer.json().equals(message("ended", "g"))) {
+            while (!peer.nextJson().equals(message("ended", "g"))) {
                 // Skip events that were already in flight.
             }
         }
@@ -165,21 +165,21 @@ final class SocketGroupTest extends GatewayTest {
         assertThat(group.lag().blockingGet().values())
                 .extracting(StreamLag::bytes)
                 .containsExactly(18L);
-        String measured = "headrace_reader_group_unread_bytes{group=\"" + scope + "/g\"} 18.0\n";
-        String behind = "headrace_reader_group_behind_seconds{group=\"" + scope + "/g\"} ";
+        String unreadMetric = "headrace_reader_group_unread_bytes{group=\"" + scope + "/g\"} 18.0\n";
+        String lagMetric = "headrace_reader_group_behind_seconds{group=\"" + scope + "/g\"} ";
         eventually(() -> {
             String metrics = HTTP.sendAsync(request("/metrics").build(), BodyHandlers.ofString())
                     .join()
                     .body();
-            return metrics.contains(measured) && metrics.contains(behind);
+            return metrics.contains(unreadMetric) && metrics.contains(lagMetric);
         });
         assertThat(group.configuration().blockingGet().retention()).isEqualTo(Retention.BY_CHECKPOINT);
     }
 
     @Test
-    void deletedEventsAreToldOnce() throws Exception {
+    void reportsTruncationOnce() throws Exception {
         createStream("a", 2);
-        make();
+        createGroup();
         for (int i = 0; i < 3; i++) {
             write(10 * i, 10 * i + 10);
             scale();
@@ -188,66 +188,68 @@ final class SocketGroupTest extends GatewayTest {
                 .truncate(client.administration().tail(stream).blockingGet())
                 .blockingAwait();
         write(30, 31);
-        try (Peer peer = new Peer()) {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             peer.send(join("r", 10));
-            joined(peer);
-            JsonObject missing = peer.json();
+            assertJoined(peer);
+            JsonObject missing = peer.nextJson();
             assertThat(missing.getInteger("status")).as(missing.encode()).isEqualTo(410);
             assertThat(missing.getString("detail"))
                     .contains("events of " + stream + " were deleted before they were read", "join again");
             peer.send(join("r", 10));
-            joined(peer);
-            assertThat(number(peer.json())).isEqualTo(30);
+            assertJoined(peer);
+            assertThat(number(peer.nextJson())).isEqualTo(30);
         }
     }
 
     /** A reader that has just left may still be registered in the group. */
     @Test
-    void whoHasLeftMayComeBackAtOnce() throws Exception {
+    void allowsImmediateRejoin() throws Exception {
         createStream("a", 1);
-        make();
+        createGroup();
         write(0, 10);
-        try (Peer peer = new Peer()) {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             for (int i = 0; i < 10; i++) {
                 peer.send(join("r", 1));
-                joined(peer);
-                JsonObject event = peer.json();
+                assertJoined(peer);
+                JsonObject event = peer.nextJson();
                 assertThat(number(event)).isEqualTo(i);
                 peer.send(acknowledge(event));
                 peer.send(message("unsubscribe", "g"));
-                assertThat(peer.json()).isEqualTo(message("ended", "g"));
+                assertThat(peer.nextJson()).isEqualTo(message("ended", "g"));
             }
         }
     }
 
     @Test
-    void mistakesAreTold() throws Exception {
+    void rejectsInvalidRequests() throws Exception {
         createStream("a", 1);
-        try (Peer peer = new Peer()) {
-            JsonObject missing = peer.send(join("r", 1)).json();
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            JsonObject missing = peer.send(join("r", 1)).nextJson();
             assertThat(missing.getInteger("status")).as(missing.encode()).isEqualTo(404);
-            make();
+            createGroup();
             peer.send(join("no name", 1));
-            assertThat(peer.json().getInteger("status")).isEqualTo(400);
+            assertThat(peer.nextJson().getInteger("status")).isEqualTo(400);
             peer.send(join("r", 1).put("group", "nowhere"));
-            assertThat(peer.json().getString("field")).isEqualTo("group");
+            assertThat(peer.nextJson().getString("field")).isEqualTo("group");
             peer.send(acknowledge(new JsonObject().put("position", "position:AAAA")));
-            assertThat(peer.json().getString("field")).isEqualTo("id");
+            assertThat(peer.nextJson().getString("field")).isEqualTo("id");
         }
     }
 
     /** Takeover frees the segments of a reader whose server crashed, but must not evict a live member. */
     @Test
-    void aTakeoverLeavesAMemberAloneThatIsStillConnected() throws Exception {
+    void rejectsTakeoverOfConnectedMember() throws Exception {
         createStream("a", 1);
-        make();
+        createGroup();
         write(0, 1);
-        try (Peer member = new Peer();
-                Peer other = new Peer()) {
+        try (TestWebSocketPeer member = new TestWebSocketPeer();
+                TestWebSocketPeer other = new TestWebSocketPeer()) {
             member.send(join("r", 10));
-            joined(member);
-            number(member.json());
-            assertThat(other.send(join("r", 10).put("takeover", true)).json().getInteger("status"))
+            assertJoined(member);
+            number(member.nextJson());
+            assertThat(other.send(join("r", 10).put("takeover", true))
+                            .nextJson()
+                            .getInteger("status"))
                     .isEqualTo(409);
             try (HeadraceClient watcher = HeadraceClient.connect(server.controller())) {
                 assertThat(watcher.readerGroups(scope).group("g").readers().blockingGet())
@@ -257,9 +259,9 @@ final class SocketGroupTest extends GatewayTest {
     }
 
     @Test
-    void aReaderOfAServerThatEndedIsTakenOver() throws Exception {
+    void takesOverReaderOfCrashedServer() throws Exception {
         createStream("a", 1);
-        make();
+        createGroup();
         write(0, 10);
         HeadraceClient lost = HeadraceClient.connect(server.controller());
         TestSubscriber<Event<String>> reading = lost.readerGroups(scope)
@@ -267,39 +269,39 @@ final class SocketGroupTest extends GatewayTest {
                 .reader("r", Serializers.utf8())
                 .events()
                 .test(3);
-        Received.await(reading, 3);
-        try (Peer peer = new Peer()) {
+        SubscriberAwaiter.await(reading, 3);
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             peer.send(join("r", 10));
-            joined(peer);
-            assertThat(peer.json().getInteger("status")).isEqualTo(409);
+            assertJoined(peer);
+            assertThat(peer.nextJson().getInteger("status")).isEqualTo(409);
             peer.send(join("r", 10).put("takeover", true));
-            joined(peer);
-            number(peer.json());
+            assertJoined(peer);
+            number(peer.nextJson());
         }
         lost.close();
     }
 
     /** Every event is read, and acknowledged events are read exactly once, despite scaling and disconnects. */
     @Test
-    void aMixedGroupReadsAll() throws Exception {
+    void readsAllEventsInMixedGroup() throws Exception {
         createStream("a", 3);
-        make();
+        createGroup();
         TestSubscriber<Event<String>> other =
                 group.reader("other", Serializers.utf8()).events().test();
         List<Integer> acknowledged = new ArrayList<>();
-        try (Peer peer = new Peer()) {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             peer.send(join("peer", 1_000));
-            joined(peer);
-            awaitShares(3);
+            assertJoined(peer);
+            awaitAssignment(3);
             write(0, 200);
             readAll(200, peer, acknowledged, other);
             scale();
             write(200, 300);
             readAll(300, peer, acknowledged, other);
-            awaitShares(4);
+            awaitAssignment(4);
             write(300, 400);
             // From here on, the peer stops acknowledging.
-            number(peer.json());
+            number(peer.nextJson());
         }
         write(400, 500);
         eventually(() -> group.readers().blockingGet().equals(Set.of("other")));
@@ -312,7 +314,7 @@ final class SocketGroupTest extends GatewayTest {
     }
 
     /** Waits until both readers have segments assigned. */
-    private void awaitShares(int segments) throws InterruptedException {
+    private void awaitAssignment(int segments) throws InterruptedException {
         eventually(() -> {
             SortedMap<String, Integer> shares =
                     group.distribution().blockingGet().segments();
@@ -323,7 +325,8 @@ final class SocketGroupTest extends GatewayTest {
     }
 
     /** Acknowledges incoming events until both readers together have read {@code count}. */
-    private static void readAll(int count, Peer peer, List<Integer> acknowledged, TestSubscriber<Event<String>> other)
+    private static void readAll(
+            int count, TestWebSocketPeer peer, List<Integer> acknowledged, TestSubscriber<Event<String>> other)
             throws InterruptedException {
         eventually(() -> {
             for (String next = peer.poll(); next != null; next = peer.poll()) {

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.gateway;
 
-import static io.headrace.server.gateway.Peer.message;
+import static io.headrace.server.gateway.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -46,10 +46,10 @@ final class SocketTest extends GatewayTest {
                 .put("permits", permits);
     }
 
-    private static List<String> texts(Peer peer, int count) throws InterruptedException {
+    private static List<String> texts(TestWebSocketPeer peer, int count) throws InterruptedException {
         List<String> texts = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            JsonObject event = peer.json();
+            JsonObject event = peer.nextJson();
             assertThat(event.getString("op")).as(event.encode()).isEqualTo("event");
             texts.add(event.getString("text"));
         }
@@ -57,51 +57,51 @@ final class SocketTest extends GatewayTest {
     }
 
     @Test
-    void aSubscriberGetsWhatItHasPermitsForAndNoMore() throws Exception {
+    void limitsDeliveryToPermits() throws Exception {
         createStream("a", 1);
-        try (Peer publisher = new Peer();
-                Peer subscriber = new Peer()) {
+        try (TestWebSocketPeer publisher = new TestWebSocketPeer();
+                TestWebSocketPeer subscriber = new TestWebSocketPeer()) {
             subscriber.send(subscribe("s", "earliest", 2));
-            assertThat(subscriber.json()).isEqualTo(message("subscribed", "s"));
+            assertThat(subscriber.nextJson()).isEqualTo(message("subscribed", "s"));
             for (int i = 0; i < 10; i++) {
                 publisher.send(publish("p" + i, "k", "event-" + i));
             }
             for (int i = 0; i < 10; i++) {
-                assertThat(publisher.json()).isEqualTo(message("published", "p" + i));
+                assertThat(publisher.nextJson()).isEqualTo(message("published", "p" + i));
             }
             assertThat(texts(subscriber, 2)).containsExactly("event-0", "event-1");
             subscriber.send(message("permit", "s").put("permits", 3));
             assertThat(texts(subscriber, 3)).containsExactly("event-2", "event-3", "event-4");
             // Any excess events would arrive before this response.
             subscriber.send(message("unsubscribe", "s"));
-            assertThat(subscriber.json()).isEqualTo(message("ended", "s"));
+            assertThat(subscriber.nextJson()).isEqualTo(message("ended", "s"));
         }
     }
 
     @Test
-    void positionsGoOnWhereTheyWereTaken() throws Exception {
+    void resumesFromEventPosition() throws Exception {
         createStream("a", 4);
         int count = 1_000;
-        try (Peer peer = new Peer()) {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             for (int i = 0; i < count; i++) {
                 peer.send(publish("", "key-" + i % 7, Integer.toString(i)));
             }
             for (int i = 0; i < count; i++) {
-                assertThat(peer.json().getString("op")).isEqualTo("published");
+                assertThat(peer.nextJson().getString("op")).isEqualTo("published");
             }
             List<Integer> all = new ArrayList<>();
             String from = "earliest";
             while (all.size() < count) {
                 String id = "from-" + all.size();
                 peer.send(subscribe(id, from, 125));
-                assertThat(peer.json()).isEqualTo(message("subscribed", id));
+                assertThat(peer.nextJson()).isEqualTo(message("subscribed", id));
                 for (int i = 0; i < 125; i++) {
-                    JsonObject event = peer.json();
+                    JsonObject event = peer.nextJson();
                     all.add(Integer.parseInt(event.getString("text")));
                     from = event.getString("position");
                 }
                 peer.send(message("unsubscribe", id));
-                assertThat(peer.json()).isEqualTo(message("ended", id));
+                assertThat(peer.nextJson()).isEqualTo(message("ended", id));
             }
             for (int key = 0; key < 7; key++) {
                 int residue = key;
@@ -112,79 +112,81 @@ final class SocketTest extends GatewayTest {
     }
 
     @Test
-    void whoHasGotNothingYetMissesNothing() throws Exception {
+    void losesNoEventsWhenReconnectingBeforeFirstEvent() throws Exception {
         createStream("a", 2);
-        try (Peer first = new Peer();
-                Peer second = new Peer()) {
-            String from = first.send(subscribe("s", "latest", 0)).json().getString("from");
+        try (TestWebSocketPeer first = new TestWebSocketPeer();
+                TestWebSocketPeer second = new TestWebSocketPeer()) {
+            String from = first.send(subscribe("s", "latest", 0)).nextJson().getString("from");
             first.send(publish("p", "k", "between"));
-            assertThat(first.json()).isEqualTo(message("published", "p"));
+            assertThat(first.nextJson()).isEqualTo(message("published", "p"));
             second.send(subscribe("s", from, 1));
-            assertThat(second.json()).isEqualTo(message("subscribed", "s").put("from", from));
+            assertThat(second.nextJson()).isEqualTo(message("subscribed", "s").put("from", from));
             assertThat(texts(second, 1)).containsExactly("between");
         }
     }
 
     @Test
-    void aSealedStreamEnds() throws Exception {
+    void endsSubscriptionOnSealedStream() throws Exception {
         createStream("a", 1);
-        try (Peer peer = new Peer()) {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             peer.send(publish("p", "k", "last"));
-            assertThat(peer.json()).isEqualTo(message("published", "p"));
+            assertThat(peer.nextJson()).isEqualTo(message("published", "p"));
             seal("a");
             peer.send(subscribe("s", "earliest", 10));
-            assertThat(peer.json()).isEqualTo(message("subscribed", "s"));
+            assertThat(peer.nextJson()).isEqualTo(message("subscribed", "s"));
             assertThat(texts(peer, 1)).containsExactly("last");
-            assertThat(peer.json()).isEqualTo(message("ended", "s"));
+            assertThat(peer.nextJson()).isEqualTo(message("ended", "s"));
             peer.send(subscribe("s", "latest", 10));
-            assertThat(peer.json().getString("from")).startsWith("cut:");
-            assertThat(peer.json()).isEqualTo(message("ended", "s"));
+            assertThat(peer.nextJson().getString("from")).startsWith("cut:");
+            assertThat(peer.nextJson()).isEqualTo(message("ended", "s"));
             peer.send(publish("p", "k", "later"));
-            assertThat(peer.json().getInteger("status")).isEqualTo(409);
+            assertThat(peer.nextJson().getInteger("status")).isEqualTo(409);
         }
     }
 
     @Test
-    void mistakesAreToldAndCostNothingElse() throws Exception {
+    void rejectsInvalidMessagesWithoutClosing() throws Exception {
         createStream("a", 1);
-        try (Peer peer = new Peer()) {
-            mistake(peer, "not JSON", 400, null);
-            mistake(peer, "[]", 400, null);
-            mistake(peer, "{}", 400, "op");
-            mistake(peer, message("dance", "x").encode(), 400, "op");
-            mistake(peer, new JsonObject().put("op", 7).encode(), 400, "op");
-            mistake(peer, publish("x", "k", "t").put("keey", "k").encode(), 400, "keey");
-            mistake(peer, publish("x", "k", "t").put("stream", "nowhere").encode(), 400, "stream");
-            mistake(peer, publish("x", "k", "t").put("stream", scope + "/none").encode(), 404, null);
-            mistake(peer, publish("x", "k", "t").put("base64", "AA==").encode(), 400, "text");
-            mistake(peer, message("publish", "x").put("stream", scope + "/a").encode(), 400, "text");
-            mistake(peer, subscribe("x".repeat(65), "latest", 1).encode(), 400, "id");
-            mistake(peer, subscribe("x", "yesterday", 1).encode(), 400, "from");
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            assertError(peer, "not JSON", 400, null);
+            assertError(peer, "[]", 400, null);
+            assertError(peer, "{}", 400, "op");
+            assertError(peer, message("dance", "x").encode(), 400, "op");
+            assertError(peer, new JsonObject().put("op", 7).encode(), 400, "op");
+            assertError(peer, publish("x", "k", "t").put("keey", "k").encode(), 400, "keey");
+            assertError(peer, publish("x", "k", "t").put("stream", "nowhere").encode(), 400, "stream");
+            assertError(
+                    peer, publish("x", "k", "t").put("stream", scope + "/none").encode(), 404, null);
+            assertError(peer, publish("x", "k", "t").put("base64", "AA==").encode(), 400, "text");
+            assertError(
+                    peer, message("publish", "x").put("stream", scope + "/a").encode(), 400, "text");
+            assertError(peer, subscribe("x".repeat(65), "latest", 1).encode(), 400, "id");
+            assertError(peer, subscribe("x", "yesterday", 1).encode(), 400, "from");
             createStream("b", 1);
-            String ofOther = get(events("b") + "?from=latest").getString("next");
-            mistake(peer, subscribe("x", ofOther, 1).encode(), 400, "from");
-            mistake(peer, subscribe("x", "latest", -1).encode(), 400, "permits");
-            mistake(peer, subscribe("x", "latest", 1).put("permits", 1e300).encode(), 400, "permits");
+            String otherStreamCut = get(events("b") + "?from=latest").getString("next");
+            assertError(peer, subscribe("x", otherStreamCut, 1).encode(), 400, "from");
+            assertError(peer, subscribe("x", "latest", -1).encode(), 400, "permits");
+            assertError(peer, subscribe("x", "latest", 1).put("permits", 1e300).encode(), 400, "permits");
             for (String from : List.of("latest", "earliest")) {
-                mistake(
+                assertError(
                         peer,
                         subscribe("x", from, 1).put("stream", scope + "/none").encode(),
                         404,
                         null);
             }
-            mistake(peer, message("permit", "x").put("permits", 1).encode(), 400, "id");
-            mistake(peer, message("unsubscribe", "x").encode(), 400, "id");
+            assertError(peer, message("permit", "x").put("permits", 1).encode(), 400, "id");
+            assertError(peer, message("unsubscribe", "x").encode(), 400, "id");
             peer.send(subscribe("s", "earliest", 0));
-            assertThat(peer.json()).isEqualTo(message("subscribed", "s"));
-            mistake(peer, subscribe("s", "latest", 0).encode(), 400, "id");
+            assertThat(peer.nextJson()).isEqualTo(message("subscribed", "s"));
+            assertError(peer, subscribe("s", "latest", 0).encode(), 400, "id");
             peer.send(publish("p", "k", "still here"));
-            assertThat(peer.json()).isEqualTo(message("published", "p"));
+            assertThat(peer.nextJson()).isEqualTo(message("published", "p"));
         }
     }
 
-    private static void mistake(Peer peer, String text, int status, @Nullable String field)
+    private static void assertError(TestWebSocketPeer peer, String text, int status, @Nullable String field)
             throws InterruptedException {
-        JsonObject error = peer.send(text).json();
+        JsonObject error = peer.send(text).nextJson();
         assertThat(error.getString("op")).as(text).isEqualTo("error");
         assertThat(error.getInteger("status")).as(text + error).isEqualTo(status);
         assertThat(error.getString("field")).as(text + error).isEqualTo(field);
@@ -193,45 +195,45 @@ final class SocketTest extends GatewayTest {
 
     /** Browsers and the JDK fragment large messages; other clients send a single frame. */
     @Test
-    void aMessageMayBeOneFrame() throws Exception {
+    void acceptsLargeMessageInSingleFrame() throws Exception {
         createStream("a", 1);
         Vertx vertx = Vertx.vertx();
         WebSocketClient client = vertx.createWebSocketClient(new WebSocketClientOptions().setMaxFrameSize(2 << 20));
         try {
             LinkedBlockingQueue<String> received = new LinkedBlockingQueue<>();
             WebSocket socket = client.connect(
-                            Peer.uri().getPort(),
-                            Peer.uri().getHost(),
-                            Peer.uri().getPath())
+                            TestWebSocketPeer.uri().getPort(),
+                            TestWebSocketPeer.uri().getHost(),
+                            TestWebSocketPeer.uri().getPath())
                     .onSuccess(opened -> opened.textMessageHandler(received::add)
                             .closeHandler(nothing -> received.add("closed " + opened.closeStatusCode())))
                     .toCompletionStage()
                     .toCompletableFuture()
-                    .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             var unused = socket.writeTextMessage(
                     publish("p", "k", "x".repeat(1_000_000)).encode());
-            assertThat(received.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+            assertThat(received.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                     .isEqualTo(message("published", "p").encode());
             unused = socket.writeTextMessage("x".repeat((1 << 20) + 1));
-            assertThat(received.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isEqualTo("closed 1009");
+            assertThat(received.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo("closed 1009");
         } finally {
-            end(vertx, client);
+            close(vertx, client);
         }
     }
 
     /** Sends a single frame, as Node.js does, that is so large that the peer is still sending when it is rejected. */
     @ParameterizedTest
-    @ValueSource(strings = {Peer.JSON, Peer.BINARY})
-    void whatCameBeforeAMessageThatIsFarTooLargeIsAcknowledged(String protocol) throws Exception {
+    @ValueSource(strings = {TestWebSocketPeer.JSON, TestWebSocketPeer.BINARY})
+    void acknowledgesEventsPrecedingOversizedMessage(String protocol) throws Exception {
         createStream("a", 1);
         Vertx vertx = Vertx.vertx();
         WebSocketClient client = vertx.createWebSocketClient(new WebSocketClientOptions().setMaxFrameSize(1 << 30));
         try {
             LinkedBlockingQueue<String> received = new LinkedBlockingQueue<>();
             WebSocketConnectOptions server = new WebSocketConnectOptions()
-                    .setHost(Peer.uri().getHost())
-                    .setPort(Peer.uri().getPort())
-                    .setURI(Peer.uri().getPath())
+                    .setHost(TestWebSocketPeer.uri().getHost())
+                    .setPort(TestWebSocketPeer.uri().getPort())
+                    .setURI(TestWebSocketPeer.uri().getPath())
                     .addSubProtocol(protocol);
             WebSocket socket = client.connect(server)
                     .onSuccess(opened -> opened.frameHandler(frame -> {
@@ -241,26 +243,27 @@ final class SocketTest extends GatewayTest {
                             received.add(frame.textData());
                         }
                     }))
-                    .await(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                    .await(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             for (int i = 0; i < 10; i++) {
                 JsonObject message = publish("p" + i, "k", "x");
-                var unused = protocol.equals(Peer.JSON)
+                var unused = protocol.equals(TestWebSocketPeer.JSON)
                         ? socket.writeTextMessage(message.encode())
-                        : socket.writeBinaryMessage(Peer.binary(1, without(message, "op", "text"), new byte[1]));
+                        : socket.writeBinaryMessage(
+                                TestWebSocketPeer.encodeBinary(1, without(message, "op", "text"), new byte[1]));
             }
             Buffer large = Buffer.buffer(new byte[20 << 20]);
-            var unused = protocol.equals(Peer.JSON)
+            var unused = protocol.equals(TestWebSocketPeer.JSON)
                     ? socket.writeTextMessage(large.toString())
                     : socket.writeBinaryMessage(large);
             for (int i = 0; i < 10; i++) {
-                assertThat(received.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                assertThat(received.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                         .contains("\"id\":\"p" + i + "\"")
                         .doesNotContain("status");
             }
-            assertThat(received.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+            assertThat(received.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                     .isEqualTo("1009 message must be at most 1048576 bytes");
         } finally {
-            end(vertx, client);
+            close(vertx, client);
         }
     }
 
@@ -268,9 +271,9 @@ final class SocketTest extends GatewayTest {
      * Also keeps the client reachable until the test ends, because Vert.x closes the connections of a garbage-collected
      * client.
      */
-    private static void end(Vertx vertx, WebSocketClient client) throws TimeoutException {
-        var unused = client.close().await(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-        unused = vertx.close().await(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    private static void close(Vertx vertx, WebSocketClient client) throws TimeoutException {
+        var unused = client.close().await(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        unused = vertx.close().await(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     private static JsonObject without(JsonObject message, String... fields) {
@@ -279,35 +282,35 @@ final class SocketTest extends GatewayTest {
     }
 
     @Test
-    void whatIsNoMessageEndsTheConnection() throws Exception {
-        try (Peer peer = new Peer()) {
+    void closesConnectionOnWrongFrameTypeOrSize() throws Exception {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             peer.socket.sendBinary(ByteBuffer.allocate(10), true).join();
             assertThat(peer.next()).isEqualTo("closed 1003");
         }
-        try (Peer peer = new Peer()) {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             peer.send("x".repeat((1 << 20) + 1));
             assertThat(peer.next()).isEqualTo("closed 1009");
         }
     }
 
     @Test
-    void pagesOfOthersAreRefused() {
+    void rejectsForeignOrigin() {
         assertThatThrownBy(() -> HTTP.newWebSocketBuilder()
                         .header("Origin", "http://evil.example")
-                        .buildAsync(Peer.uri(), new java.net.http.WebSocket.Listener() {})
+                        .buildAsync(TestWebSocketPeer.uri(), new java.net.http.WebSocket.Listener() {})
                         .join())
                 .isInstanceOf(CompletionException.class)
                 .cause()
-                .isInstanceOfSatisfying(WebSocketHandshakeException.class, refused -> assertThat(
-                                refused.getResponse().statusCode())
+                .isInstanceOfSatisfying(WebSocketHandshakeException.class, failure -> assertThat(
+                                failure.getResponse().statusCode())
                         .isEqualTo(403));
     }
 
     /** Memory per peer must stay small regardless of the number of subscriptions. */
     @Test
-    void subscriptionsOfASlowPeerShareWhatItMayHold() throws Exception {
+    void sharesBufferLimitAcrossSubscriptions() throws Exception {
         createStream("a", 1);
-        try (Peer slow = new Peer(false, Peer.JSON);
+        try (TestWebSocketPeer slow = new TestWebSocketPeer(false, TestWebSocketPeer.JSON);
                 HeadraceClient client = HeadraceClient.connect(server.controller())) {
             client.writer(new StreamName(scope, "a"), Serializers.bytes())
                     .writeAll(Flowable.range(0, 1_000).map(i -> new byte[1_000]))
@@ -330,10 +333,10 @@ final class SocketTest extends GatewayTest {
 
     /** Backpressure applies to a stalled peer even if it has many permits. */
     @Test
-    void aSlowPeerHoldsNothingBack() throws Exception {
+    void limitsReadAheadForSlowPeer() throws Exception {
         createStream("a", 1);
         long before = bytesRead();
-        try (Peer slow = new Peer(false, Peer.JSON);
+        try (TestWebSocketPeer slow = new TestWebSocketPeer(false, TestWebSocketPeer.JSON);
                 HeadraceClient client = HeadraceClient.connect(server.controller())) {
             slow.send(subscribe("s", "earliest", Integer.MAX_VALUE));
             client.writer(new StreamName(scope, "a"), Serializers.bytes())

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.gateway;
 
-import static io.headrace.server.gateway.Peer.message;
+import static io.headrace.server.gateway.TestWebSocketPeer.message;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,10 +15,10 @@ import org.junit.jupiter.api.Test;
 /** Tests transactions over a WebSocket. */
 final class SocketTransactionTest extends GatewayTest {
 
-    private String begin(Peer peer, int lease) throws Exception {
+    private String begin(TestWebSocketPeer peer, int lease) throws Exception {
         JsonObject begun = peer.send(
                         message("begin", "b").put("stream", scope + "/a").put("lease", lease))
-                .json();
+                .nextJson();
         assertThat(begun.getString("op")).as(begun.encode()).isEqualTo("begun");
         return begun.getString("transaction");
     }
@@ -30,12 +30,12 @@ final class SocketTransactionTest extends GatewayTest {
                 .put("text", Integer.toString(number));
     }
 
-    private static JsonObject about(String op, String transaction) {
+    private static JsonObject transactionMessage(String op, String transaction) {
         return message(op, "t").put("transaction", transaction);
     }
 
-    private JsonObject asked(String op, String transaction) {
-        return about(op, transaction).put("stream", scope + "/a");
+    private JsonObject messageWithStream(String op, String transaction) {
+        return transactionMessage(op, transaction).put("stream", scope + "/a");
     }
 
     private List<Integer> stored() throws Exception {
@@ -56,9 +56,10 @@ final class SocketTransactionTest extends GatewayTest {
         });
     }
 
-    private String status(Peer peer, String transaction) {
+    private String status(TestWebSocketPeer peer, String transaction) {
         try {
-            JsonObject status = peer.send(asked("status", transaction)).json();
+            JsonObject status =
+                    peer.send(messageWithStream("status", transaction)).nextJson();
             assertThat(status.getString("op")).as(status.encode()).isEqualTo("status");
             return status.getString("status");
         } catch (InterruptedException e) {
@@ -67,45 +68,48 @@ final class SocketTransactionTest extends GatewayTest {
     }
 
     @Test
-    void allOfItIsSeenOrNothing() throws Exception {
+    void commitsAndAbortsAtomically() throws Exception {
         createStream("a", 2);
-        try (Peer peer = new Peer()) {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             String committed = begin(peer, 30);
             String aborted = begin(peer, 30);
             for (int i = 0; i < 20; i++) {
                 peer.send(publish(i % 2 == 0 ? committed : aborted, i));
             }
             // The commit includes all earlier events, acknowledged or not.
-            peer.send(about("commit", committed));
-            List<JsonObject> expected = new ArrayList<>(List.of(about("committed", committed)));
-            List<JsonObject> answers = new ArrayList<>(List.of(peer.json()));
+            peer.send(transactionMessage("commit", committed));
+            List<JsonObject> expected = new ArrayList<>(List.of(transactionMessage("committed", committed)));
+            List<JsonObject> responses = new ArrayList<>(List.of(peer.nextJson()));
             for (int i = 0; i < 20; i++) {
                 expected.add(message("published", "p" + i));
-                answers.add(peer.json());
+                responses.add(peer.nextJson());
             }
-            assertThat(answers).containsExactlyInAnyOrderElementsOf(expected);
-            assertThat(peer.send(about("abort", aborted)).json()).isEqualTo(about("aborted", aborted));
+            assertThat(responses).containsExactlyInAnyOrderElementsOf(expected);
+            assertThat(peer.send(transactionMessage("abort", aborted)).nextJson())
+                    .isEqualTo(transactionMessage("aborted", aborted));
             awaitStored(10);
             assertThat(stored())
                     .isEqualTo(IntStream.range(0, 10).map(i -> 2 * i).boxed().toList());
             assertThat(status(peer, committed)).isIn("COMMITTING", "COMMITTED");
             assertThat(status(peer, aborted)).isIn("ABORTING", "ABORTED");
-            for (JsonObject late :
-                    List.of(publish(committed, 1), about("commit", committed), about("abort", aborted))) {
-                JsonObject refused = peer.send(late).json();
-                assertThat(refused.getInteger("status")).as(refused.encode()).isEqualTo(400);
-                assertThat(refused.getString("field")).isEqualTo("transaction");
+            for (JsonObject late : List.of(
+                    publish(committed, 1),
+                    transactionMessage("commit", committed),
+                    transactionMessage("abort", aborted))) {
+                JsonObject rejected = peer.send(late).nextJson();
+                assertThat(rejected.getInteger("status")).as(rejected.encode()).isEqualTo(400);
+                assertThat(rejected.getString("field")).isEqualTo("transaction");
             }
-            assertThat(peer.send(asked("status", new UUID(0, 7).toString()))
-                            .json()
+            assertThat(peer.send(messageWithStream("status", new UUID(0, 7).toString()))
+                            .nextJson()
                             .getInteger("status"))
                     .isEqualTo(404);
             for (JsonObject wrong : List.of(
                     message("begin", "b").put("stream", scope + "/a").put("lease", 9),
                     publish("no id", 1),
                     publish(committed, 1).put("stream", scope + "/a"),
-                    about("commit", "00000000-0000-0000-0000-00000000000A"))) {
-                assertThat(peer.send(wrong).json().getInteger("status"))
+                    transactionMessage("commit", "00000000-0000-0000-0000-00000000000A"))) {
+                assertThat(peer.send(wrong).nextJson().getInteger("status"))
                         .as(wrong.encode())
                         .isEqualTo(400);
             }
@@ -114,29 +118,33 @@ final class SocketTransactionTest extends GatewayTest {
 
     /** Another connection resumes the first transaction within its lease. The second is abandoned and expires. */
     @Test
-    void theLeaseOutlivesTheConnectionAndNothingElse() throws Exception {
+    void keepsTransactionUntilLeaseExpiresAfterDisconnect() throws Exception {
         createStream("a", 2);
         String resumed;
-        String left;
-        try (Peer lost = new Peer()) {
+        String abandoned;
+        try (TestWebSocketPeer lost = new TestWebSocketPeer()) {
             resumed = begin(lost, 60);
-            left = begin(lost, 10);
-            lost.send(publish(resumed, 0)).send(publish(left, 1));
-            assertThat(lost.json()).isEqualTo(message("published", "p0"));
-            assertThat(lost.json()).isEqualTo(message("published", "p1"));
+            abandoned = begin(lost, 10);
+            lost.send(publish(resumed, 0)).send(publish(abandoned, 1));
+            assertThat(lost.nextJson()).isEqualTo(message("published", "p0"));
+            assertThat(lost.nextJson()).isEqualTo(message("published", "p1"));
         }
-        try (Peer peer = new Peer()) {
-            assertThat(peer.send(asked("resume", resumed)).json()).isEqualTo(about("resumed", resumed));
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            assertThat(peer.send(messageWithStream("resume", resumed)).nextJson())
+                    .isEqualTo(transactionMessage("resumed", resumed));
             for (int open = 1; open < 64; open++) {
                 begin(peer, 60);
             }
             // A resume that is rejected by the transaction limit must not renew the lease.
-            assertThat(peer.send(asked("resume", left)).json().getInteger("status"))
+            assertThat(peer.send(messageWithStream("resume", abandoned))
+                            .nextJson()
+                            .getInteger("status"))
                     .isEqualTo(429);
-            assertThat(peer.send(publish(resumed, 2)).json()).isEqualTo(message("published", "p2"));
-            assertThat(peer.send(about("commit", resumed)).json()).isEqualTo(about("committed", resumed));
+            assertThat(peer.send(publish(resumed, 2)).nextJson()).isEqualTo(message("published", "p2"));
+            assertThat(peer.send(transactionMessage("commit", resumed)).nextJson())
+                    .isEqualTo(transactionMessage("committed", resumed));
             awaitStored(2);
-            eventually(() -> status(peer, left).equals("ABORTED"));
+            eventually(() -> status(peer, abandoned).equals("ABORTED"));
             assertThat(stored()).containsExactly(0, 2);
         }
     }

@@ -4,8 +4,8 @@ package io.headrace.server.launch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.persistence.ensemble.TestEnsemble;
-import io.headrace.server.node.Moves;
-import io.headrace.verticles.cluster.ClusterFacts;
+import io.headrace.server.node.PendingMoves;
+import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.Role;
@@ -28,43 +28,44 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 final class ClusterCommandsTest {
-    private static final ClusterFacts FACTS =
-            new ClusterFacts("c", Collections.nCopies(1024, 0), Collections.nCopies(1024, 0));
+    private static final ClusterMetadata CLUSTER =
+            new ClusterMetadata("c", Collections.nCopies(1024, 0), Collections.nCopies(1024, 0));
 
-    private static Map<String, String> misplaced(Map<String, NodeInfo> nodes, Map<String, String> owners) {
-        return Moves.of(FACTS.segmentsPartitions(), FACTS.streamsPartitions(), new ClusterView(0, nodes, owners));
+    private static Map<String, String> pendingMoves(Map<String, NodeInfo> nodes, Map<String, String> owners) {
+        return PendingMoves.of(
+                CLUSTER.segmentsPartitions(), CLUSTER.streamsPartitions(), new ClusterView(0, nodes, owners));
     }
 
     private static NodeInfo node(String id, int weight) {
-        Endpoint here = new Endpoint("here", 1);
-        return new NodeInfo(id, here, here, here, here, Set.of(Role.STORE, Role.CONTROLLER), weight);
+        Endpoint endpoint = new Endpoint("here", 1);
+        return new NodeInfo(id, endpoint, endpoint, endpoint, endpoint, Set.of(Role.STORE, Role.CONTROLLER), weight);
     }
 
     @Test
-    void withoutANodeNoPartitionIsWhereItShouldBe() {
-        assertThat(misplaced(Map.of(), Map.of())).containsOnlyKeys("segments-0", "streams-0");
+    void reportsAllPartitionsAsPendingWithoutNodes() {
+        assertThat(pendingMoves(Map.of(), Map.of())).containsOnlyKeys("segments-0", "streams-0");
     }
 
     @Test
-    void partitionsShouldBeWhereTheirNodesAre() {
+    void computesMovesToAssignedNodes() {
         Map<String, String> owners = Map.of("segments-0", "a", "streams-0", "a");
-        assertThat(misplaced(Map.of("a", node("a", 1)), Map.of("segments-0", "a")))
+        assertThat(pendingMoves(Map.of("a", node("a", 1)), Map.of("segments-0", "a")))
                 .isEqualTo(Map.of("streams-0", "nobody -> a"));
-        assertThat(misplaced(Map.of("a", node("a", 0), "b", node("b", 1)), owners))
+        assertThat(pendingMoves(Map.of("a", node("a", 0), "b", node("b", 1)), owners))
                 .isEqualTo(Map.of("segments-0", "a -> b", "streams-0", "a -> b"));
-        assertThat(misplaced(Map.of("a", node("a", 0)), owners)).isEmpty();
+        assertThat(pendingMoves(Map.of("a", node("a", 0)), owners)).isEmpty();
     }
 
     @Test
     @Timeout(120)
-    void whatANodeCannotOpenIsInTheStatus(@TempDir Path directory) throws Exception {
+    void showsDiskProblemsInStatus(@TempDir Path directory) throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("ensemble"));
                 ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), 60_000);
                 ZooKeeperRegistry registry = ZooKeeperRegistry.start(
                         ensemble.connectString(), 10_000, new SessionFile(directory.resolve("session")))) {
-            admin.factsOr(FACTS);
-            registry.announce(node("a", 1).refusing(Set.of("segments-0")));
-            registry.announced().toCompletableFuture().get();
+            admin.getOrCreateMetadata(CLUSTER);
+            registry.register(node("a", 1).withRejected(Set.of("segments-0")));
+            registry.registered().toCompletableFuture().get();
             assertThat(run(ensemble, 0, "status"))
                     .contains("warning: a disk problem prevents node a from opening segments-0");
         }
@@ -72,11 +73,11 @@ final class ClusterCommandsTest {
 
     @Test
     @Timeout(120)
-    void onlyABookieThatIsMissingIsRecovered(@TempDir Path directory) throws Exception {
+    void recoversOnlyMissingBookies(@TempDir Path directory) throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("ensemble"));
                 ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), 60_000)) {
-            String there = admin.bookies().get(0).name();
-            assertThat(recover(there, ensemble, 1)).contains(there + " is running", "stop it first");
+            String running = admin.bookies().get(0).name();
+            assertThat(recover(running, ensemble, 1)).contains(running + " is running", "stop it first");
 
             ensemble.startBookie(directory.resolve("bookie")).close();
             String lost = admin.missingBookies().get(0);
@@ -95,13 +96,13 @@ final class ClusterCommandsTest {
 
     /** Runs a command and returns its output. */
     private static String run(TestEnsemble ensemble, int exitCode, String... command) {
-        ByteArrayOutputStream said = new ByteArrayOutputStream();
-        PrintStream out = new PrintStream(said, true, StandardCharsets.UTF_8);
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
         List<String> arguments = new ArrayList<>(List.of("cluster"));
         arguments.addAll(List.of(command));
         Map<String, String> environment = Map.of("HEADRACE_ZOOKEEPER", ensemble.connectString());
         assertThat(new Main(InputStream.nullInputStream(), out, out, environment).run(arguments.toArray(String[]::new)))
                 .isEqualTo(exitCode);
-        return said.toString(StandardCharsets.UTF_8);
+        return output.toString(StandardCharsets.UTF_8);
     }
 }

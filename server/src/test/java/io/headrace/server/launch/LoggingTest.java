@@ -18,7 +18,7 @@ final class LoggingTest {
     private final LoggerContext context = new LoggerContext();
 
     @Test
-    void aLineOfJsonHasWhoSaidWhatAndWhen() {
+    void writesStandardFieldsAsJson() {
         JsonObject line = line("a \"quote\", a \\ and\r\n\ta line of {} \u0001 \u00e4\u2028\ud83d\ude00", null);
         assertThat(line.fieldNames())
                 .containsExactlyInAnyOrder(
@@ -34,7 +34,7 @@ final class LoggingTest {
     }
 
     @Test
-    void anExceptionIsPartOfItsLine() {
+    void includesExceptionInJsonLine() {
         IllegalStateException cause = new IllegalStateException("first\nsecond");
         JsonObject thrown = line("{}", new RuntimeException("outer", cause)).getJsonObject("throwable");
         assertThat(thrown.getString("className")).isEqualTo(RuntimeException.class.getName());
@@ -45,7 +45,7 @@ final class LoggingTest {
     }
 
     @Test
-    void onlyStorageIsLoggedWithoutStackTraces() {
+    void omitsStackTracesOnlyForStorage() {
         DefaultLog.setUp(context);
         IllegalStateException cause = new IllegalStateException("first\nsecond");
         assertThat(text("ROOT", cause))
@@ -67,7 +67,7 @@ final class LoggingTest {
         LoggingEvent event = new LoggingEvent(
                 "", context.getLogger("io.headrace.Some"), Level.WARN, message, cause, new Object[] {"its own"});
         event.setTimeStamp(1_234_567_890_123L);
-        String text = new String(Logging.json(context).encode(event), StandardCharsets.UTF_8);
+        String text = new String(Logging.jsonEncoder(context).encode(event), StandardCharsets.UTF_8);
         assertThat(text).endsWith("\n");
         assertThat(text.strip()).doesNotContain("\n", "\r");
         return new JsonObject(text);

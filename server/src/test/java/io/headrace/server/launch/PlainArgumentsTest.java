@@ -18,7 +18,7 @@ final class PlainArgumentsTest {
     }
 
     @Test
-    void valuesOfSettingsAreRead() {
+    void parsesSettingValues() {
         assertThat(of()).isEqualTo(new PlainArguments(Map.of(), null));
         assertThat(of("--store-port", "1", "--config", "here.properties", "--data", "a b"))
                 .isEqualTo(new PlainArguments(Map.of("store-port", "1", "data", "a b"), Path.of("here.properties")));
@@ -37,7 +37,7 @@ final class PlainArgumentsTest {
                 "--data \"quoted\"",
                 "standalone 1",
             })
-    void whatNeedsToBeUnderstoodIsLeftToOthers(String arguments) {
+    void returnsNullForArgumentsThatRequirePicocli(String arguments) {
         assertThat(of(arguments.split(" "))).isNull();
     }
 }

@@ -12,7 +12,7 @@ final class MetricHistoryTest {
     private static final int STEP_MILLIS = 10_000;
 
     @Test
-    void theLastHourIsKeptAndWhatIsNewIsTold() {
+    void retainsLastHourAndFiltersByTime() {
         AtomicLong events = new AtomicLong();
         try (Metrics metrics = new Metrics()) {
             metrics.add(samples -> {
@@ -27,7 +27,7 @@ final class MetricHistoryTest {
             });
             MetricHistory history = new MetricHistory(metrics);
             for (int i = 1; i <= MetricHistory.MAX_POINTS + 2; i++) {
-                history.look((long) i * STEP_MILLIS);
+                history.sample((long) i * STEP_MILLIS);
             }
             JsonObject all = history.toJson(0, "");
             assertThat(all.getJsonArray("times")).hasSize(MetricHistory.MAX_POINTS);
@@ -56,7 +56,7 @@ final class MetricHistoryTest {
     }
 
     @Test
-    void aQuantileLiesInItsBucket() {
+    void interpolatesQuantileWithinBucket() {
         double[] bounds = {1, 2, Double.POSITIVE_INFINITY};
         assertThat(MetricHistory.quantile(0.5, new long[] {0, 10, 0}, bounds)).isCloseTo(1.5, within(1e-9));
         assertThat(MetricHistory.quantile(0.99, new long[] {0, 10, 10}, bounds)).isEqualTo(2);

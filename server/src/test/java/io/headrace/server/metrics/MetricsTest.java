@@ -19,23 +19,23 @@ final class MetricsTest {
     private static final Pattern NAME = Pattern.compile("headrace_[a-z_]+");
 
     @Test
-    void theFilesInTheTreeAreThoseThatTheListOfMetricsGives() throws IOException {
-        committed("grafana-dashboard.json", "grafana-dashboard", Dashboard.json());
-        committed("prometheus-alerts.yml", "prometheus-alerts", Alerts.yaml());
-        committed("metrics.md", "metrics-page", MetricsPage.markdown());
+    void matchesCommittedMonitoringFiles() throws IOException {
+        assertUpToDate("grafana-dashboard.json", "grafana-dashboard", GrafanaDashboard.json());
+        assertUpToDate("prometheus-alerts.yml", "prometheus-alerts", PrometheusAlerts.yaml());
+        assertUpToDate("metrics.md", "metrics-page", MetricsPage.markdown());
     }
 
-    private static void committed(String file, String command, String text) throws IOException {
+    private static void assertUpToDate(String file, String command, String text) throws IOException {
         assertThat(Files.readString(Path.of("conf", file)))
                 .as("run: ./headrace generate " + command + " > server/conf/" + file)
                 .isEqualTo(text);
     }
 
     @Test
-    void nothingIsAskedForThatThereIsNot() {
+    void queriesOnlyDefinedMetrics() {
         Set<String> known =
                 Arrays.stream(Metric.values()).map(Metric::queryName).collect(Collectors.toSet());
-        for (String text : new String[] {Dashboard.json(), Alerts.yaml()}) {
+        for (String text : new String[] {GrafanaDashboard.json(), PrometheusAlerts.yaml()}) {
             assertThat(NAME.matcher(text)
                             .results()
                             .map(MatchResult::group)
@@ -43,13 +43,14 @@ final class MetricsTest {
                     .isNotEmpty()
                     .allMatch(known::contains);
         }
-        assertThat(new JsonObject(Dashboard.json()).getJsonArray("panels")).isNotEmpty();
-        assertThat(Alerts.yaml().lines().filter(line -> line.contains("expr:")))
+        assertThat(new JsonObject(GrafanaDashboard.json()).getJsonArray("panels"))
+                .isNotEmpty();
+        assertThat(PrometheusAlerts.yaml().lines().filter(line -> line.contains("expr:")))
                 .allMatch(line -> line.matches(" {8}expr: '[^']+'"));
     }
 
     @Test
-    void numbersAreToldInTheFormatOfPrometheus() {
+    void exportsPrometheusTextFormat() {
         try (Metrics metrics = new Metrics()) {
             metrics.add(samples -> {
                 samples.add(Metric.STORE_CONNECTIONS, 3);
@@ -77,7 +78,7 @@ final class MetricsTest {
                             "jvm_memory_used_bytes{area=\"heap\"",
                             "process_files_open_files");
         }
-        Samples samples = new Samples();
+        MetricSamples samples = new MetricSamples();
         assertThatThrownBy(() -> samples.add(Metric.LOG_APPEND_SECONDS, 1, "x")).hasMessageContaining("histogram");
         assertThatThrownBy(() -> samples.add(Metric.PARTITION_SERVING, 1)).isInstanceOf(RuntimeException.class);
     }

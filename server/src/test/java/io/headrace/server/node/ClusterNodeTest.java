@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.Role;
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.SessionFile;
@@ -41,7 +41,7 @@ final class ClusterNodeTest {
      */
     @Test
     @Timeout(120)
-    void aNodeWithAnotherStorageDoesNotStart(@TempDir Path directory) throws Exception {
+    void failsToStartWithDifferentStorage(@TempDir Path directory) throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"));
                 ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), 60_000)) {
             admin.verifyStorage("that of the other nodes");
@@ -55,21 +55,21 @@ final class ClusterNodeTest {
     /** The checkpoint names of the two clusters would collide. */
     @Test
     @Timeout(240)
-    void aClusterDoesNotStartWithTheStorageOfAnother(@TempDir Path directory) throws Exception {
+    void rejectsStorageOfAnotherCluster(@TempDir Path directory) throws Exception {
         Path shared = directory.resolve("shared");
         try (TestEnsemble first = TestEnsemble.start(directory.resolve("first"))) {
-            start(first, directory.resolve("one"), shared).end();
-            start(first, directory.resolve("two"), shared).end();
+            start(first, directory.resolve("one"), shared).stop();
+            start(first, directory.resolve("two"), shared).stop();
         }
         try (TestEnsemble second = TestEnsemble.start(directory.resolve("second"))) {
             assertThatThrownBy(() -> start(second, directory.resolve("three"), shared))
                     .isInstanceOf(StartException.class)
                     .hasMessageContaining("belongs to another cluster");
-            start(second, directory.resolve("three"), directory.resolve("own")).end();
+            start(second, directory.resolve("three"), directory.resolve("own")).stop();
         }
     }
 
-    private static Server<Addresses> start(TestEnsemble ensemble, Path data, Path storage) {
+    private static Server<ServerAddresses> start(TestEnsemble ensemble, Path data, Path storage) {
         return ClusterNode.start(Settings.resolve(
                 Map.of(
                         "data", data.toString(),
@@ -86,9 +86,9 @@ final class ClusterNodeTest {
 
     /** Checked individually, both ports are free, and the later bind failure would be blamed on another process. */
     @Test
-    void portsOfOneNumberAreToldFromThoseOfOtherPrograms(@TempDir Path directory) throws Exception {
+    void reportsDuplicatePortSettings(@TempDir Path directory) throws Exception {
         String port = Integer.toString(TestPorts.next());
-        assertRefused(
+        assertStartFails(
                 directory,
                 Map.of("controller-port", port, "bus-port", port),
                 "--bus-port is " + port,
@@ -96,17 +96,18 @@ final class ClusterNodeTest {
     }
 
     @Test
-    void aPortThatANodeDoesNotOpenMayBeInUse(@TempDir Path directory) throws Exception {
+    void ignoresPortConflictForDisabledRole(@TempDir Path directory) throws Exception {
         Path file = Files.createFile(directory.resolve("file"));
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String port = Integer.toString(other.getLocalPort());
             // Failing at the next startup step proves that the port check passed.
-            assertRefused(file, Map.of("roles", "controller", "store-port", port), "the data directory", "is a file");
+            assertStartFails(
+                    file, Map.of("roles", "controller", "store-port", port), "the data directory", "is a file");
         }
     }
 
-    private static void assertRefused(Path data, Map<String, String> more, String... words) {
-        Map<String, String> values = new HashMap<>(more);
+    private static void assertStartFails(Path data, Map<String, String> overrides, String... fragments) {
+        Map<String, String> values = new HashMap<>(overrides);
         for (String port : List.of("controller-port", "store-port", "http-port", "bus-port")) {
             values.putIfAbsent(port, "0");
         }
@@ -116,18 +117,19 @@ final class ClusterNodeTest {
         Settings settings = Settings.resolve(values, Map.of(), null);
         assertThatThrownBy(() -> ClusterNode.start(settings))
                 .isInstanceOf(StartException.class)
-                .hasMessageContainingAll(words);
+                .hasMessageContainingAll(fragments);
     }
 
     /** Otherwise the partitions would close while their dependencies are shutting down. */
     @Test
     @Timeout(60)
-    void aNodeThatEndsWaitsUntilItsPartitionsAreGivenBack() throws Exception {
+    void waitsForHandoverOnShutdown() throws Exception {
         String partition = NodePartitions.segmentsName(0);
-        ClusterState state = new ClusterState("a", Partitions.ofSegments(Partitions.evenTable(1)), List.of(partition));
-        state.changed(new ClusterView(1, Map.of(), Map.of(partition, "a")));
+        ClusterState state =
+                new ClusterState("a", PartitionRouter.ofSegments(PartitionRouter.evenTable(1)), List.of(partition));
+        state.onViewChanged(new ClusterView(1, Map.of(), Map.of(partition, "a")));
         CompletableFuture<Boolean> handedOver = new CompletableFuture<>();
-        Thread ending = new Thread(() -> {
+        Thread shutdown = new Thread(() -> {
             try {
                 handedOver.complete(
                         ClusterMembership.awaitHandedOver(state, "a", System.nanoTime() + TimeUnit.MINUTES.toNanos(1)));
@@ -135,36 +137,37 @@ final class ClusterNodeTest {
                 handedOver.completeExceptionally(e);
             }
         });
-        ending.start();
-        while (ending.getState() != Thread.State.TIMED_WAITING) {
+        shutdown.start();
+        while (shutdown.getState() != Thread.State.TIMED_WAITING) {
             assertThat(handedOver).isNotDone();
         }
-        state.changed(new ClusterView(1, Map.of(), Map.of(partition, "b")));
+        state.onViewChanged(new ClusterView(1, Map.of(), Map.of(partition, "b")));
         assertThat(handedOver.get()).isTrue();
     }
 
     /** Otherwise the partitions would be unavailable for longer than after a crash. */
     @Test
     @Timeout(120)
-    void partitionsThatAreNotGivenBackInTimeAreFreeAllTheSame(@TempDir Path directory) throws Exception {
+    void releasesPartitionsAfterHandoverTimeout(@TempDir Path directory) throws Exception {
         String partition = NodePartitions.segmentsName(0);
-        ClusterState state = new ClusterState("a", Partitions.ofSegments(Partitions.evenTable(1)), List.of(partition));
-        Endpoint here = new Endpoint("here", 1);
-        NodeInfo me = new NodeInfo("a", here, here, here, here, Set.of(Role.STORE), 1);
+        ClusterState state =
+                new ClusterState("a", PartitionRouter.ofSegments(PartitionRouter.evenTable(1)), List.of(partition));
+        Endpoint endpoint = new Endpoint("here", 1);
+        NodeInfo self = new NodeInfo("a", endpoint, endpoint, endpoint, endpoint, Set.of(Role.STORE), 1);
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"));
                 ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), 60_000);
                 ZooKeeperRegistry registry = ZooKeeperRegistry.start(
                         ensemble.connectString(), 30_000, new SessionFile(directory.resolve("session")))) {
             registry.listen(state);
-            registry.announce(me);
-            registry.announced().toCompletableFuture().get();
+            registry.register(self);
+            registry.registered().toCompletableFuture().get();
             CompletableFuture<Boolean> claimed = new CompletableFuture<>();
             registry.claim(1, partition, claimed::complete);
             assertThat(claimed.get()).isTrue();
             while (state.view().owners().isEmpty()) {
                 Thread.onSpinWait();
             }
-            ClusterMembership.handOver(registry, me, () -> {}, state);
+            ClusterMembership.handOver(registry, self, () -> {}, state);
             assertThat(admin.view().owners()).isEmpty();
             assertThat(state.storeOf("scope/stream/0.#epoch.0")).isCompletedWithValue(Optional.empty());
         }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.persistence.tls.ProcessCertificate;
-import io.headrace.security.Certificates;
+import io.headrace.security.GeneratedCertificates;
 import io.headrace.security.Pem;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
@@ -19,28 +19,28 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class ClusterSecurityTest {
     @TempDir
-    Path folder;
+    Path directory;
 
-    private static void refused(Map<String, String> options, String... words) {
+    private static void assertRejected(Map<String, String> options, String... fragments) {
         assertThatThrownBy(() -> ClusterSecurity.ofServer(Settings.resolve(options, Map.of(), null)))
                 .isInstanceOf(StartException.class)
-                .hasMessageContainingAll(words);
+                .hasMessageContainingAll(fragments);
     }
 
     @Test
-    void aProcessIsSecuredAsAWholeOrNotAtAll() throws Exception {
-        Path damaged = Files.writeString(folder.resolve("damaged.pem"), "-----BEGIN CERTIFICATE-----\n");
-        refused(Map.of("security", "on"), "--cluster-certificate", "headrace cluster certificate");
-        refused(Map.of("cluster-certificate", damaged.toString()), "requires --security on");
-        refused(
-                Map.of("security", "on", "cluster-certificate", damaged.toString()),
+    void rejectsIncompleteSecuritySettings() throws Exception {
+        Path corrupt = Files.writeString(directory.resolve("damaged.pem"), "-----BEGIN CERTIFICATE-----\n");
+        assertRejected(Map.of("security", "on"), "--cluster-certificate", "headrace cluster certificate");
+        assertRejected(Map.of("cluster-certificate", corrupt.toString()), "requires --security on");
+        assertRejected(
+                Map.of("security", "on", "cluster-certificate", corrupt.toString()),
                 "authority.pem",
                 "--cluster-trust");
-        refused(
+        assertRejected(
                 Map.of(
                         "security", "on",
-                        "cluster-certificate", damaged.toString(),
-                        "cluster-trust", damaged.toString()),
+                        "cluster-certificate", corrupt.toString(),
+                        "cluster-trust", corrupt.toString()),
                 "damaged.pem cannot be used");
         assertThat(ClusterSecurity.ofServer(Settings.resolve(Map.of("security", "open"), Map.of(), null)))
                 .isEmpty();
@@ -48,34 +48,34 @@ final class ClusterSecurityTest {
 
     /** The other machines would reject certificates from a new CA. */
     @Test
-    void anAuthorityWhoseKeyIsAwayIsNotReplaced() throws Exception {
-        ClusterSecurity.prepare(folder, List.of("one.test"));
-        byte[] authority = Files.readAllBytes(folder.resolve(Certificates.AUTHORITY_FILE));
-        Files.delete(folder.resolve("authority.p12"));
-        assertThatThrownBy(() -> ClusterSecurity.prepare(folder, List.of("two.test")))
+    void doesNotReplaceCaWhenItsKeyIsMissing() throws Exception {
+        ClusterSecurity.prepare(directory, List.of("one.test"));
+        byte[] ca = Files.readAllBytes(directory.resolve(GeneratedCertificates.CA_FILE));
+        Files.delete(directory.resolve("authority.p12"));
+        assertThatThrownBy(() -> ClusterSecurity.prepare(directory, List.of("two.test")))
                 .hasMessageContaining("authority.p12, is missing");
-        assertThat(folder.resolve(Certificates.AUTHORITY_FILE)).hasBinaryContent(authority);
+        assertThat(directory.resolve(GeneratedCertificates.CA_FILE)).hasBinaryContent(ca);
     }
 
     @Test
-    void allMachinesHaveOneAuthorityAndNodesMakeNoAccounts() throws Exception {
-        Path one = ClusterSecurity.prepare(folder, List.of("10.0.0.1", "one.test"));
-        byte[] authority = Files.readAllBytes(folder.resolve(Certificates.AUTHORITY_FILE));
-        byte[] keys = Files.readAllBytes(folder.resolve("signing-keys"));
+    void sharesCaAcrossMachinesAndRequiresExistingAccounts() throws Exception {
+        Path one = ClusterSecurity.prepare(directory, List.of("10.0.0.1", "one.test"));
+        byte[] ca = Files.readAllBytes(directory.resolve(GeneratedCertificates.CA_FILE));
+        byte[] keys = Files.readAllBytes(directory.resolve("signing-keys"));
         byte[] before = Files.readAllBytes(one);
-        Path two = ClusterSecurity.prepare(folder, List.of("two.test"));
-        assertThat(ClusterSecurity.prepare(folder, List.of("10.0.0.1", "one.test")))
+        Path two = ClusterSecurity.prepare(directory, List.of("two.test"));
+        assertThat(ClusterSecurity.prepare(directory, List.of("10.0.0.1", "one.test")))
                 .isEqualTo(one);
         assertThat(one).hasBinaryContent(before);
-        assertThat(folder.resolve(Certificates.AUTHORITY_FILE)).hasBinaryContent(authority);
-        assertThat(folder.resolve("signing-keys")).hasBinaryContent(keys);
-        Pem.check(Files.readAllBytes(two), Files.readAllBytes(two));
+        assertThat(directory.resolve(GeneratedCertificates.CA_FILE)).hasBinaryContent(ca);
+        assertThat(directory.resolve("signing-keys")).hasBinaryContent(keys);
+        Pem.verifyKeyPair(Files.readAllBytes(two), Files.readAllBytes(two));
 
-        Files.delete(folder.resolve("accounts"));
+        Files.delete(directory.resolve("accounts"));
         Optional<ProcessCertificate> certificate =
-                Optional.of(new ProcessCertificate(two, folder.resolve(Certificates.AUTHORITY_FILE)));
+                Optional.of(new ProcessCertificate(two, directory.resolve(GeneratedCertificates.CA_FILE)));
         assertThatThrownBy(() -> ServerSecurity.ofNode(Settings.resolve(Map.of(), Map.of(), null), certificate))
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining(folder.resolve("accounts") + " does not exist");
+                .hasMessageContaining(directory.resolve("accounts") + " does not exist");
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.Role;
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.Endpoint;
 import java.time.Duration;
 import java.util.HashMap;
@@ -23,77 +23,78 @@ final class ClusterStateTest {
     private static final Endpoint OTHER = new Endpoint("here", 2);
 
     @Test
-    void clientsAreNotSentWhereDataWasOnce() {
+    void returnsNoStoreAddressWithoutSession() {
         ClusterState state = new ClusterState(
-                "a", Partitions.ofSegments(Partitions.evenTable(1)), List.of(NodePartitions.segmentsName(0)));
+                "a", PartitionRouter.ofSegments(PartitionRouter.evenTable(1)), List.of(NodePartitions.segmentsName(0)));
         assertThat(state.storeOf(SEGMENT)).isCompletedWithValue(Optional.empty());
-        state.changed(view(1));
+        state.onViewChanged(view(1));
         assertThat(state.storeOf(SEGMENT)).isCompletedWithValue(Optional.of(STORE));
-        state.sessionLost();
+        state.onSessionLost();
         assertThat(state.storeOf(SEGMENT)).isCompletedWithValue(Optional.empty());
         assertThat(state.ownerOf(NodePartitions.segmentsName(0))).isEqualTo("a");
-        state.changed(view(2));
+        state.onViewChanged(view(2));
         assertThat(state.storeOf(SEGMENT)).isCompletedWithValue(Optional.of(STORE));
     }
 
     /** The Pravega client would keep retrying that address after the node has stopped. */
     @Test
-    void clientsAreNotSentToANodeThatLeaves() {
-        ClusterState state = patient();
-        state.changed(leaving("a"));
+    void delaysLookupWhileOwnerIsDraining() {
+        ClusterState state = stateWithLongTimeout();
+        state.onViewChanged(drainingView("a"));
         CompletionStage<Optional<Endpoint>> store = state.storeOf(SEGMENT);
         assertThat(state.isHandingOver()).isTrue();
-        state.changed(leaving("b"));
+        state.onViewChanged(drainingView("b"));
         assertThat(store).isCompletedWithValue(Optional.of(OTHER));
         assertThat(state.isHandingOver()).isFalse();
     }
 
     @Test
-    void clientsThatWaitAreSentToAnotherControllerWhenTheSessionIsLost() {
-        ClusterState state = patient();
-        state.changed(leaving("a"));
+    void completesPendingLookupsEmptyOnSessionLoss() {
+        ClusterState state = stateWithLongTimeout();
+        state.onViewChanged(drainingView("a"));
         CompletionStage<Optional<Endpoint>> store = state.storeOf(SEGMENT);
-        state.sessionLost();
+        state.onSessionLost();
         assertThat(store).isCompletedWithValue(Optional.empty());
     }
 
     @Test
-    void aPartitionIsElsewhereOnlyWhileAnotherNodeIsKnownToHaveIt() {
-        ClusterState state = patient();
-        state.changed(leaving("a"));
-        assertThat(state.isElsewhere(0)).isFalse();
-        state.changed(new ClusterView(1, leaving("a").nodes(), Map.of()));
-        assertThat(state.isElsewhere(0)).isFalse();
-        state.changed(leaving("b"));
-        assertThat(state.isElsewhere(0)).isTrue();
-        state.sessionLost();
-        assertThat(state.isElsewhere(0)).isFalse();
+    void reportsPartitionAsRemoteOnlyWhileAnotherNodeOwnsIt() {
+        ClusterState state = stateWithLongTimeout();
+        state.onViewChanged(drainingView("a"));
+        assertThat(state.isRemote(0)).isFalse();
+        state.onViewChanged(new ClusterView(1, drainingView("a").nodes(), Map.of()));
+        assertThat(state.isRemote(0)).isFalse();
+        state.onViewChanged(drainingView("b"));
+        assertThat(state.isRemote(0)).isTrue();
+        state.onSessionLost();
+        assertThat(state.isRemote(0)).isFalse();
     }
 
     /** Replies cannot be routed to an unregistered node. */
     @Test
-    void commandsWaitUntilTheirNodeIsAnnounced() {
+    void returnsNoOwnerUntilLocalNodeIsRegistered() {
         String partition = NodePartitions.segmentsName(0);
-        ClusterState state = new ClusterState("b", Partitions.ofSegments(Partitions.evenTable(1)), List.of(partition));
+        ClusterState state =
+                new ClusterState("b", PartitionRouter.ofSegments(PartitionRouter.evenTable(1)), List.of(partition));
         ClusterView before = view(1);
-        state.changed(before);
+        state.onViewChanged(before);
         assertThat(state.ownerOf(partition)).isNull();
         Map<String, NodeInfo> nodes = new HashMap<>(before.nodes());
         nodes.put("b", new NodeInfo("b", OTHER, OTHER, OTHER, OTHER, Set.of(Role.CONTROLLER), 1));
-        state.changed(new ClusterView(1, nodes, before.owners()));
+        state.onViewChanged(new ClusterView(1, nodes, before.owners()));
         assertThat(state.ownerOf(partition)).isEqualTo("a");
     }
 
-    private static ClusterState patient() {
+    private static ClusterState stateWithLongTimeout() {
         return new ClusterState(
                 "a",
-                Partitions.ofSegments(Partitions.evenTable(1)),
+                PartitionRouter.ofSegments(PartitionRouter.evenTable(1)),
                 List.of(NodePartitions.segmentsName(0)),
                 Duration.ofDays(1));
     }
 
     /** Returns a view in which node a is draining and node b is active. */
-    private static ClusterView leaving(String owner) {
+    private static ClusterView drainingView(String owner) {
         NodeInfo a = new NodeInfo("a", STORE, OTHER, OTHER, OTHER, Set.of(Role.STORE), 0);
         NodeInfo b = new NodeInfo("b", OTHER, OTHER, OTHER, OTHER, Set.of(Role.STORE), 1);
         return new ClusterView(1, Map.of("a", a, "b", b), Map.of(NodePartitions.segmentsName(0), owner));

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.server.TestServer;
 import io.headrace.server.doctor.Doctor;
 import io.headrace.server.doctor.Findings;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.net.Endpoint;
@@ -45,7 +45,7 @@ final class ClusterStatusTest {
             cluster.stopNodes();
             cluster.corruptLogDescriptor("segments-0");
             cluster.startNode();
-            Addresses second = cluster.startNode("roles", "store");
+            ServerAddresses second = cluster.startNode("roles", "store");
             cluster.expect(0, "cluster drain node-0");
             String reason = "node-1, segments-0";
             assertThat(cluster.awaitOutput("cluster status", reason).output())
@@ -77,7 +77,7 @@ final class ClusterStatusTest {
     }
 
     @Test
-    void doctorTriesTheConfiguredStorage() throws Exception {
+    void doctorProbesConfiguredStorage() throws Exception {
         Settings settings = Settings.resolve(
                 Map.of("data", directory.toString(), "tier2", "hdfs://127.0.0.1:" + TestPorts.next() + "/nothing"),
                 Map.of(),
@@ -88,7 +88,7 @@ final class ClusterStatusTest {
                 .containsPattern("PROBLEM +long-term storage");
     }
 
-    private static String get(Addresses node, String path) throws IOException, InterruptedException {
+    private static String get(ServerAddresses node, String path) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + node.http() + path))
                 .build();
         return HttpClient.newHttpClient().send(request, BodyHandlers.ofString()).body();

@@ -10,7 +10,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.Serializers;
 import io.headrace.server.DirectoryTrees;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -82,9 +82,9 @@ final class DamagedChunkTest {
 
     @Test
     void readersFailAtDamageUntilOperatorSkipsIt() throws Exception {
-        Addresses node = cluster.startNode("scrub-rate-mib", "0");
+        ServerAddresses node = cluster.startNode("scrub-rate-mib", "0");
         assertThat(cluster.expect(1, "read " + STREAM)).startsWith(events(100, 150) + "headrace: " + ERROR);
-        gatewayReportsDamage(node.http());
+        assertGatewayReportsDamage(node.http());
         cluster.expect(0, "reader-group create shop/g " + STREAM);
         try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://" + node.controller()))) {
             ReaderGroup group = client.readerGroups("shop").group("g");
@@ -115,7 +115,7 @@ final class DamagedChunkTest {
         cluster.expect(0, "verify");
     }
 
-    private static void gatewayReportsDamage(String http) throws Exception {
+    private static void assertGatewayReportsDamage(String http) throws Exception {
         String events = "http://" + http + "/v1/scopes/shop/streams/orders/events?from=";
         JsonObject page =
                 new JsonObject(get(events + "earliest", "application/json").body());
@@ -156,7 +156,7 @@ final class DamagedChunkTest {
 
     @Test
     void scrubberReportsDamageAndClearsItAfterRestore() throws Exception {
-        Addresses node = cluster.startNode("scrub-period", "1s");
+        ServerAddresses node = cluster.startNode("scrub-period", "1s");
         assertThat(cluster.awaitOutput("cluster status", "offsets 850 to 867").output())
                 .contains(STREAM);
         assertThat(get("http://" + node.http() + "/health", "*/*").body()).contains("data_damaged");

@@ -25,23 +25,25 @@ final class HealthServerTest {
     private final Vertx vertx = Vertx.vertx();
 
     @AfterEach
-    void end() throws Exception {
+    void tearDown() throws Exception {
         var unused = vertx.close().await(60, TimeUnit.SECONDS);
     }
 
     @Test
-    void theReportSaysInWordsThatTheDiskDoesNotAnswer() {
-        assertThat(diskUnansweredFor(Health.SILENT_SECONDS).problem()).isEqualTo("the disk has not responded for 10 s");
-        assertThat(diskUnansweredFor(Health.SILENT_SECONDS - 1).problem()).isEmpty();
+    void describesStalledDisk() {
+        assertThat(reportWithDiskStall(HealthReporter.DISK_STALL_SECONDS).problem())
+                .isEqualTo("the disk has not responded for 10 s");
+        assertThat(reportWithDiskStall(HealthReporter.DISK_STALL_SECONDS - 1).problem())
+                .isEmpty();
     }
 
-    private static HealthServer.Report diskUnansweredFor(long seconds) {
+    private static HealthServer.Report reportWithDiskStall(long seconds) {
         return new HealthServer.Report(
                 false, new JsonObject().put("disk", new JsonObject().put("unansweredSeconds", seconds)));
     }
 
     @Test
-    void webSocketsThatHaveEndedMakeRoomForOthers() throws Exception {
+    void doesNotCountClosedWebSocketsAgainstConnectionLimit() throws Exception {
         Router router = Router.router(vertx);
         router.get("/socket").handler(context -> context.request().toWebSocket());
         HttpServer server = HealthServer.listen(
@@ -54,7 +56,7 @@ final class HealthServerTest {
                 .await(60, TimeUnit.SECONDS);
         String address = "127.0.0.1:" + server.actualPort();
         for (int i = 0; i < 6; i++) {
-            connectAndEnd(URI.create("ws://" + address + "/socket"));
+            connectAndClose(URI.create("ws://" + address + "/socket"));
         }
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + address + "/health"))
                 .build();
@@ -63,19 +65,19 @@ final class HealthServerTest {
                 .isEqualTo(200);
     }
 
-    private static void connectAndEnd(URI address) throws Exception {
-        CompletableFuture<Integer> ended = new CompletableFuture<>();
+    private static void connectAndClose(URI address) throws Exception {
+        CompletableFuture<Integer> closed = new CompletableFuture<>();
         WebSocket socket = HttpClient.newHttpClient()
                 .newWebSocketBuilder()
                 .buildAsync(address, new WebSocket.Listener() {
                     @Override
                     public CompletionStage<?> onClose(WebSocket from, int status, String reason) {
-                        ended.complete(status);
+                        closed.complete(status);
                         return WebSocket.Listener.super.onClose(from, status, reason);
                     }
                 })
                 .get(60, TimeUnit.SECONDS);
         socket.sendClose(WebSocket.NORMAL_CLOSURE, "").get(60, TimeUnit.SECONDS);
-        ended.get(60, TimeUnit.SECONDS);
+        closed.get(60, TimeUnit.SECONDS);
     }
 }

@@ -7,7 +7,7 @@ import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.server.DirectoryTrees;
 import io.headrace.server.Server;
 import io.headrace.server.launch.Main;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import io.headrace.testkit.net.TestPorts;
 import java.io.ByteArrayInputStream;
@@ -39,7 +39,7 @@ final class InProcessCluster implements AutoCloseable {
     final Path ensembleDirectory;
 
     private final Path directory;
-    private final List<Server<Addresses>> nodes = new ArrayList<>();
+    private final List<Server<ServerAddresses>> nodes = new ArrayList<>();
     private @Nullable TestEnsemble ensemble;
 
     /** The result of a command. {@code output} combines standard output and standard error. */
@@ -60,7 +60,7 @@ final class InProcessCluster implements AutoCloseable {
     }
 
     /** @param overrides alternating setting names and values */
-    Addresses startNode(String... overrides) {
+    ServerAddresses startNode(String... overrides) {
         String id = "node-" + nodes.size();
         Map<String, String> options = new HashMap<>(Map.of(
                 "data",
@@ -83,12 +83,12 @@ final class InProcessCluster implements AutoCloseable {
         for (int i = 0; i < overrides.length; i += 2) {
             options.put(overrides[i], overrides[i + 1]);
         }
-        Server<Addresses> node = ClusterNode.start(Settings.resolve(options, Map.of(), null));
+        Server<ServerAddresses> node = ClusterNode.start(Settings.resolve(options, Map.of(), null));
         nodes.add(node);
         return node.addresses();
     }
 
-    Addresses firstNode() {
+    ServerAddresses firstNode() {
         return nodes.get(0).addresses();
     }
 
@@ -114,7 +114,7 @@ final class InProcessCluster implements AutoCloseable {
     }
 
     void stopNodes() {
-        nodes.forEach(Server::end);
+        nodes.forEach(Server::stop);
         nodes.clear();
     }
 

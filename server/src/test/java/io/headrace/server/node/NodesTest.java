@@ -8,13 +8,13 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.persistence.ensemble.TestEnsemble;
-import io.headrace.server.Forwarder;
+import io.headrace.server.PortForwarder;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.doctor.Doctor;
 import io.headrace.server.doctor.Findings;
 import io.headrace.server.launch.ClusterCommands;
-import io.headrace.server.ports.Addresses;
+import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.cluster.ClusterView;
@@ -59,8 +59,9 @@ final class NodesTest {
     private String zooKeeper = "";
 
     /** A running node. */
-    private record Node(Server<Addresses> server, Map<String, Forwarder> forwarders) implements AutoCloseable {
-        Forwarder forwarder(String listener) {
+    private record Node(Server<ServerAddresses> server, Map<String, PortForwarder> forwarders)
+            implements AutoCloseable {
+        PortForwarder forwarder(String listener) {
             return Objects.requireNonNull(forwarders.get(listener));
         }
 
@@ -74,8 +75,8 @@ final class NodesTest {
 
         @Override
         public void close() throws IOException {
-            server.end();
-            for (Forwarder forwarder : forwarders.values()) {
+            server.stop();
+            for (PortForwarder forwarder : forwarders.values()) {
                 forwarder.close();
             }
         }
@@ -106,9 +107,9 @@ final class NodesTest {
     }
 
     private static Node startBehindNat(Map<String, String> options) throws IOException {
-        Map<String, Forwarder> forwarders = new TreeMap<>();
+        Map<String, PortForwarder> forwarders = new TreeMap<>();
         for (String listener : LISTENERS) {
-            Forwarder forwarder = Forwarder.to(Integer.parseInt(options.getOrDefault(listener + "-port", "")));
+            PortForwarder forwarder = PortForwarder.to(Integer.parseInt(options.getOrDefault(listener + "-port", "")));
             forwarders.put(listener, forwarder);
             options.put("advertised-" + listener, "127.0.0.1:" + forwarder.port());
         }
@@ -116,25 +117,25 @@ final class NodesTest {
     }
 
     @Test
-    void nodesAreReachedWhereTheySayAndMovesAreDelaysAndNothingElse() throws Exception {
+    void usesAdvertisedAddressesAndServesRequestsDuringHandovers() throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"))) {
             zooKeeper = ensemble.connectString();
             try (Node a = start(options("a"));
                     Node b = startBehindNat(options("b"))) {
-                CompletableFuture<String> refused = startAgain("a");
+                CompletableFuture<String> rejection = startDuplicate("a");
                 awaitBalance();
                 writeAndRead(a, b);
-                numbersAreTold(a);
-                theDoctorIsContent(a);
-                partitionsMoveWhileTheyAreUsed(a, b);
-                aPeerThatCannotBeReachedIsReported(a, b);
-                assertThat(refused.get()).contains("another node named a is running", "--node");
+                assertMetricsExposed(a);
+                assertDoctorReportsHealthy(a);
+                assertPartitionsMoveUnderLoad(a, b);
+                assertUnreachablePeerReported(a, b);
+                assertThat(rejection.get()).contains("another node named a is running", "--node");
             }
         }
     }
 
     @Test
-    void aGatewayDoesNotDependOnOneController() throws Exception {
+    void keepsGatewayAvailableAfterControllerStops() throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"))) {
             zooKeeper = ensemble.connectString();
             Map<String, String> options = options("g");
@@ -155,7 +156,7 @@ final class NodesTest {
 
     /** Load balancers must stop routing to the node, but writers with a stale address must still be redirected. */
     @Test
-    void aNodeThatEndsIsNotReadyButStillAnswersForASecond() throws Exception {
+    void reportsNotReadyAndLingersDuringShutdown() throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"))) {
             zooKeeper = ensemble.connectString();
             try (Node a = start(options("a"));
@@ -163,10 +164,10 @@ final class NodesTest {
                     ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, 10_000)) {
                 awaitBalance();
                 awaitReady(b);
-                long begun = System.nanoTime();
-                CompletableFuture<Void> ended = CompletableFuture.runAsync(b.server()::end);
-                long lastOwned = begun;
-                for (long now = begun; admin.view().owners().containsValue("b"); now = System.nanoTime()) {
+                long startNanos = System.nanoTime();
+                CompletableFuture<Void> stopped = CompletableFuture.runAsync(b.server()::stop);
+                long lastOwned = startNanos;
+                for (long now = startNanos; admin.view().owners().containsValue("b"); now = System.nanoTime()) {
                     lastOwned = now;
                     TimeUnit.MILLISECONDS.sleep(10);
                 }
@@ -175,9 +176,10 @@ final class NodesTest {
                     TimeUnit.MILLISECONDS.sleep(10);
                 }
                 // A node does not linger after a handover timeout.
-                long earliest = Math.min(lastOwned + TimeUnit.SECONDS.toNanos(1), begun + TimeUnit.SECONDS.toNanos(4));
+                long earliest =
+                        Math.min(lastOwned + TimeUnit.SECONDS.toNanos(1), startNanos + TimeUnit.SECONDS.toNanos(4));
                 assertThat(System.nanoTime()).isGreaterThan(earliest);
-                ended.get();
+                stopped.get();
                 awaitReady(a);
             }
         }
@@ -213,7 +215,7 @@ final class NodesTest {
     }
 
     /** Starts a second node with the same name and returns its error message. */
-    private CompletableFuture<String> startAgain(String id) throws IOException {
+    private CompletableFuture<String> startDuplicate(String id) throws IOException {
         Map<String, String> options = options(id);
         options.put("data", directory.resolve("impostor").toString());
         return CompletableFuture.supplyAsync(() -> {
@@ -255,7 +257,7 @@ final class NodesTest {
                 URI.create("tcp://" + a.server.addresses().controller()))) {
             client.administration()
                     .createScope(STREAM.scope())
-                    .flatMap(made -> client.administration().createStream(STREAM, StreamConfiguration.fixed(8)))
+                    .flatMap(created -> client.administration().createStream(STREAM, StreamConfiguration.fixed(8)))
                     .ignoreElement()
                     .blockingAwait();
             client.writer(STREAM, Serializers.utf8())
@@ -280,7 +282,7 @@ final class NodesTest {
         return HTTP.send(request, BodyHandlers.ofString()).body();
     }
 
-    private static void numbersAreTold(Node node) throws IOException, InterruptedException {
+    private static void assertMetricsExposed(Node node) throws IOException, InterruptedException {
         String metrics = get(node.http() + "/metrics");
         assertThat(metrics)
                 .contains(
@@ -306,7 +308,7 @@ final class NodesTest {
                         "headrace_http_responses_total{class=\"4xx\"} ");
     }
 
-    private void theDoctorIsContent(Node a) throws InterruptedException {
+    private void assertDoctorReportsHealthy(Node a) throws InterruptedException {
         Settings settings = Settings.resolve(
                 Map.of(
                         "zookeeper",
@@ -322,48 +324,48 @@ final class NodesTest {
                 .contains("a, event bus", "b, controller", "b, store", "bookie", "it is ", "--bookies 1/1/1");
     }
 
-    private void partitionsMoveWhileTheyAreUsed(Node a, Node b) throws Exception {
-        CompletableFuture<Integer> uses = new CompletableFuture<>();
+    private void assertPartitionsMoveUnderLoad(Node a, Node b) throws Exception {
+        CompletableFuture<Integer> requests = new CompletableFuture<>();
         CompletableFuture<Void> moved = new CompletableFuture<>();
         Thread user = new Thread(() -> {
             try {
-                uses.complete(use(a, b, moved));
+                requests.complete(sendRequests(a, b, moved));
             } catch (Exception | AssertionError e) {
-                uses.completeExceptionally(e);
+                requests.completeExceptionally(e);
             }
         });
         user.start();
         for (String drained : List.of("a", "b")) {
-            command(commands -> commands.weigh(drained, 0));
+            command(commands -> commands.setWeight(drained, 0));
             awaitBalance();
             assertThat(view().owners()).doesNotContainValue(drained);
-            command(commands -> commands.weigh(drained, 1));
+            command(commands -> commands.setWeight(drained, 1));
             awaitBalance();
         }
         moved.complete(null);
-        assertThat(uses.get()).isGreaterThan(1);
+        assertThat(requests.get()).isGreaterThan(1);
     }
 
     /**
      * Alternates requests between both nodes until the future completes. At most one node owns the partition, but every
      * request must succeed.
      */
-    private static int use(Node a, Node b, CompletableFuture<Void> end) throws Exception {
-        int uses = 0;
-        while (!end.isDone() || uses < 2) {
-            Node node = uses % 2 == 0 ? a : b;
+    private static int sendRequests(Node a, Node b, CompletableFuture<Void> end) throws Exception {
+        int requests = 0;
+        while (!end.isDone() || requests < 2) {
+            Node node = requests % 2 == 0 ? a : b;
             String streams = node.http() + "/v1/scopes/" + STREAM.scope() + "/streams";
             // An internal retry of a completed creation returns 409, just like a client retry.
-            assertThat(post(streams, newStream("n" + uses))).isIn(201, 409);
-            HttpRequest get =
-                    HttpRequest.newBuilder(URI.create(streams + "/n" + uses)).build();
+            assertThat(post(streams, newStream("n" + requests))).isIn(201, 409);
+            HttpRequest get = HttpRequest.newBuilder(URI.create(streams + "/n" + requests))
+                    .build();
             assertThat(HTTP.send(get, BodyHandlers.ofString()).statusCode()).isEqualTo(200);
-            uses++;
+            requests++;
         }
-        return uses;
+        return requests;
     }
 
-    private void aPeerThatCannotBeReachedIsReported(Node a, Node b) throws Exception {
+    private void assertUnreachablePeerReported(Node a, Node b) throws Exception {
         b.forwarder("bus").close();
         JsonObject unreachable;
         do {

@@ -27,7 +27,7 @@ final class SettingsTest {
     Path directory;
 
     @Test
-    void everythingHasADefaultThatItsOwnParserAccepts() {
+    void parsesAllDefaults() {
         Settings settings = Settings.resolve(Map.of(), Map.of(), null);
         for (Setting<?> setting : Settings.ALL) {
             assertThat(settings.get(setting)).as(setting.name()).isNotNull();
@@ -39,7 +39,7 @@ final class SettingsTest {
 
     /** Browsers block these ports above 1023 (https://fetch.spec.whatwg.org/#port-blocking). */
     @Test
-    void browsersReachTheUsualHttpPort() {
+    void defaultsToHttpPortThatBrowsersAllow() {
         assertThat(Settings.resolve(Map.of(), Map.of(), null).get(Settings.HTTP_PORT))
                 .isNotIn(
                         1719, 1720, 1723, 2049, 3659, 4045, 4190, 5060, 5061, 6000, 6566, 6665, 6666, 6667, 6668, 6669,
@@ -47,15 +47,15 @@ final class SettingsTest {
     }
 
     @Test
-    void namesAndVariablesAreUnique() {
-        Set<String> seen = new HashSet<>(Set.of(Variables.CONFIG, Variables.JAVA_OPTS));
+    void usesUniqueVariableNames() {
+        Set<String> seen = new HashSet<>(Set.of(EnvVariables.CONFIG, EnvVariables.JAVA_OPTS));
         for (Setting<?> setting : Settings.ALL) {
             assertThat(seen.add(setting.variable())).as(setting.variable()).isTrue();
         }
     }
 
     @Test
-    void commandLineWinsOverEnvironmentOverFileOverDefault() throws IOException {
+    void prefersCommandLineThenEnvironmentThenFile() throws IOException {
         Path file = file("controller-port=1\n");
         Map<String, String> variable = Map.of("HEADRACE_CONTROLLER_PORT", "2");
         Map<String, String> option = Map.of("controller-port", "3");
@@ -68,15 +68,15 @@ final class SettingsTest {
     }
 
     @Test
-    void theEnvironmentCanNameTheFile() throws IOException {
+    void readsConfigFilePathFromEnvironment() throws IOException {
         Map<String, String> variable =
-                Map.of(Variables.CONFIG, file("controller-port=7").toString());
+                Map.of(EnvVariables.CONFIG, file("controller-port=7").toString());
         assertThat(Settings.resolve(Map.of(), variable, null).get(PORT)).isEqualTo(7);
     }
 
     /** Kubernetes injects variables named after services, such as headrace and headrace-controller. */
     @Test
-    void variablesOfOthersAreIgnored() {
+    void ignoresKubernetesServiceVariables() {
         Map<String, String> variables = Map.of(
                 "HEADRACE_PORT", "tcp://10.0.0.1:80",
                 "HEADRACE_SERVICE_HOST", "x",
@@ -88,12 +88,12 @@ final class SettingsTest {
     }
 
     @Test
-    void anUnknownVariableIsAComplaintThatNamesTheNearest() {
+    void warnsAboutUnknownVariableWithSuggestion() {
         Map<String, String> environment = new HashMap<>(Map.of(
                 "HEADRACE_CONTROLER_PORT", "1",
                 "HEADRACE_HOME", "/opt/headrace",
                 "OTHER_CONTROLER_PORT", "1"));
-        assertThat(complaints(environment))
+        assertThat(warnings(environment))
                 .satisfiesExactly(
                         first -> assertThat(first)
                                 .contains(
@@ -103,7 +103,7 @@ final class SettingsTest {
 
     /** Simulates the Kubernetes services headrace and headrace-http, each with a named port. */
     @Test
-    void thereIsNoComplaintAboutVariablesOfOthers() {
+    void doesNotWarnAboutKnownOrKubernetesVariables() {
         Map<String, String> environment = new HashMap<>();
         for (String name :
                 List.of("HEADRACE_JAVA_OPTS", "HEADRACE_CONFIG", "HEADRACE_CONTROLLER", "HEADRACE_PROGRESS")) {
@@ -119,42 +119,42 @@ final class SettingsTest {
             environment.put(service + "PORT_10081_TCP_PORT", "10081");
             environment.put(service + "PORT_10081_TCP_ADDR", "10.0.0.1");
         }
-        assertThat(complaints(environment)).isEmpty();
-        assertThat(complaints(Map.of("HEADRACE_PORT", "9090"))).hasSize(1);
+        assertThat(warnings(environment)).isEmpty();
+        assertThat(warnings(Map.of("HEADRACE_PORT", "9090"))).hasSize(1);
     }
 
-    private static List<String> complaints(Map<String, String> environment) {
-        return Settings.resolve(Map.of(), environment, null).complaints();
+    private static List<String> warnings(Map<String, String> environment) {
+        return Settings.resolve(Map.of(), environment, null).warnings();
     }
 
     @Test
-    void anUnknownNameInTheFileIsAnErrorThatNamesTheNearest() throws IOException {
-        refused(
+    void rejectsUnknownSettingWithSuggestion() throws IOException {
+        assertRejected(
                 Map.of(),
                 file("controler-port=1"),
                 "unknown setting \"controler-port\"",
                 "did you mean \"controller-port\"?");
-        refused(Map.of(), file("zzzzzz=1"), "unknown setting \"zzzzzz\"", "valid settings are data, host");
+        assertRejected(Map.of(), file("zzzzzz=1"), "unknown setting \"zzzzzz\"", "valid settings are data, host");
     }
 
     @Test
-    void aBadValueSaysWhereItCameFromAndWhatIsAllowed() throws IOException {
-        refused(Map.of("controller-port", "x"), null, "\"x\"", "--controller-port", "from 0 to 65535");
-        refused(Map.of("controller-port", "65536"), null, "from 0 to 65535");
-        refused(Map.of("controller-port", "-1"), null, "from 0 to 65535");
-        refused(Map.of("data", ""), null, "data: ");
-        refused(Map.of("security", "none"), null, "loopback or open");
-        refused(Map.of("tier2", "ftp://x"), null, "file:, hdfs:, s3:");
-        refused(Map.of("tier2", "file:// bad"), null, "file:, hdfs:, s3:");
-        refused(Map.of("tier2", "/plain/path"), null, "file:, hdfs:, s3:");
-        refused(Map.of("tier2", "nothing"), null, "or none");
-        refused(Map.of("node", "a/b"), null, "up to 64 letters");
+    void reportsOriginAndAllowedValuesForInvalidValue() throws IOException {
+        assertRejected(Map.of("controller-port", "x"), null, "\"x\"", "--controller-port", "from 0 to 65535");
+        assertRejected(Map.of("controller-port", "65536"), null, "from 0 to 65535");
+        assertRejected(Map.of("controller-port", "-1"), null, "from 0 to 65535");
+        assertRejected(Map.of("data", ""), null, "data: ");
+        assertRejected(Map.of("security", "none"), null, "loopback or open");
+        assertRejected(Map.of("tier2", "ftp://x"), null, "file:, hdfs:, s3:");
+        assertRejected(Map.of("tier2", "file:// bad"), null, "file:, hdfs:, s3:");
+        assertRejected(Map.of("tier2", "/plain/path"), null, "file:, hdfs:, s3:");
+        assertRejected(Map.of("tier2", "nothing"), null, "or none");
+        assertRejected(Map.of("node", "a/b"), null, "up to 64 letters");
         Path file = file("segments-partitions=0");
-        refused(Map.of(), file, "segments-partitions", "from 1 to 1024", file.toString());
+        assertRejected(Map.of(), file, "segments-partitions", "from 1 to 1024", file.toString());
     }
 
     @Test
-    void timesHaveUnits() {
+    void requiresDurationUnits() {
         assertThat(Settings.WATERMARK_PERIOD.defaultText()).isEqualTo("10s");
         assertThat(Settings.RETENTION_PERIOD.defaultText()).isEqualTo("30min");
         assertThat(Settings.RETENTION_PERIOD.allowed()).startsWith("a duration from 1s to 24h, ");
@@ -163,42 +163,42 @@ final class SettingsTest {
             assertThat(settings.get(Settings.WATERMARK_PERIOD)).isEqualTo(Duration.ofSeconds(90));
         }
         for (String text : List.of("", "90", "s", "-1s", "1.5s", "1m", "1 h", "999ms", "61min", "9999999999s")) {
-            refused(Map.of("watermark-period", text), null, "\"" + text + "\"", "a duration from 1s to 1h");
+            assertRejected(Map.of("watermark-period", text), null, "\"" + text + "\"", "a duration from 1s to 1h");
         }
     }
 
     @Test
-    void racksAreNamedByHosts() {
+    void parsesHostToRackMapping() {
         Settings settings = Settings.resolve(Map.of("bookie-racks", "10.0.0.1=a, b.test=east/b"), Map.of(), null);
         assertThat(settings.get(Settings.BOOKIE_RACKS)).isEqualTo(Map.of("10.0.0.1", "a", "b.test", "east/b"));
         for (String text : List.of("a", "=b", "a=", "a=b/c/d", "a=b,", "a=b;c=d")) {
-            refused(Map.of("bookie-racks", text), null, "10.0.0.1=east/a");
+            assertRejected(Map.of("bookie-racks", text), null, "10.0.0.1=east/a");
         }
     }
 
     @Test
-    void aMissingOrBrokenFileIsAnError() throws IOException {
-        refused(Map.of(), directory.resolve("absent"), "does not exist");
-        refused(Map.of(), file("data=\\u00zz"), "cannot be read");
+    void rejectsMissingOrMalformedFile() throws IOException {
+        assertRejected(Map.of(), directory.resolve("absent"), "does not exist");
+        assertRejected(Map.of(), file("data=\\u00zz"), "cannot be read");
     }
 
     @Test
-    void valuesAreStrippedOfBlanks() throws IOException {
+    void trimsWhitespaceFromValues() throws IOException {
         Settings settings = Settings.resolve(Map.of(), Map.of(), file("security = open  \ntier2 = file:///x \n"));
         assertThat(settings.get(Settings.SECURITY)).isEqualTo(Settings.Security.OPEN);
         assertThat(settings.get(Settings.TIER2)).contains(URI.create("file:///x"));
     }
 
     @Test
-    void theSampleFileInTheTreeIsTheOneThatTheTableGives() throws IOException {
+    void matchesCommittedSampleFile() throws IOException {
         assertThat(Files.readString(Path.of("conf", "headrace.properties")))
                 .as("run: ./headrace config > server/conf/headrace.properties")
-                .isEqualTo(SampleFile.text());
+                .isEqualTo(SampleConfigFile.text());
     }
 
     @Test
-    void theSampleFileHoldsTheDefaultsAndCanBeUsedAsItIs() throws IOException {
-        String active = SampleFile.text().replaceAll("(?m)^#([a-z])", "$1");
+    void generatesValidSampleFileWithDefaults() throws IOException {
+        String active = SampleConfigFile.text().replaceAll("(?m)^#([a-z])", "$1");
         Properties properties = new Properties();
         properties.load(new StringReader(active));
         assertThat(properties).hasSize(Settings.ALL.size());
@@ -206,22 +206,22 @@ final class SettingsTest {
             assertThat(properties.getProperty(setting.name())).isEqualTo(setting.defaultText());
         }
         Settings.resolve(Map.of(), Map.of(), file(active));
-        assertThat(SampleFile.text().lines())
+        assertThat(SampleConfigFile.text().lines())
                 .allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(102));
     }
 
     @Test
-    void nearestCountsLetters() {
-        assertThat(Nearest.distance("kitten", "sitting")).isEqualTo(3);
-        assertThat(Nearest.distance("", "abc")).isEqualTo(3);
-        assertThat(Nearest.distance("same", "same")).isZero();
+    void computesEditDistance() {
+        assertThat(NameSuggester.distance("kitten", "sitting")).isEqualTo(3);
+        assertThat(NameSuggester.distance("", "abc")).isEqualTo(3);
+        assertThat(NameSuggester.distance("same", "same")).isZero();
     }
 
     private Path file(String text) throws IOException {
         return Files.writeString(Files.createTempFile(directory, "headrace", ".properties"), text);
     }
 
-    private static void refused(Map<String, String> commandLine, @Nullable Path file, String... parts) {
+    private static void assertRejected(Map<String, String> commandLine, @Nullable Path file, String... parts) {
         assertThatExceptionOfType(SettingsException.class)
                 .isThrownBy(() -> Settings.resolve(commandLine, Map.of(), file))
                 .satisfies(e -> assertThat(e.getMessage()).contains(parts));

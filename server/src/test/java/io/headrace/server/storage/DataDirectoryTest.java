@@ -19,36 +19,36 @@ final class DataDirectoryTest {
     Path temporary;
 
     @Test
-    void isCreatedAndCanBeTakenAgainAfterClosing() throws IOException {
+    void createsDirectoryAndReopensAfterClose() throws IOException {
         Path path = temporary.resolve("a/b");
         DataDirectory.open(path, PartitionCounts.NAME).close();
-        try (DataDirectory again = DataDirectory.open(path, PartitionCounts.NAME)) {
-            assertThat(again.path()).isEqualTo(path).isDirectory();
+        try (DataDirectory reopened = DataDirectory.open(path, PartitionCounts.NAME)) {
+            assertThat(reopened.path()).isEqualTo(path).isDirectory();
         }
     }
 
     @Test
-    void belongsToOneServerAtATime() throws IOException {
+    void rejectsDirectoryInUse() throws IOException {
         try (DataDirectory first = DataDirectory.open(temporary, PartitionCounts.NAME)) {
-            refused(first.path(), "in use by another server");
+            assertRejected(first.path(), "in use by another server");
         }
     }
 
     @Test
-    void isNeverLaidOverFilesOfOthers() throws IOException {
+    void rejectsDirectoryWithUnknownFiles() throws IOException {
         Files.writeString(temporary.resolve("thesis.txt"), "precious");
-        refused(temporary, "is not empty");
+        assertRejected(temporary, "is not empty");
     }
 
     @Test
-    void mustBeADirectoryThatCanBeWritten() throws IOException {
+    void requiresWritableDirectory() throws IOException {
         Path file = Files.writeString(temporary.resolve("file"), "");
-        refused(file, file + " is a file: remove it");
-        refused(file.resolve("below"), "cannot write to the data directory");
+        assertRejected(file, file + " is a file: remove it");
+        assertRejected(file.resolve("below"), "cannot write to the data directory");
     }
 
     @Test
-    void remembersWhatWasDecidedAtFirstUse() throws IOException {
+    void persistsInitialPartitionCounts() throws IOException {
         PartitionCounts first = readOrCreate(Map.of("segments-partitions", "7"));
         assertThat(first).isEqualTo(new PartitionCounts(7, 1));
         assertThat(readOrCreate(Map.of())).isEqualTo(first);
@@ -60,23 +60,23 @@ final class DataDirectoryTest {
     }
 
     @Test
-    void neverGuessesWhatADamagedFileSaid() throws IOException {
+    void rejectsCorruptClusterFile() throws IOException {
         readOrCreate(Map.of());
         Path file = temporary.resolve(PartitionCounts.NAME);
-        String whole = Files.readString(file);
-        for (String damaged : new String[] {
-            "", "format=x\n", whole.replace("segments-partitions=4", "segments-partitions=x"), "format=\\u00zz"
+        String valid = Files.readString(file);
+        for (String corrupt : new String[] {
+            "", "format=x\n", valid.replace("segments-partitions=4", "segments-partitions=x"), "format=\\u00zz"
         }) {
-            Files.writeString(file, damaged);
+            Files.writeString(file, corrupt);
             assertThatExceptionOfType(StartException.class)
                     .isThrownBy(() -> readOrCreate(Map.of()))
                     .withMessageContaining("is corrupt");
-            assertThat(file).hasContent(damaged);
+            assertThat(file).hasContent(corrupt);
         }
     }
 
     @Test
-    void ofANewerVersionIsLeftAsItIs() throws IOException {
+    void rejectsNewerFormatWithoutModifyingIt() throws IOException {
         Path file = Files.writeString(temporary.resolve(PartitionCounts.NAME), "format=2\n");
         assertThatExceptionOfType(StartException.class)
                 .isThrownBy(() -> readOrCreate(Map.of()))
@@ -88,7 +88,7 @@ final class DataDirectoryTest {
         return PartitionCounts.readOrCreate(temporary, Settings.resolve(options, Map.of(), null));
     }
 
-    private static void refused(Path path, String message) {
+    private static void assertRejected(Path path, String message) {
         assertThatExceptionOfType(StartException.class)
                 .isThrownBy(() -> DataDirectory.open(path, PartitionCounts.NAME))
                 .withMessageContaining(message);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class NodeFileTest {
-    private static final Map<String, String> NOTHING = Map.of("zookeeper", "zk.test:2181");
+    private static final Map<String, String> DEFAULT_OPTIONS = Map.of("zookeeper", "zk.test:2181");
 
     @TempDir
     Path directory;
@@ -24,23 +24,23 @@ final class NodeFileTest {
     }
 
     @Test
-    void aNameThatWasMadeUpIsKept() throws IOException {
-        NodeFile made = open(NOTHING, "c");
-        assertThat(made.node()).matches("node-[0-9a-f]{8}");
-        assertThat(open(NOTHING, "c")).isEqualTo(made);
-        assertThat(open(Map.of("node", made.node()), "c")).isEqualTo(made);
+    void persistsGeneratedName() throws IOException {
+        NodeFile created = open(DEFAULT_OPTIONS, "c");
+        assertThat(created.node()).matches("node-[0-9a-f]{8}");
+        assertThat(open(DEFAULT_OPTIONS, "c")).isEqualTo(created);
+        assertThat(open(Map.of("node", created.node()), "c")).isEqualTo(created);
     }
 
     @Test
-    void theFileOfTheFirstVersion() throws IOException {
+    void readsOriginalFileFormat() throws IOException {
         Files.writeString(directory.resolve(NodeFile.NAME), "#a comment\ncluster=c\nnode=n1\n");
-        assertThat(open(NOTHING, "c")).isEqualTo(new NodeFile("c", "n1"));
+        assertThat(open(DEFAULT_OPTIONS, "c")).isEqualTo(new NodeFile("c", "n1"));
     }
 
     @Test
-    void aDirectoryOfAnotherClusterOrNodeIsNotUsed() throws IOException {
+    void rejectsDirectoryOfAnotherClusterOrNode() throws IOException {
         open(Map.of("node", "n1"), "c");
-        assertThatThrownBy(() -> open(NOTHING, "d"))
+        assertThatThrownBy(() -> open(DEFAULT_OPTIONS, "d"))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("cluster c")
                 .hasMessageContaining("zk.test:2181")

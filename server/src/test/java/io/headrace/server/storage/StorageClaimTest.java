@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class StorageClaimTest {
     private static final Duration NEVER = Duration.ofDays(1);
-    private static final String REFUSED = "another copy of this data directory";
+    private static final String CONFLICT_MESSAGE = "another copy of this data directory";
     private static final Pattern TOKEN = Pattern.compile("chunks/tokens/\\S+");
 
     @TempDir
@@ -41,22 +41,22 @@ final class StorageClaimTest {
     private Path storage;
 
     @BeforeEach
-    void name() {
+    void setUp() {
         data = temporary.resolve("data");
         storage = temporary.resolve("storage");
     }
 
     @Test
-    void aCopyIsRefusedWhenTheOriginalHasBeenStartedSince() throws IOException {
+    void rejectsCopyAfterOriginalHasRestarted() throws IOException {
         start(data);
         Path copy = copy(data);
         start(data);
-        assertThatThrownBy(() -> start(copy)).hasMessageContaining(REFUSED);
+        assertThatThrownBy(() -> start(copy)).hasMessageContaining(CONFLICT_MESSAGE);
         start(data);
     }
 
     @Test
-    void theOriginalIsRefusedWhenACopyHasBeenStartedSinceUntilSomebodyDecidesOtherwise() throws IOException {
+    void rejectsOriginalAfterCopyHasStartedUnlessOverridden() throws IOException {
         start(data);
         Path copy = copy(data);
         start(copy);
@@ -64,36 +64,36 @@ final class StorageClaimTest {
         assertThat(token.find()).isTrue();
         Files.createFile(data.resolve(token.group()));
         start(data);
-        assertThatThrownBy(() -> start(copy)).hasMessageContaining(REFUSED);
+        assertThatThrownBy(() -> start(copy)).hasMessageContaining(CONFLICT_MESSAGE);
     }
 
     @Test
-    void aKillBetweenBothTokensLocksNobodyOut() throws IOException {
+    void recoversFromCrashBetweenTokenWrites() throws IOException {
         start(data);
-        Files.createFile(onlyOneIn(data.resolve("chunks/tokens")).resolve("000000000003-killed"));
+        Files.createFile(singleEntry(data.resolve("chunks/tokens")).resolve("000000000003-killed"));
         start(data);
         start(data);
     }
 
     @Test
-    void aStorageThatWasAwayIsLookedAtWhenItIsBack() throws IOException {
+    void verifiesClaimAfterStorageOutage() throws IOException {
         start(data);
         Path copy = copy(data);
         start(data);
-        Path away = temporary.resolve("away");
+        Path moved = temporary.resolve("away");
         try (ChunkStorage chunks = chunks(copy);
                 ChunkStorage longTerm = ChunkStorages.open(storage.toUri());
                 StorageClaim claim = claim(chunks, longTerm, NEVER, reason -> {})) {
             ChunkStorage shared = claim.guard(longTerm);
-            Files.move(storage, away);
+            Files.move(storage, moved);
             assertThatThrownBy(() -> identify(shared)).hasMessageContaining("mount the file system again");
-            Files.move(away, storage);
-            assertThatThrownBy(() -> identify(shared)).hasMessageContaining(REFUSED);
+            Files.move(moved, storage);
+            assertThatThrownBy(() -> identify(shared)).hasMessageContaining(CONFLICT_MESSAGE);
         }
     }
 
     @Test
-    void aServerThatRunsNoticesAnotherCopy() throws Exception {
+    void detectsAnotherCopyWhileRunning() throws Exception {
         CompletableFuture<String> lost = new CompletableFuture<>();
         try (ChunkStorage chunks = chunks(data);
                 ChunkStorage longTerm = ChunkStorages.open(storage.toUri());
@@ -102,33 +102,33 @@ final class StorageClaimTest {
             assertThatThrownBy(() -> guarded.delete("chunk")).hasMessageContaining("not verified yet");
             guarded.identity();
             guarded.put("chunk", "data");
-            useByAnotherCopy();
-            assertThat(lost.get(60, TimeUnit.SECONDS)).contains(REFUSED);
-            assertThatThrownBy(() -> guarded.delete("chunk")).hasMessageContaining(REFUSED);
+            simulateClaimByAnotherCopy();
+            assertThat(lost.get(60, TimeUnit.SECONDS)).contains(CONFLICT_MESSAGE);
+            assertThatThrownBy(() -> guarded.delete("chunk")).hasMessageContaining(CONFLICT_MESSAGE);
             assertThat(guarded.read("chunk")).contains("data");
         }
     }
 
     @Test
-    void aServerDoesNotStartWithTheStorageOfAnotherCopy() throws IOException {
+    void failsToStartWithStorageClaimedByAnotherCopy() throws IOException {
         Map<String, String> settings = Map.of("tier2", storage.toUri().toString());
         TestServer.with(data, settings).close();
-        useByAnotherCopy();
+        simulateClaimByAnotherCopy();
         assertThatExceptionOfType(StartException.class)
                 .isThrownBy(() -> TestServer.with(data, settings))
-                .withMessageContaining(REFUSED);
+                .withMessageContaining(CONFLICT_MESSAGE);
     }
 
     /** A copy of the data directory contains only the symlink, so it shares the storage. */
     @Test
-    void aDefaultStorageThatIsALinkIsGuardedToo() throws IOException {
+    void guardsSymlinkedDefaultStorage() throws IOException {
         TestServer.in(data).close();
         Files.createSymbolicLink(data.resolve("tier2"), Files.move(data.resolve("tier2"), storage));
         TestServer.in(data).close();
-        useByAnotherCopy();
+        simulateClaimByAnotherCopy();
         assertThatExceptionOfType(StartException.class)
                 .isThrownBy(() -> TestServer.in(data))
-                .withMessageContaining(REFUSED);
+                .withMessageContaining(CONFLICT_MESSAGE);
     }
 
     /** Claims the storage as a server starting on this directory would, then closes it. */
@@ -155,11 +155,11 @@ final class StorageClaimTest {
         assertThat(identity.join()).isNotEmpty();
     }
 
-    private void useByAnotherCopy() throws IOException {
-        Files.createFile(onlyOneIn(storage.resolve("tokens")).resolve("999999999999-another"));
+    private void simulateClaimByAnotherCopy() throws IOException {
+        Files.createFile(singleEntry(storage.resolve("tokens")).resolve("999999999999-another"));
     }
 
-    private static Path onlyOneIn(Path directory) throws IOException {
+    private static Path singleEntry(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.findFirst().orElseThrow();
         }

@@ -18,7 +18,7 @@ final class RemoteAddressTest {
     Path temporary;
 
     @Test
-    void addressesOfAllKindsAreOpened() throws Exception {
+    void opensValidAddresses() throws Exception {
         Path configuration = Files.createDirectory(temporary.resolve("conf"));
         Files.writeString(configuration.resolve("core-site.xml"), "<configuration/>");
         for (String address : new String[] {
@@ -36,30 +36,30 @@ final class RemoteAddressTest {
     }
 
     @Test
-    void wrongAddressesAreExplained() throws Exception {
+    void rejectsInvalidAddresses() throws Exception {
         Path empty = Files.createDirectory(temporary.resolve("empty"));
-        assertExplained("/var/lib/chunks", "must begin with file: or hdfs: or s3:");
-        assertExplained("ftp://host/path", "must begin with file: or hdfs: or s3:");
-        assertExplained("hdfs:///headrace", "hdfs://namenode:8020/headrace");
-        assertExplained("hdfs://namenode:8020", "hdfs://namenode:8020/headrace");
-        assertExplained("hdfs://namenode:8020/", "hdfs://namenode:8020/headrace");
-        assertExplained("hdfs://namenode:8020/a?user=me", "supported parameters: block-mib, conf, keytab, principal");
-        assertExplained("hdfs://namenode:8020/a?block-mib=0", "from 1 to 9999");
-        assertExplained("hdfs://namenode:8020/a?principal=me", "both principal and keytab");
-        assertExplained("hdfs://namenode:8020/a?principal=me&keytab=/k", "authentication is not kerberos");
-        assertExplained("hdfs://127.0.0.1:1/a?conf=" + empty, "neither core-site.xml nor hdfs-site.xml");
-        assertExplained("hdfs://no-such-name-service/a", "?conf=DIRECTORY");
-        assertExplained("s3:bucket", "s3://bucket/prefix");
-        assertExplained("s3://bucket?endpoint=127.0.0.1:9000", "http://host:port");
-        assertExplained("s3://bucket?endpoint=ftp://host", "http://host:port");
-        assertExplained("s3://bucket?path-style=maybe", "true or false");
-        assertExplained("s3://bucket?region", "supported parameters: endpoint, path-style, region");
-        assertExplained("s3://bucket?region=", "add ?region=NAME");
+        assertRejected("/var/lib/chunks", "must begin with file: or hdfs: or s3:");
+        assertRejected("ftp://host/path", "must begin with file: or hdfs: or s3:");
+        assertRejected("hdfs:///headrace", "hdfs://namenode:8020/headrace");
+        assertRejected("hdfs://namenode:8020", "hdfs://namenode:8020/headrace");
+        assertRejected("hdfs://namenode:8020/", "hdfs://namenode:8020/headrace");
+        assertRejected("hdfs://namenode:8020/a?user=me", "supported parameters: block-mib, conf, keytab, principal");
+        assertRejected("hdfs://namenode:8020/a?block-mib=0", "from 1 to 9999");
+        assertRejected("hdfs://namenode:8020/a?principal=me", "both principal and keytab");
+        assertRejected("hdfs://namenode:8020/a?principal=me&keytab=/k", "authentication is not kerberos");
+        assertRejected("hdfs://127.0.0.1:1/a?conf=" + empty, "neither core-site.xml nor hdfs-site.xml");
+        assertRejected("hdfs://no-such-name-service/a", "?conf=DIRECTORY");
+        assertRejected("s3:bucket", "s3://bucket/prefix");
+        assertRejected("s3://bucket?endpoint=127.0.0.1:9000", "http://host:port");
+        assertRejected("s3://bucket?endpoint=ftp://host", "http://host:port");
+        assertRejected("s3://bucket?path-style=maybe", "true or false");
+        assertRejected("s3://bucket?region", "supported parameters: endpoint, path-style, region");
+        assertRejected("s3://bucket?region=", "add ?region=NAME");
     }
 
     /** The AWS SDK's own message lists every region provider that it tried. */
     @Test
-    void aMissingRegionIsExplainedInOneSentence() {
+    void reportsMissingRegionConcisely() {
         assumeThat(System.getenv()).doesNotContainKeys("AWS_REGION", "AWS_PROFILE");
         String noMetadata = SdkSystemSetting.AWS_EC2_METADATA_DISABLED.property();
         System.setProperty(noMetadata, "true");
@@ -73,11 +73,11 @@ final class RemoteAddressTest {
         }
     }
 
-    private static void assertExplained(String address, String explanation) {
+    private static void assertRejected(String address, String expectedMessage) {
         assertThatThrownBy(() -> ChunkStorages.open(URI.create(address)).close())
                 .isInstanceOfSatisfying(
                         StorageException.class,
                         e -> assertThat(e.kind()).as(e.getMessage()).isEqualTo(StorageException.Kind.BAD_REQUEST))
-                .hasMessageContaining(explanation);
+                .hasMessageContaining(expectedMessage);
     }
 }

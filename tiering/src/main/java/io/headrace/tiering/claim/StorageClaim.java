@@ -40,14 +40,14 @@ public final class StorageClaim implements AutoCloseable {
     /**
      * The default renewal interval. After a crash, metadata that is stale by less than this interval may go undetected.
      */
-    public static final Duration PERIOD = Duration.ofSeconds(15);
+    public static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(15);
 
-    private static final long CLOSE_MILLIS = 1_000;
+    private static final long CLOSE_TIMEOUT_MILLIS = 1_000;
 
     private final SyncChunkClient storage;
     private final TokenIssuer issuer;
     private final Consumer<String> onLoss;
-    private final ScheduledExecutorService renewals = thread("storage-claim-renewal");
+    private final ScheduledExecutorService renewals = newExecutor("storage-claim-renewal");
 
     /** A separate executor in a cluster, so that stalled storage writes do not delay failover. */
     private final ScheduledExecutorService checks;
@@ -70,12 +70,12 @@ public final class StorageClaim implements AutoCloseable {
         this.storage = new SyncChunkClient(storage);
         this.issuer = issuer;
         this.onLoss = onLoss;
-        this.checks = issuer.isShared() ? thread("storage-claim-check") : renewals;
+        this.checks = issuer.isShared() ? newExecutor("storage-claim-check") : renewals;
         var unused = renewals.scheduleWithFixedDelay(
                 this::renewInBackground, period.toMillis(), period.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private static ScheduledExecutorService thread(String name) {
+    private static ScheduledExecutorService newExecutor(String name) {
         return Executors.newSingleThreadScheduledExecutor(task -> {
             Thread thread = new Thread(task, name);
             thread.setDaemon(true);
@@ -99,9 +99,9 @@ public final class StorageClaim implements AutoCloseable {
                         done -> super.identity(executor, callback),
                         cause -> executor.execute(() -> callback.failed(cause))));
                 try {
-                    checks.execute(StorageClaim.this::serveWaiting);
+                    checks.execute(StorageClaim.this::completeWaiters);
                 } catch (RejectedExecutionException closed) {
-                    takeWaiting()
+                    drainWaiters()
                             .forEach(caller -> caller.failed(
                                     new StorageException(StorageException.Kind.UNAVAILABLE, "the storage is closed")));
                 }
@@ -125,14 +125,14 @@ public final class StorageClaim implements AutoCloseable {
         return failure;
     }
 
-    private List<Callback<Done>> takeWaiting() {
+    private List<Callback<Done>> drainWaiters() {
         List<Callback<Done>> callers = new ArrayList<>();
         waiting.drainTo(callers);
         return callers;
     }
 
-    private void serveWaiting() {
-        List<Callback<Done>> callers = takeWaiting();
+    private void completeWaiters() {
+        List<Callback<Done>> callers = drainWaiters();
         if (callers.isEmpty()) {
             return;
         }
@@ -153,7 +153,7 @@ public final class StorageClaim implements AutoCloseable {
             // Shared metadata can be replaced while this process runs, so it is checked every time.
             verify();
             held = true;
-            renewSoon();
+            scheduleRenewal();
         } else if (!held || conflict.isPresent()) {
             try {
                 renew();
@@ -168,7 +168,7 @@ public final class StorageClaim implements AutoCloseable {
         }
     }
 
-    private void renewSoon() {
+    private void scheduleRenewal() {
         if (renewalQueued.compareAndSet(false, true)) {
             try {
                 renewals.execute(this::renewInBackground);
@@ -242,12 +242,12 @@ public final class StorageClaim implements AutoCloseable {
     @Override
     public void close() {
         if (held) {
-            renewSoon();
+            scheduleRenewal();
         }
         checks.shutdown();
         renewals.shutdown();
         try {
-            if (!renewals.awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (!renewals.awaitTermination(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
                 LOG.debug("Final renewal of the storage claim timed out");
             }
         } catch (InterruptedException e) {

@@ -67,7 +67,7 @@ final class FileChunk implements OpenChunk {
             writeFully(channel, offset, bytes);
             channel.force(true);
         }
-        protect(file);
+        setReadOnly(file);
     }
 
     /** Detects truncation of the file by another process. */
@@ -88,18 +88,18 @@ final class FileChunk implements OpenChunk {
     }
 
     static void writeFully(FileChannel channel, long offset, ByteBuf bytes) throws IOException {
-        long at = offset;
+        long position = offset;
         // Avoid ByteBuf's channel write: on a full disk it would write the next component directly after a partially
         // written one.
-        for (ByteBuffer piece : bytes.nioBuffers(bytes.readerIndex(), bytes.readableBytes())) {
-            while (piece.hasRemaining()) {
-                at += channel.write(piece, at);
+        for (ByteBuffer component : bytes.nioBuffers(bytes.readerIndex(), bytes.readableBytes())) {
+            while (component.hasRemaining()) {
+                position += channel.write(component, position);
             }
         }
     }
 
     /** Guards a sealed chunk against accidental modification. Correctness does not depend on this. */
-    static void protect(Path file) {
+    static void setReadOnly(Path file) {
         if (!file.toFile().setReadOnly()) {
             LOG.debug("Failed to make {} read-only", file);
         }

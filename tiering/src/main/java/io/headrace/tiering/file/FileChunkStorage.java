@@ -9,7 +9,7 @@ import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.StorageTraits;
 import io.headrace.tiering.worker.BlockingChunkStorage;
-import io.headrace.tiering.worker.DirectoryWalk;
+import io.headrace.tiering.worker.DirectoryWalker;
 import io.headrace.tiering.worker.OpenChunk;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
@@ -28,29 +28,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores chunks as files in a local or NFS directory; see {@link Root} for the layout. Files are created exclusively. A
+ * Stores chunks as files in a local or NFS directory; see {@link FileStorageRoot} for the layout. Files are created exclusively. A
  * put writes a temporary file and hard-links it to the final name when it is complete.
  */
 public final class FileChunkStorage extends BlockingChunkStorage {
     private static final Logger LOG = LoggerFactory.getLogger(FileChunkStorage.class);
 
     /** An open chunk costs a few hundred bytes of heap, and no file handle. */
-    private static final int OPEN_CHUNKS = 16_384;
+    private static final int MAX_OPEN_CHUNKS = 16_384;
 
-    private static final StorageTraits TRAITS = new StorageTraits(true, OPEN_CHUNKS, 1, true, false);
+    private static final StorageTraits TRAITS = new StorageTraits(true, MAX_OPEN_CHUNKS, 1, true, false);
     private static final Set<StandardOpenOption> READ = Set.of(StandardOpenOption.READ);
     private static final Set<StandardOpenOption> CREATE =
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
 
-    private final Root root;
+    private final FileStorageRoot root;
     private final FileOpener channels;
-    private final Directories directories;
+    private final ChunkDirectoryManager directories;
 
-    FileChunkStorage(Root root, FileOpener channels, StorageOptions options) {
+    FileChunkStorage(FileStorageRoot root, FileOpener channels, StorageOptions options) {
         super("the file system at " + root.path(), options);
         this.root = root;
         this.channels = channels;
-        this.directories = new Directories(root, channels);
+        this.directories = new ChunkDirectoryManager(root, channels);
     }
 
     /**
@@ -60,9 +60,9 @@ public final class FileChunkStorage extends BlockingChunkStorage {
      */
     public static FileChunkStorage open(Path directory, StorageOptions options) {
         try {
-            return new FileChunkStorage(Root.open(directory), FileOpener.REAL, options);
+            return new FileChunkStorage(FileStorageRoot.open(directory), FileOpener.DEFAULT, options);
         } catch (IOException e) {
-            throw FileErrors.of("opening " + directory, e, directory);
+            throw FileErrors.translate("opening " + directory, e, directory);
         }
     }
 
@@ -72,24 +72,24 @@ public final class FileChunkStorage extends BlockingChunkStorage {
     }
 
     @Override
-    protected boolean scattersReads() {
+    protected boolean supportsScatteringReads() {
         return true;
     }
 
     @Override
     protected void put(ChunkName chunk, ByteBuf bytes) throws IOException {
-        complete(chunk, channel -> FileChunk.writeFully(channel, 0, bytes));
+        createAtomically(chunk, channel -> FileChunk.writeFully(channel, 0, bytes));
     }
 
     @Override
     protected OpenChunk create(ChunkName chunk) throws IOException {
         root.verify();
-        Path made = directories.make(chunk, file -> {
+        Path created = directories.create(chunk, file -> {
             channels.open(file, CREATE).close();
             return file;
         });
-        directories.syncNames(chunk);
-        return new FileChunk(made, channels);
+        directories.syncEntries(chunk);
+        return new FileChunk(created, channels);
     }
 
     @Override
@@ -110,12 +110,12 @@ public final class FileChunkStorage extends BlockingChunkStorage {
             long end = offset + into.writableBytes();
             long size = channel.size();
             if (end > size) {
-                throw beyond(chunk, end, size);
+                throw invalidOffset(chunk, end, size);
             }
             while (into.isWritable()) {
-                int left = into.writableBytes();
-                if (into.writeBytes(channel, end - left, left) < 0) {
-                    throw beyond(chunk, end, end - left);
+                int remaining = into.writableBytes();
+                if (into.writeBytes(channel, end - remaining, remaining) < 0) {
+                    throw invalidOffset(chunk, end, end - remaining);
                 }
             }
         }
@@ -136,14 +136,14 @@ public final class FileChunkStorage extends BlockingChunkStorage {
                 throw e;
             }
         }
-        throw absent(chunk);
+        throw notFound(chunk);
     }
 
     @Override
     protected long seal(ChunkName chunk) throws IOException {
         try (FileChannel channel = openForReading(chunk)) {
             channel.force(true);
-            FileChunk.protect(directories.file(chunk));
+            FileChunk.setReadOnly(directories.file(chunk));
             return channel.size();
         }
     }
@@ -154,10 +154,10 @@ public final class FileChunkStorage extends BlockingChunkStorage {
         try {
             if (Files.isRegularFile(file) && Files.size(file) > LargeFiles.PART_BYTES) {
                 // Rename first, so that a partially truncated file cannot be opened or linked.
-                Path unused = root.temporary();
-                Files.move(file, unused, StandardCopyOption.ATOMIC_MOVE);
+                Path renamed = root.newTemporaryPath();
+                Files.move(file, renamed, StandardCopyOption.ATOMIC_MOVE);
                 directories.sync(directories.directory(chunk));
-                LargeFiles.delete(unused);
+                LargeFiles.delete(renamed);
             } else {
                 Files.delete(file);
                 directories.sync(directories.directory(chunk));
@@ -175,17 +175,17 @@ public final class FileChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected ChunkPage list(List<String> prefix, @Nullable String from, int limit) throws IOException {
-        return DirectoryWalk.page(directories, prefix, from, limit);
+        return DirectoryWalker.page(directories, prefix, from, limit);
     }
 
     @Override
     protected void merge(ChunkName target, List<ChunkName> sources, List<Long> lengths) throws IOException {
         long total = lengths.stream().mapToLong(Long::longValue).sum();
         if (isMerged(target, total)) {
-            directories.syncNames(target);
+            directories.syncEntries(target);
             return;
         }
-        complete(target, channel -> {
+        createAtomically(target, channel -> {
             for (int i = 0; i < sources.size(); i++) {
                 append(channel, sources.get(i), lengths.get(i));
             }
@@ -208,13 +208,13 @@ public final class FileChunkStorage extends BlockingChunkStorage {
     private void append(FileChannel into, ChunkName source, long length) throws IOException {
         try (FileChannel from = openForReading(source)) {
             if (from.size() < length) {
-                throw beyond(source, length, from.size());
+                throw invalidOffset(source, length, from.size());
             }
             long copied = 0;
             while (copied < length) {
                 long count = from.transferTo(copied, length - copied, into);
                 if (count == 0) {
-                    throw beyond(source, length, from.size());
+                    throw invalidOffset(source, length, from.size());
                 }
                 copied += count;
             }
@@ -222,33 +222,33 @@ public final class FileChunkStorage extends BlockingChunkStorage {
     }
 
     @Override
-    protected void closeNow() {
+    protected void closeBackend() {
         // No files remain open between calls.
     }
 
     @Override
-    protected StorageException failure(String what, IOException cause) {
-        return FileErrors.of(what, cause, root.path());
+    protected StorageException translateException(String operation, IOException cause) {
+        return FileErrors.translate(operation, cause, root.path());
     }
 
     /** Writes the contents of a new file. */
-    private interface Filling {
-        void fill(FileChannel channel) throws IOException;
+    private interface ContentWriter {
+        void writeTo(FileChannel channel) throws IOException;
     }
 
     /** Creates a chunk that becomes visible only when it is complete and synced. */
-    private void complete(ChunkName chunk, Filling filling) throws IOException {
-        Path temporary = root.temporary();
+    private void createAtomically(ChunkName chunk, ContentWriter contents) throws IOException {
+        Path temporary = root.newTemporaryPath();
         try {
             try (FileChannel channel = channels.open(temporary, CREATE)) {
-                filling.fill(channel);
+                contents.writeTo(channel);
                 channel.force(true);
             }
             // Verifying after the write is sufficient, because a hard link cannot cross file systems.
             root.verify();
-            FileChunk.protect(temporary);
-            directories.make(chunk, file -> link(file, temporary));
-            directories.syncNames(chunk);
+            FileChunk.setReadOnly(temporary);
+            directories.create(chunk, file -> link(file, temporary));
+            directories.syncEntries(chunk);
         } finally {
             Files.deleteIfExists(temporary);
         }
@@ -277,10 +277,10 @@ public final class FileChunkStorage extends BlockingChunkStorage {
                 throw e;
             }
         }
-        throw absent(chunk);
+        throw notFound(chunk);
     }
 
-    private StorageException absent(ChunkName chunk) throws IOException {
+    private StorageException notFound(ChunkName chunk) throws IOException {
         root.verify();
         return new StorageException(
                 Kind.NOT_FOUND,
@@ -288,8 +288,9 @@ public final class FileChunkStorage extends BlockingChunkStorage {
                         + "; check whether it was deleted externally");
     }
 
-    private static StorageException beyond(ChunkName chunk, long wanted, long size) {
+    private static StorageException invalidOffset(ChunkName chunk, long required, long size) {
         return new StorageException(
-                Kind.INVALID_OFFSET, "chunk " + chunk.name() + " has " + size + " bytes, expected at least " + wanted);
+                Kind.INVALID_OFFSET,
+                "chunk " + chunk.name() + " has " + size + " bytes, expected at least " + required);
     }
 }

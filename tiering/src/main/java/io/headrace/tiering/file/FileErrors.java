@@ -13,28 +13,28 @@ import java.nio.file.Path;
  */
 final class FileErrors {
     /** A disk with less free space than this is considered full, regardless of the error message. */
-    private static final long FULL_BYTES = 64 << 10;
+    private static final long MIN_FREE_BYTES = 64 << 10;
 
     private FileErrors() {}
 
-    static StorageException of(String what, IOException e, Path root) {
+    static StorageException translate(String operation, IOException e, Path root) {
         if (isFull(e, root)) {
             return new StorageException(
                     Kind.FULL,
-                    what + " failed: no space left in " + root + " (" + e.getMessage()
+                    operation + " failed: no space left in " + root + " (" + e.getMessage()
                             + "); add disk space or reduce stream retention",
                     e);
         }
         if (e instanceof AccessDeniedException) {
             return new StorageException(
                     Kind.UNAVAILABLE,
-                    what + " failed: access denied to " + e.getMessage() + "; make the server's user the owner of "
+                    operation + " failed: access denied to " + e.getMessage() + "; make the server's user the owner of "
                             + root,
                     e);
         }
         return new StorageException(
                 Kind.UNAVAILABLE,
-                what + " failed (" + e + ") and the outcome is unknown; check the file system at " + root
+                operation + " failed (" + e + ") and the outcome is unknown; check the file system at " + root
                         + " and retry",
                 e);
     }
@@ -44,22 +44,22 @@ final class FileErrors {
      * exist.
      */
     static boolean isStale(IOException e) {
-        return says(e, "Stale");
+        return messageContains(e, "Stale");
     }
 
     private static boolean isFull(IOException e, Path root) {
-        if (says(e, "No space left") || says(e, "quota exceeded")) {
+        if (messageContains(e, "No space left") || messageContains(e, "quota exceeded")) {
             return true;
         }
         try {
-            return Files.getFileStore(root).getUsableSpace() < FULL_BYTES;
-        } catch (IOException unknown) {
-            e.addSuppressed(unknown);
+            return Files.getFileStore(root).getUsableSpace() < MIN_FREE_BYTES;
+        } catch (IOException suppressed) {
+            e.addSuppressed(suppressed);
             return false;
         }
     }
 
-    private static boolean says(IOException e, String text) {
+    private static boolean messageContains(IOException e, String text) {
         String message = e.getMessage();
         return message != null && message.contains(text);
     }

@@ -10,7 +10,7 @@ import java.util.Set;
 /** Opens files. Tests replace it to simulate full disks, hung I/O and stale handles. */
 @FunctionalInterface
 interface FileOpener {
-    FileOpener REAL = FileChannel::open;
+    FileOpener DEFAULT = FileChannel::open;
 
     FileChannel open(Path file, Set<? extends OpenOption> options) throws IOException;
 }

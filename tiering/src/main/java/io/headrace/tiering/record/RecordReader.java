@@ -35,11 +35,11 @@ final class RecordReader {
      */
     private record Part(long offset, ByteBuf target, ByteBuf stored, boolean inPlace) {}
 
-    private final RawChunks raw;
+    private final RawChunkStore raw;
     private final ChunkName chunk;
     private final RecordFormat format;
 
-    RecordReader(RawChunks raw, ChunkName chunk) {
+    RecordReader(RawChunkStore raw, ChunkName chunk) {
         this.raw = raw;
         this.chunk = chunk;
         this.format = new RecordFormat(chunk);
@@ -47,7 +47,7 @@ final class RecordReader {
 
     /** Reads the contents record of a chunk with the given stored size. Returns null if it is missing or corrupt. */
     @Nullable
-    BlockIndex contents(long size) {
+    BlockIndex readContents(long size) {
         if (size < HEADER_BYTES + Integer.BYTES) {
             return null;
         }
@@ -103,7 +103,7 @@ final class RecordReader {
     void read(BlockIndex index, long offset, ByteBuf into) {
         int length = into.writableBytes();
         if (offset + length > index.length()) {
-            throw StorageException.damaged(
+            throw StorageException.corruptRange(
                     "chunk " + chunk.name() + " is truncated or overwritten", index.length(), Long.MAX_VALUE);
         }
         for (int done = 0; done < length; ) {
@@ -121,7 +121,7 @@ final class RecordReader {
             last--;
         }
         int size = (int) Math.min(MAX_STORED_BYTES, index.start(last + 1) - position);
-        CompositeByteBuf scattered = raw.scattersReads() ? Unpooled.compositeBuffer(Integer.MAX_VALUE) : null;
+        CompositeByteBuf scattered = raw.supportsScatteringReads() ? Unpooled.compositeBuffer(Integer.MAX_VALUE) : null;
         ByteBuf all = scattered != null ? scattered : allocate(size);
         try {
             List<Part> parts = new ArrayList<>();
@@ -214,6 +214,6 @@ final class RecordReader {
     }
 
     private StorageException corrupt(long from, long to) {
-        return StorageException.damaged("chunk " + chunk.name() + " has a checksum mismatch", from, to);
+        return StorageException.corruptRange("chunk " + chunk.name() + " has a checksum mismatch", from, to);
     }
 }

@@ -13,8 +13,8 @@ import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.StorageTraits;
-import io.headrace.tiering.record.RawChunks;
-import io.headrace.tiering.record.RecordChunks;
+import io.headrace.tiering.record.ChecksummedChunkStore;
+import io.headrace.tiering.record.RawChunkStore;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Base class for backends with blocking I/O. For each public operation, a subclass implements a blocking method of the
- * same name, which runs on a worker with validated arguments and returns the result or throws. {@link #failure}
+ * same name, which runs on a worker with validated arguments and returns the result or throws. {@link #translateException}
  * translates {@link IOException}s.
  *
  * <p>When an operation's deadline expires, its worker is interrupted. Implementations should then return as soon as
@@ -39,14 +39,14 @@ import org.slf4j.LoggerFactory;
  */
 public abstract class BlockingChunkStorage implements ChunkStorage {
     private static final Logger LOG = LoggerFactory.getLogger(BlockingChunkStorage.class);
-    private static final int MAX_LIMIT = 1_000;
+    private static final int MAX_PAGE_SIZE = 1_000;
     /** Maximum memory that a merge may use. Larger merges must proceed incrementally. */
-    private static final int MERGE_BYTES = 16 << 20;
+    private static final int MAX_MERGE_BYTES = 16 << 20;
 
     private final String storage;
-    private final Operations operations;
-    private final RecordChunks records = new RecordChunks(new Raw());
-    private final Set<Handle> handles = ConcurrentHashMap.newKeySet();
+    private final StorageOperationScheduler operations;
+    private final ChecksummedChunkStore records = new ChecksummedChunkStore(new RawStoreAdapter());
+    private final Set<OpenChunkHandle> handles = ConcurrentHashMap.newKeySet();
 
     /**
      * Creates a storage. Worker threads are started on demand.
@@ -54,12 +54,12 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
      * @param storage the storage name used in messages
      */
     protected BlockingChunkStorage(String storage, StorageOptions options) {
-        this(storage, options, Timer.real());
+        this(storage, options, DeadlineTimer.create());
     }
 
-    BlockingChunkStorage(String storage, StorageOptions options, Timer timer) {
+    BlockingChunkStorage(String storage, StorageOptions options, DeadlineTimer timer) {
         this.storage = storage;
-        this.operations = new Operations(storage, options, timer);
+        this.operations = new StorageOperationScheduler(storage, options, timer);
     }
 
     /** Atomically and durably creates a chunk with the given contents. */
@@ -93,15 +93,15 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     protected abstract void merge(ChunkName target, List<ChunkName> sources, List<Long> lengths) throws IOException;
 
     /** Returns whether a scattering read into many small buffers is about as fast as a read into one buffer. */
-    protected boolean scattersReads() {
+    protected boolean supportsScatteringReads() {
         return false;
     }
 
     /** Releases backend resources after the workers have stopped. */
-    protected abstract void closeNow();
+    protected abstract void closeBackend();
 
     /** Translates a backend exception into a {@link StorageException}. */
-    protected abstract StorageException failure(String what, IOException cause);
+    protected abstract StorageException translateException(String operation, IOException cause);
 
     @Override
     public final void identity(CallbackExecutor executor, Callback<String> identity) {
@@ -113,28 +113,28 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
                     throw e;
                 }
             }
-            makeMarker();
+            createMarker();
             return readMarker();
         });
     }
 
     private String readMarker() throws IOException {
-        int length = (int) Math.min(Marker.MAX_BYTES, length(Marker.CHUNK));
+        int length = (int) Math.min(StorageMarker.MAX_BYTES, length(StorageMarker.CHUNK));
         if (length == 0) {
-            return Marker.identity(new byte[0], storage);
+            return StorageMarker.parseIdentity(new byte[0], storage);
         }
         ByteBuf text = Unpooled.buffer(length, length);
         try {
-            read(Marker.CHUNK, 0, text);
-            return Marker.identity(ByteBufUtil.getBytes(text), storage);
+            read(StorageMarker.CHUNK, 0, text);
+            return StorageMarker.parseIdentity(ByteBufUtil.getBytes(text), storage);
         } finally {
             text.release();
         }
     }
 
-    private void makeMarker() throws IOException {
+    private void createMarker() throws IOException {
         try {
-            put(Marker.CHUNK, Unpooled.wrappedBuffer(Marker.make()));
+            put(StorageMarker.CHUNK, Unpooled.wrappedBuffer(StorageMarker.generate()));
         } catch (StorageException e) {
             // Another client may have created the marker concurrently.
             if (e.kind() != Kind.ALREADY_EXISTS) {
@@ -173,7 +173,8 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
                 () -> {
                     ChunkName name = ChunkName.of(chunk);
                     OpenChunk open = name.hasChecksums() ? records.create(name) : create(name);
-                    return new BlockingWriter(this, chunk, new Handle(open, operations::execute, handles), executor);
+                    return new BlockingWriter(
+                            this, chunk, new OpenChunkHandle(open, operations::execute, handles), executor);
                 },
                 ChunkWriter::close,
                 () -> {});
@@ -182,15 +183,16 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     @Override
     public final void read(String chunk, long offset, ByteBuf into, CallbackExecutor executor, Callback<ByteBuf> read) {
         int length = into.writableBytes();
-        String what = "reading " + length + " bytes at offset " + offset + " of chunk " + chunk;
+        String operation = "reading " + length + " bytes at offset " + offset + " of chunk " + chunk;
         submit(
-                what,
+                operation,
                 OperationWeight.of(length),
                 executor,
                 read,
                 () -> {
                     if (offset < 0 || length < 1 || offset > Long.MAX_VALUE - length) {
-                        throw bad(what + " failed: length must be positive and offset must not be negative");
+                        throw badRequest(
+                                operation + " failed: length must be positive and offset must not be negative");
                     }
                     ChunkName name = ChunkName.of(chunk);
                     if (name.hasChecksums()) {
@@ -226,8 +228,8 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     public final void list(
             String prefix, @Nullable String from, int limit, CallbackExecutor executor, Callback<ChunkPage> listed) {
         submit("listing chunks under " + prefix, executor, listed, () -> {
-            if (limit < 1 || limit > MAX_LIMIT) {
-                throw bad("page size must be between 1 and " + MAX_LIMIT + ", got " + limit);
+            if (limit < 1 || limit > MAX_PAGE_SIZE) {
+                throw badRequest("page size must be between 1 and " + MAX_PAGE_SIZE + ", got " + limit);
             }
             return list(ChunkName.ofPrefix(prefix), from, limit);
         });
@@ -238,7 +240,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
         long total = sources.stream().mapToLong(ChunkSlice::length).sum();
         submit(
                 "merging " + sources.size() + " chunks into " + target,
-                new OperationWeight(Math.max(0, Math.min(total, MERGE_BYTES)), Math.max(0, total)),
+                new OperationWeight(Math.max(0, Math.min(total, MAX_MERGE_BYTES)), Math.max(0, total)),
                 executor,
                 merged,
                 () -> {
@@ -257,18 +259,18 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
         for (ChunkSlice source : sources) {
             ChunkName name = ChunkName.of(source.chunk());
             if (!seen.add(name) || !name.directory().equals(into.directory()) || source.length() < 0) {
-                throw bad("cannot merge chunk " + source.chunk() + " into " + target
+                throw badRequest("cannot merge chunk " + source.chunk() + " into " + target
                         + ": chunks must be distinct and in the same directory, and lengths must not be negative");
             }
             if (name.hasChecksums() != into.hasChecksums()) {
-                throw bad("cannot merge chunk " + source.chunk() + " into " + target
+                throw badRequest("cannot merge chunk " + source.chunk() + " into " + target
                         + ": only one of them has checksums");
             }
             names.add(name);
             lengths.add(source.length());
         }
         if (names.isEmpty()) {
-            throw bad("merge into " + target + " requires at least one source chunk");
+            throw badRequest("merge into " + target + " requires at least one source chunk");
         }
         if (into.hasChecksums()) {
             records.merge(into, names, lengths);
@@ -280,61 +282,62 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     @Override
     public final void close() {
         operations.close();
-        handles.forEach(Handle::closeNow);
-        closeNow();
+        handles.forEach(OpenChunkHandle::closeNow);
+        closeBackend();
     }
 
-    private <T> void submit(String what, CallbackExecutor executor, Callback<T> callback, Operation.Work<T> work) {
-        submit(what, OperationWeight.NONE, executor, callback, work, value -> {}, () -> {});
+    private <T> void submit(
+            String operation, CallbackExecutor executor, Callback<T> callback, StorageOperation.Work<T> work) {
+        submit(operation, OperationWeight.NONE, executor, callback, work, value -> {}, () -> {});
     }
 
     final <T> void submit(
-            String what,
-            OperationWeight load,
+            String operation,
+            OperationWeight weight,
             CallbackExecutor executor,
             Callback<T> callback,
-            Operation.Work<T> work,
+            StorageOperation.Work<T> work,
             Consumer<? super T> discard,
             Runnable release) {
-        Operation.Work<T> translated = () -> {
+        StorageOperation.Work<T> translated = () -> {
             try {
                 return work.run();
             } catch (IOException e) {
-                throw failure(what, e);
+                throw translateException(operation, e);
             }
         };
-        operations.submit(new Operation<>(what, load, executor, callback, translated, discard, release));
+        operations.submit(new StorageOperation<>(operation, weight, executor, callback, translated, discard, release));
     }
 
-    /** A task for {@link #inBackground}. */
+    /** A task for {@link #runInBackground}. */
     protected interface Task {
         void run() throws IOException;
     }
 
     /** Submits a best-effort background task, subject to the same limits as other operations. */
-    protected final void inBackground(String what, Task task) {
-        Callback<Done> unheard =
+    protected final void runInBackground(String operation, Task task) {
+        Callback<Done> logFailure =
                 Callback.of(done -> {}, failure -> LOG.debug("Background task failed: {}", failure.getMessage()));
-        submit(what, Runnable::run, unheard, () -> {
+        submit(operation, Runnable::run, logFailure, () -> {
             task.run();
             return Done.DONE;
         });
     }
 
-    private static StorageException bad(String message) {
+    private static StorageException badRequest(String message) {
         return new StorageException(Kind.BAD_REQUEST, message);
     }
 
     /** The subclass's operations, on which checksummed chunks are built. */
-    private final class Raw implements RawChunks {
+    private final class RawStoreAdapter implements RawChunkStore {
         @Override
         public StorageTraits traits() {
             return BlockingChunkStorage.this.traits();
         }
 
         @Override
-        public boolean scattersReads() {
-            return BlockingChunkStorage.this.scattersReads();
+        public boolean supportsScatteringReads() {
+            return BlockingChunkStorage.this.supportsScatteringReads();
         }
 
         @Override
@@ -352,7 +355,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
             try {
                 BlockingChunkStorage.this.read(chunk, position, into);
             } catch (IOException e) {
-                throw failure("reading chunk " + chunk.name(), e);
+                throw translateException("reading chunk " + chunk.name(), e);
             }
         }
 

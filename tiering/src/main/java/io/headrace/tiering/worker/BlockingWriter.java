@@ -16,16 +16,16 @@ import org.jspecify.annotations.Nullable;
 final class BlockingWriter implements ChunkWriter {
     private final BlockingChunkStorage storage;
     private final String chunk;
-    private final Handle handle;
+    private final OpenChunkHandle handle;
     private final CallbackExecutor executor;
 
     private long length;
     private boolean busy;
 
     /** The error reported for all further calls, or null while the writer is usable. */
-    private @Nullable StorageException ended;
+    private @Nullable StorageException terminalFailure;
 
-    BlockingWriter(BlockingChunkStorage storage, String chunk, Handle handle, CallbackExecutor executor) {
+    BlockingWriter(BlockingChunkStorage storage, String chunk, OpenChunkHandle handle, CallbackExecutor executor) {
         this.storage = storage;
         this.chunk = chunk;
         this.handle = handle;
@@ -45,24 +45,24 @@ final class BlockingWriter implements ChunkWriter {
     @Override
     public void write(long offset, ByteBuf bytes, Callback<Long> written) {
         int count = bytes.readableBytes();
-        String what = "writing " + count + " bytes at offset " + offset + " to chunk " + chunk;
-        StorageException refused = refusal(what);
-        if (refused == null && offset != length) {
-            refused = new StorageException(
-                    Kind.INVALID_OFFSET, what + " failed: offset must equal the chunk length " + length);
+        String operation = "writing " + count + " bytes at offset " + offset + " to chunk " + chunk;
+        StorageException rejection = checkState(operation);
+        if (rejection == null && offset != length) {
+            rejection = new StorageException(
+                    Kind.INVALID_OFFSET, operation + " failed: offset must equal the chunk length " + length);
         }
-        if (refused == null && count == 0) {
-            refused = new StorageException(Kind.BAD_REQUEST, what + " failed: buffer must not be empty");
+        if (rejection == null && count == 0) {
+            rejection = new StorageException(Kind.BAD_REQUEST, operation + " failed: buffer must not be empty");
         }
-        if (refused != null) {
+        if (rejection != null) {
             bytes.release();
-            fail(written, refused);
+            fail(written, rejection);
             return;
         }
         busy = true;
         long end = offset + count;
         storage.submit(
-                what,
+                operation,
                 OperationWeight.of(count),
                 executor,
                 Callback.of(
@@ -74,7 +74,7 @@ final class BlockingWriter implements ChunkWriter {
                         failure -> {
                             busy = false;
                             if (failure.kind() != Kind.BAD_REQUEST) {
-                                end(failure);
+                                terminate(failure);
                             }
                             written.failed(failure);
                         }),
@@ -82,71 +82,72 @@ final class BlockingWriter implements ChunkWriter {
                     handle.use(open -> open.append(offset, bytes));
                     return end;
                 },
-                late -> handle.retire(),
+                lateResult -> handle.retire(),
                 bytes::release);
     }
 
     @Override
     public void seal(Callback<Long> sealed) {
-        String what = "sealing chunk " + chunk;
-        StorageException refused = refusal(what);
-        if (refused != null) {
-            fail(sealed, refused);
+        String operation = "sealing chunk " + chunk;
+        StorageException rejection = checkState(operation);
+        if (rejection != null) {
+            fail(sealed, rejection);
             return;
         }
         busy = true;
         long end = length;
         storage.submit(
-                what,
+                operation,
                 OperationWeight.NONE,
                 executor,
                 Callback.of(
                         done -> {
                             busy = false;
-                            end(new StorageException(
+                            terminate(new StorageException(
                                     Kind.BAD_REQUEST, "chunk " + chunk + " is sealed; write to another one"));
                             sealed.done(end);
                         },
                         failure -> {
                             busy = false;
-                            end(failure);
+                            terminate(failure);
                             sealed.failed(failure);
                         }),
                 () -> {
                     handle.use(open -> open.seal(end));
                     return end;
                 },
-                late -> handle.retire(),
+                lateResult -> handle.retire(),
                 () -> {});
     }
 
     @Override
     public void close() {
-        end(new StorageException(Kind.BAD_REQUEST, "writer for chunk " + chunk + " is closed; write to another chunk"));
+        terminate(new StorageException(
+                Kind.BAD_REQUEST, "writer for chunk " + chunk + " is closed; write to another chunk"));
     }
 
-    private void end(StorageException failure) {
-        if (ended == null) {
-            ended = failure;
+    private void terminate(StorageException failure) {
+        if (terminalFailure == null) {
+            terminalFailure = failure;
             handle.retire();
         }
     }
 
-    private @Nullable StorageException refusal(String what) {
+    private @Nullable StorageException checkState(String operation) {
         if (busy) {
             return new StorageException(
-                    Kind.BAD_REQUEST, what + " was rejected: the previous call is still in progress");
+                    Kind.BAD_REQUEST, operation + " was rejected: the previous call is still in progress");
         }
-        if (ended == null) {
+        if (terminalFailure == null) {
             return null;
         }
-        return ended.kind() == Kind.BAD_REQUEST
-                ? ended
+        return terminalFailure.kind() == Kind.BAD_REQUEST
+                ? terminalFailure
                 : new StorageException(
-                        ended.kind(),
-                        what + " was not attempted because of an earlier failure (" + ended.getMessage()
+                        terminalFailure.kind(),
+                        operation + " was not attempted because of an earlier failure (" + terminalFailure.getMessage()
                                 + "); write the remaining data to another chunk",
-                        ended);
+                        terminalFailure);
     }
 
     private <T> void fail(Callback<T> callback, StorageException failure) {

@@ -4,10 +4,10 @@ package io.headrace.tiering.worker;
 /**
  * The cost of an operation, used for admission control and to compute its deadline.
  *
- * @param held the bytes held in memory
- * @param moved the bytes read or written, whether or not they pass through memory; these extend the deadline
+ * @param memoryBytes the bytes held in memory
+ * @param transferBytes the bytes read or written, whether or not they pass through memory; these extend the deadline
  */
-record OperationWeight(long held, long moved) {
+record OperationWeight(long memoryBytes, long transferBytes) {
     static final OperationWeight NONE = new OperationWeight(0, 0);
 
     static OperationWeight of(long bytes) {

@@ -3,16 +3,16 @@ package io.headrace.tiering.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.tiering.Bytes;
 import io.headrace.tiering.ChunkInfo;
 import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorageContract;
 import io.headrace.tiering.ChunkWriter;
-import io.headrace.tiering.Chunks;
 import io.headrace.tiering.LargeFiles;
+import io.headrace.tiering.SeededBytes;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.StorageOptions;
+import io.headrace.tiering.TestChunkClient;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -46,7 +46,7 @@ final class FileChunkStorageTest extends ChunkStorageContract {
     @TempDir
     Path temporary;
 
-    private final CountDownLatch back = new CountDownLatch(1);
+    private final CountDownLatch recovered = new CountDownLatch(1);
 
     @Override
     protected URI address() {
@@ -59,20 +59,20 @@ final class FileChunkStorageTest extends ChunkStorageContract {
 
     /** Fails with the OS disk-full error after 1 MiB. */
     @Override
-    protected ChunkStorage small() throws IOException {
-        AtomicLong room = new AtomicLong(1 << 20);
+    protected ChunkStorage openSmallStorage() throws IOException {
+        AtomicLong freeBytes = new AtomicLong(1 << 20);
         return open(
                 (file, options) -> new ScriptedChannel(FileChannel.open(file, options), (call, bytes) -> {
-                    if (call.equals("write") && room.addAndGet(-bytes) < 0) {
+                    if (call.equals("write") && freeBytes.addAndGet(-bytes) < 0) {
                         throw new IOException("No space left on device");
                     }
                 }),
-                Chunks.PATIENT);
+                TestChunkClient.LONG_TIMEOUT_OPTIONS);
     }
 
     /** Simulates an unreachable file server: calls hang and cannot be interrupted. */
     @Override
-    protected ChunkStorage silent(StorageOptions options) throws IOException {
+    protected ChunkStorage openUnresponsiveStorage(StorageOptions options) throws IOException {
         return open(
                 (file, mode) -> {
                     new HangingFile().use();
@@ -102,7 +102,7 @@ final class FileChunkStorageTest extends ChunkStorageContract {
         boolean interrupted = false;
         while (true) {
             try {
-                back.await();
+                recovered.await();
                 break;
             } catch (InterruptedException e) {
                 interrupted = true;
@@ -114,19 +114,19 @@ final class FileChunkStorageTest extends ChunkStorageContract {
     }
 
     private FileChunkStorage open(FileOpener channels, StorageOptions options) throws IOException {
-        return new FileChunkStorage(Root.open(root()), channels, options);
+        return new FileChunkStorage(FileStorageRoot.open(root()), channels, options);
     }
 
     @AfterEach
-    void letHangingCallsGo() {
-        back.countDown();
+    void releaseHungCalls() {
+        recovered.countDown();
     }
 
     @Test
-    void aPieceThatIsWrittenInPartsIsFollowedByTheNext() throws IOException {
+    void handlesPartialWritesOfCompositeBuffer() throws IOException {
         Path file = temporary.resolve("file");
         Files.createFile(file);
-        FileOpener halves =
+        FileOpener partialWrites =
                 (path, options) -> new ScriptedChannel(FileChannel.open(path, options), (call, bytes) -> {}) {
                     @Override
                     public int write(ByteBuffer bytes, long position) throws IOException {
@@ -136,20 +136,20 @@ final class FileChunkStorageTest extends ChunkStorageContract {
                         return written;
                     }
                 };
-        byte[] all = Bytes.of(1, 0, 3_000);
+        byte[] all = SeededBytes.of(1, 0, 3_000);
         ByteBuf pieces = Unpooled.wrappedBuffer(
                 Unpooled.wrappedBuffer(all, 0, 1_000),
                 Unpooled.wrappedBuffer(all, 1_000, 500),
                 Unpooled.wrappedBuffer(all, 1_500, 1_500));
-        FileChunk chunk = new FileChunk(file, halves);
+        FileChunk chunk = new FileChunk(file, partialWrites);
         chunk.append(0, pieces);
         chunk.close();
         assertThat(Files.readAllBytes(file)).isEqualTo(all);
     }
 
     @Test
-    void offsetsGoBeyondTwoGibibytes() throws IOException {
-        Chunks chunks = chunks();
+    void supportsOffsetsAboveTwoGibibytes() throws IOException {
+        TestChunkClient chunks = newClient();
         long length = (1L << 31) + 100;
         Files.createDirectories(root().resolve(directory));
         try (FileChannel sparse = FileChannel.open(
@@ -160,22 +160,22 @@ final class FileChunkStorageTest extends ChunkStorageContract {
             sparse.write(ByteBuffer.allocate(1), length - 11);
             FileChunk chunk = new FileChunk(root().resolve(directory).resolve("sparse"), FileChannel::open);
             for (long offset : new long[] {(1L << 31) - 1, (1L << 31) + 1, length - 10}) {
-                chunk.append(offset, Unpooled.wrappedBuffer(Bytes.of(1, offset, 10)));
+                chunk.append(offset, Unpooled.wrappedBuffer(SeededBytes.of(1, offset, 10)));
             }
             chunk.seal(length);
         }
         assertThat(chunks.length(name("sparse"))).isEqualTo(length);
         for (long offset : new long[] {(1L << 31) + 1, length - 10}) {
-            assertThat(chunks.read(name("sparse"), offset, 10)).isEqualTo(Bytes.of(1, offset, 10));
+            assertThat(chunks.read(name("sparse"), offset, 10)).isEqualTo(SeededBytes.of(1, offset, 10));
         }
-        assertThat(chunks.read(name("sparse"), (1L << 31) - 1, 2)).isEqualTo(Bytes.of(1, (1L << 31) - 1, 2));
+        assertThat(chunks.read(name("sparse"), (1L << 31) - 1, 2)).isEqualTo(SeededBytes.of(1, (1L << 31) - 1, 2));
         assertFails(Kind.INVALID_OFFSET, () -> chunks.read(name("sparse"), length, 1));
     }
 
     @Test
-    void namesAreFilesAndDirectories() throws IOException {
-        Chunks chunks = chunks();
-        chunks.put("a/../b#1/.c", Bytes.of(1, 10));
+    void mapsChunkNamesToEscapedPaths() throws IOException {
+        TestChunkClient chunks = newClient();
+        chunks.put("a/../b#1/.c", SeededBytes.of(1, 10));
         assertThat(root().resolve("a/%2E./b%231/%2Ec")).isRegularFile();
         chunks.delete("a/../b#1/.c");
         try (var files = Files.list(root())) {
@@ -185,9 +185,9 @@ final class FileChunkStorageTest extends ChunkStorageContract {
     }
 
     @Test
-    void aLargeChunkIsDeletedAndACopyByItsOtherNameStays() throws IOException {
-        Chunks chunks = chunks();
-        byte[] all = Bytes.of(1, 0, 2 * LargeFiles.PART_BYTES + 1);
+    void preservesHardLinkWhenDeletingLargeChunk() throws IOException {
+        TestChunkClient chunks = newClient();
+        byte[] all = SeededBytes.of(1, 0, 2 * LargeFiles.PART_BYTES + 1);
         chunks.put("large/copied", all);
         chunks.put("large/single", all);
         Path copy = temporary.resolve("copy");
@@ -200,35 +200,35 @@ final class FileChunkStorageTest extends ChunkStorageContract {
     }
 
     @Test
-    void nothingIsBelowAChunk() {
-        assertThatNothingIsBelowAChunk();
+    void rejectsChunkAsDirectory() {
+        assertChunkCannotBeDirectory();
     }
 
     /** The layout is a persistent format that all later versions must be able to read. */
     @Test
-    void theMarkerSaysTheVersionOfTheLayoutAndTheIdentity() throws IOException {
+    void storesLayoutVersionAndIdentityInMarker() throws IOException {
         Path marker = root().resolve(".headrace-chunks");
         assertThat(Files.exists(marker)).isFalse();
-        String identity = chunks().identity();
+        String identity = newClient().identity();
         assertThat(Files.readString(marker)).isEqualTo("headrace chunks 1\n" + identity + "\n");
 
         String other = "0b7c7e0c-4d0f-4f0e-9d9b-2f6f0c6a7a11";
         Files.writeString(marker, "headrace chunks 1\n" + other + "\n");
-        assertThat(chunks().identity()).isEqualTo(other);
+        assertThat(newClient().identity()).isEqualTo(other);
         Files.writeString(marker, "headrace chunks 2\n" + other + "\n");
-        assertFails(Kind.BAD_REQUEST, this::chunks);
-        for (String damaged : List.of("", "headrace chunks 1\n", "headrace chunks 1\n" + other, "\0".repeat(55))) {
-            Files.writeString(marker, damaged);
-            assertFails(Kind.CORRUPT, this::chunks);
+        assertFails(Kind.BAD_REQUEST, this::newClient);
+        for (String corrupt : List.of("", "headrace chunks 1\n", "headrace chunks 1\n" + other, "\0".repeat(55))) {
+            Files.writeString(marker, corrupt);
+            assertFails(Kind.CORRUPT, this::newClient);
         }
     }
 
     /** Rereading the directory would return the file created after the first page. */
     @Test
-    void aLargeDirectoryIsNotReadAnewForEachPage() throws IOException {
-        Chunks chunks = chunks();
+    void doesNotRereadDirectoryForEachPage() throws IOException {
+        TestChunkClient chunks = newClient();
         Path files = Files.createDirectories(root().resolve(directory));
-        int count = Directories.LISTED_NAMES + 1_500;
+        int count = ChunkDirectoryManager.LISTING_BATCH_SIZE + 1_500;
         for (int i = 0; i < count; i++) {
             Files.createFile(files.resolve(Integer.toString(100_000 + i)));
         }
@@ -247,16 +247,16 @@ final class FileChunkStorageTest extends ChunkStorageContract {
     }
 
     @Test
-    void aDirectoryOfSomethingElseIsLeftAlone() throws IOException {
+    void rejectsDirectoryWithUnrelatedFiles() throws IOException {
         Files.createDirectories(root());
         Files.writeString(root().resolve("letter.txt"), "Dear");
-        assertFails(Kind.BAD_REQUEST, this::chunks);
+        assertFails(Kind.BAD_REQUEST, this::newClient);
         try (var files = Files.list(root())) {
             assertThat(files).containsExactly(root().resolve("letter.txt"));
         }
         Files.delete(root().resolve("letter.txt"));
         Files.createDirectory(root().resolve("lost+found"));
-        chunks().put("a", Bytes.of(1, 1));
+        newClient().put("a", SeededBytes.of(1, 1));
     }
 
     /**
@@ -264,40 +264,40 @@ final class FileChunkStorageTest extends ChunkStorageContract {
      * system was mounted.
      */
     @Test
-    void inAnUnmountedDirectoryNothingIsAbsentAndNothingIsMade() throws IOException {
-        Chunks chunks = chunks();
-        chunks.put(name("a"), Bytes.of(1, 10));
+    void reportsUnmountedDirectoryAsUnavailable() throws IOException {
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a"), SeededBytes.of(1, 10));
         Files.move(root(), temporary.resolve("elsewhere"));
         Files.createDirectory(root());
-        assertThatNothingIsAbsentOrMade(chunks);
+        assertAllOperationsUnavailable(chunks);
         try (var files = Files.list(root())) {
             assertThat(files).isEmpty();
         }
         Files.delete(root());
         assertFails(Kind.UNAVAILABLE, () -> chunks.exists(name("a")));
 
-        Chunks other = chunks();
-        assertThatNothingIsAbsentOrMade(chunks);
+        TestChunkClient other = newClient();
+        assertAllOperationsUnavailable(chunks);
         assertThat(other.list(directory + "/", 10)).isEmpty();
         Files.move(root(), temporary.resolve("below"));
         Files.move(temporary.resolve("elsewhere"), root());
-        assertThat(chunks.read(name("a"), 0, 10)).isEqualTo(Bytes.of(1, 10));
+        assertThat(chunks.read(name("a"), 0, 10)).isEqualTo(SeededBytes.of(1, 10));
     }
 
-    private void assertThatNothingIsAbsentOrMade(Chunks chunks) {
+    private void assertAllOperationsUnavailable(TestChunkClient chunks) {
         assertFails(Kind.UNAVAILABLE, chunks::identity);
         assertFails(Kind.UNAVAILABLE, () -> chunks.read(name("a"), 0, 1));
         assertFails(Kind.UNAVAILABLE, () -> chunks.length(name("a")));
         assertFails(Kind.UNAVAILABLE, () -> chunks.seal(name("a")));
         assertFails(Kind.UNAVAILABLE, () -> chunks.delete(name("a")));
         assertFails(Kind.UNAVAILABLE, () -> chunks.list(directory + "/", 10));
-        assertFails(Kind.UNAVAILABLE, () -> chunks.put(name("b"), Bytes.of(1, 1)));
+        assertFails(Kind.UNAVAILABLE, () -> chunks.put(name("b"), SeededBytes.of(1, 1)));
         assertFails(Kind.UNAVAILABLE, () -> chunks.create("top-level"));
         assertFails(Kind.UNAVAILABLE, () -> chunks.create(name("c")));
     }
 
     @Test
-    void aStaleHandleIsReplacedAndTheBytesAreWrittenAgain() throws IOException {
+    void retriesWriteAfterStaleHandle() throws IOException {
         for (String stale : List.of("write", "force")) {
             AtomicInteger opened = new AtomicInteger();
             FileOpener channels = (file, options) -> {
@@ -309,20 +309,20 @@ final class FileChunkStorageTest extends ChunkStorageContract {
                 });
             };
             FileChunk chunk = chunk(stale, channels);
-            chunk.append(0, Unpooled.wrappedBuffer(Bytes.of(1, 100)));
-            chunk.append(100, Unpooled.wrappedBuffer(Bytes.of(1, 100, 50)));
-            chunk.append(150, Unpooled.wrappedBuffer(Bytes.of(1, 150, 50)));
+            chunk.append(0, Unpooled.wrappedBuffer(SeededBytes.of(1, 100)));
+            chunk.append(100, Unpooled.wrappedBuffer(SeededBytes.of(1, 100, 50)));
+            chunk.append(150, Unpooled.wrappedBuffer(SeededBytes.of(1, 150, 50)));
             chunk.seal(200);
             chunk.close();
             assertThat(opened).hasValue(5);
-            assertThat(Files.readAllBytes(temporary.resolve(stale))).isEqualTo(Bytes.of(1, 200));
+            assertThat(Files.readAllBytes(temporary.resolve(stale))).isEqualTo(SeededBytes.of(1, 200));
         }
     }
 
     @Test
-    void aFileThatIsShorterThanWhatWasSyncedIsCorrupt() throws IOException {
+    void reportsTruncatedFileAsCorrupt() throws IOException {
         FileChunk chunk = chunk("file", FileChannel::open);
-        chunk.append(0, Unpooled.wrappedBuffer(Bytes.of(1, 100)));
+        chunk.append(0, Unpooled.wrappedBuffer(SeededBytes.of(1, 100)));
         try (FileChannel other = FileChannel.open(temporary.resolve("file"), StandardOpenOption.WRITE)) {
             other.truncate(99);
         }
@@ -337,7 +337,7 @@ final class FileChunkStorageTest extends ChunkStorageContract {
     }
 
     @Test
-    void aFailedSyncIsNotRepeated() throws IOException {
+    void doesNotRetryFailedSync() throws IOException {
         AtomicInteger syncs = new AtomicInteger();
         AtomicBoolean broken = new AtomicBoolean();
         FileOpener channels = (file, options) -> {
@@ -349,74 +349,76 @@ final class FileChunkStorageTest extends ChunkStorageContract {
                 }
             });
         };
-        Chunks chunks = chunks(open(channels, Chunks.PATIENT));
-        Chunks.Writer writer = chunks.create(name("a"));
-        writer.write(0, Bytes.of(1, 10));
+        TestChunkClient chunks = newClient(open(channels, TestChunkClient.LONG_TIMEOUT_OPTIONS));
+        TestChunkClient.Writer writer = chunks.create(name("a"));
+        writer.write(0, SeededBytes.of(1, 10));
         broken.set(true);
-        assertFails(Kind.UNAVAILABLE, () -> writer.write(10, Bytes.of(1, 10)));
-        assertFails(Kind.UNAVAILABLE, () -> writer.write(10, Bytes.of(1, 10)));
+        assertFails(Kind.UNAVAILABLE, () -> writer.write(10, SeededBytes.of(1, 10)));
+        assertFails(Kind.UNAVAILABLE, () -> writer.write(10, SeededBytes.of(1, 10)));
         assertFails(Kind.UNAVAILABLE, writer::seal);
         assertThat(syncs).hasValue(1);
         broken.set(false);
         assertThat(writer.length()).isEqualTo(10);
-        assertThat(chunks.read(name("a"), 0, 10)).isEqualTo(Bytes.of(1, 10));
-        chunks.put(name("b"), Bytes.of(2, 10));
+        assertThat(chunks.read(name("a"), 0, 10)).isEqualTo(SeededBytes.of(1, 10));
+        chunks.put(name("b"), SeededBytes.of(2, 10));
     }
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void theSystemsOwnErrorForAFullDiskIsUnderstood() throws IOException {
+    void recognizesOsDiskFullError() throws IOException {
         FileOpener full = (file, options) -> options.contains(StandardOpenOption.WRITE)
                 ? FileChannel.open(Path.of("/dev/full"), StandardOpenOption.WRITE)
                 : FileChannel.open(file, options);
-        Chunks chunks = chunks(open(full, Chunks.PATIENT));
-        assertFails(Kind.FULL, () -> chunks.put(name("a"), Bytes.of(1, 10)));
+        TestChunkClient chunks = newClient(open(full, TestChunkClient.LONG_TIMEOUT_OPTIONS));
+        assertFails(Kind.FULL, () -> chunks.put(name("a"), SeededBytes.of(1, 10)));
         assertThat(chunks.exists(name("a"))).isFalse();
     }
 
     @Test
-    void hangingCallsDoNotHoldUpOthersWhileThereIsAWorker() throws IOException {
+    void servesOtherCallsWhileOneWorkerHangs() throws IOException {
         FileOpener hangsForOne = (file, mode) -> {
             if (file.endsWith("hangs")) {
                 hang();
             }
             return FileChannel.open(file, mode);
         };
-        Chunks chunks = chunks(open(hangsForOne, Chunks.PATIENT.withWorkers(2)));
-        Chunks.Writer writer = chunks.create(name("works"));
+        TestChunkClient chunks = newClient(open(hangsForOne, TestChunkClient.LONG_TIMEOUT_OPTIONS.withWorkers(2)));
+        TestChunkClient.Writer writer = chunks.create(name("works"));
         CompletableFuture<ChunkWriter> hanging =
                 chunks.call(callback -> chunks.storage().create(name("hangs"), loop, callback));
-        writer.write(0, Bytes.of(1, 10));
-        assertThat(chunks.read(name("works"), 0, 10)).isEqualTo(Bytes.of(1, 10));
-        writer.write(10, Bytes.of(1, 10, 10));
+        writer.write(0, SeededBytes.of(1, 10));
+        assertThat(chunks.read(name("works"), 0, 10)).isEqualTo(SeededBytes.of(1, 10));
+        writer.write(10, SeededBytes.of(1, 10, 10));
         assertThat(hanging).isNotDone();
-        back.countDown();
-        assertThat(Chunks.await(hanging).chunk()).isEqualTo(name("hangs"));
-        assertThat(chunks.read(name("works"), 0, 20)).isEqualTo(Bytes.of(1, 20));
+        recovered.countDown();
+        assertThat(TestChunkClient.await(hanging).chunk()).isEqualTo(name("hangs"));
+        assertThat(chunks.read(name("works"), 0, 20)).isEqualTo(SeededBytes.of(1, 20));
     }
 
     @Test
-    void whatADeadProcessHasLeftIsDeletedWhenItIsOld() throws IOException {
-        chunks().put(name("a"), Bytes.of(1, 1));
+    void deletesStaleTemporaryFilesOnOpen() throws IOException {
+        newClient().put(name("a"), SeededBytes.of(1, 1));
         Path old = Files.createFile(root().resolve(".temporary").resolve("old"));
-        Path young = Files.createFile(root().resolve(".temporary").resolve("young"));
+        Path recent = Files.createFile(root().resolve(".temporary").resolve("young"));
         Files.setLastModifiedTime(old, FileTime.from(Instant.now().minus(Duration.ofDays(2))));
-        chunks();
+        newClient();
         assertThat(old).doesNotExist();
-        assertThat(young).exists();
+        assertThat(recent).exists();
     }
 
     /** Simulates cluster nodes that start at the same time. */
     @Test
-    void manyProcessesMayOpenADirectoryAtOnce() {
+    void opensSameDirectoryConcurrently() {
         ExecutorService processes = Executors.newFixedThreadPool(4);
         try {
             List<CompletableFuture<Void>> opened = new ArrayList<>();
             for (int i = 0; i < 1_000; i++) {
                 opened.add(CompletableFuture.runAsync(
-                        () -> FileChunkStorage.open(root(), Chunks.PATIENT).close(), processes));
+                        () -> FileChunkStorage.open(root(), TestChunkClient.LONG_TIMEOUT_OPTIONS)
+                                .close(),
+                        processes));
             }
-            opened.forEach(Chunks::await);
+            opened.forEach(TestChunkClient::await);
         } finally {
             processes.shutdownNow();
         }

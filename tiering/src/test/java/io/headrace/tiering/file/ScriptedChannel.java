@@ -17,101 +17,101 @@ class ScriptedChannel extends FileChannel {
         void before(String call, long bytes) throws IOException;
     }
 
-    private final FileChannel real;
+    private final FileChannel delegate;
     private final Script script;
 
-    ScriptedChannel(FileChannel real, Script script) {
-        this.real = real;
+    ScriptedChannel(FileChannel delegate, Script script) {
+        this.delegate = delegate;
         this.script = script;
     }
 
     @Override
     public int write(ByteBuffer bytes, long position) throws IOException {
         script.before("write", bytes.remaining());
-        return real.write(bytes, position);
+        return delegate.write(bytes, position);
     }
 
     @Override
     public void force(boolean metadata) throws IOException {
         script.before("force", 0);
-        real.force(metadata);
+        delegate.force(metadata);
     }
 
     @Override
     public int read(ByteBuffer bytes, long position) throws IOException {
         script.before("read", bytes.remaining());
-        return real.read(bytes, position);
+        return delegate.read(bytes, position);
     }
 
     @Override
     public long size() throws IOException {
-        return real.size();
+        return delegate.size();
     }
 
     @Override
     protected void implCloseChannel() throws IOException {
-        real.close();
+        delegate.close();
     }
 
     @Override
     public int read(ByteBuffer bytes) throws IOException {
-        return real.read(bytes);
+        return delegate.read(bytes);
     }
 
     @Override
     public long read(ByteBuffer[] bytes, int offset, int length) throws IOException {
-        return real.read(bytes, offset, length);
+        return delegate.read(bytes, offset, length);
     }
 
     @Override
     public int write(ByteBuffer bytes) throws IOException {
-        return real.write(bytes);
+        return delegate.write(bytes);
     }
 
     @Override
     public long write(ByteBuffer[] bytes, int offset, int length) throws IOException {
-        return real.write(bytes, offset, length);
+        return delegate.write(bytes, offset, length);
     }
 
     @Override
     public long position() throws IOException {
-        return real.position();
+        return delegate.position();
     }
 
     @Override
     public FileChannel position(long position) throws IOException {
-        real.position(position);
+        delegate.position(position);
         return this;
     }
 
     @Override
     public FileChannel truncate(long size) throws IOException {
-        real.truncate(size);
+        delegate.truncate(size);
         return this;
     }
 
     @Override
     public long transferTo(long position, long count, WritableByteChannel target) throws IOException {
-        return real.transferTo(position, count, target);
+        return delegate.transferTo(position, count, target);
     }
 
     @Override
     public long transferFrom(ReadableByteChannel source, long position, long count) throws IOException {
-        return real.transferFrom(source, position, count);
+        return delegate.transferFrom(source, position, count);
     }
 
     @Override
     public MappedByteBuffer map(MapMode mode, long position, long size) throws IOException {
-        return real.map(mode, position, size);
+        return delegate.map(mode, position, size);
     }
 
     @Override
     public FileLock lock(long position, long size, boolean shared) throws IOException {
-        return real.lock(position, size, shared);
+        return delegate.lock(position, size, shared);
     }
 
     @Override
     public FileLock tryLock(long position, long size, boolean shared) throws IOException {
-        return real.tryLock(position, size, shared);
+        return delegate.tryLock(position, size, shared);
     }
 }

@@ -8,12 +8,12 @@ import io.headrace.tiering.Callback;
 import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkWriter;
-import io.headrace.tiering.Chunks;
 import io.headrace.tiering.Done;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.StorageTraits;
+import io.headrace.tiering.TestChunkClient;
 import io.headrace.tiering.TestLoop;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -55,12 +55,12 @@ final class BlockingChunkStorageTest {
     }
 
     @Test
-    void bytesInFlightAreBounded() throws InterruptedException {
+    void limitsBytesInFlight() throws InterruptedException {
         GatedStorage storage = storage(OPTIONS.withWorkers(10));
-        Chunks chunks = new Chunks(storage, loop);
+        TestChunkClient chunks = new TestChunkClient(storage, loop);
         List<CompletableFuture<byte[]>> reads = new ArrayList<>();
         for (int i = 0; i < 7; i++) {
-            reads.add(chunks.reading("a", i, 30));
+            reads.add(chunks.readAsync("a", i, 30));
         }
         for (int i = 0; i < 3; i++) {
             storage.awaitCall();
@@ -70,43 +70,43 @@ final class BlockingChunkStorageTest {
         assertKind(Kind.UNAVAILABLE, "queue is full", reads.get(6));
         storage.gate.countDown();
         for (CompletableFuture<byte[]> read : reads.subList(0, 6)) {
-            assertThat(Chunks.await(read)).hasSize(30);
+            assertThat(TestChunkClient.await(read)).hasSize(30);
         }
-        assertThat(storage.mostRunning).hasValue(3);
-        assertKind(Kind.BAD_REQUEST, "smaller parts", chunks.reading("a", 0, 101));
+        assertThat(storage.peakRunning).hasValue(3);
+        assertKind(Kind.BAD_REQUEST, "smaller parts", chunks.readAsync("a", 0, 101));
         assertThat(chunks.read("a", 0, 100)).hasSize(100);
     }
 
     @Test
-    void operationsThatWaitAreBounded() throws InterruptedException {
+    void limitsQueuedOperations() throws InterruptedException {
         GatedStorage storage = storage(OPTIONS.withMaxWaiting(3));
-        Chunks chunks = new Chunks(storage, loop);
+        TestChunkClient chunks = new TestChunkClient(storage, loop);
         List<CompletableFuture<byte[]>> reads = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
-            reads.add(chunks.reading("a", 0, 1));
+            reads.add(chunks.readAsync("a", 0, 1));
             storage.awaitCall();
         }
         for (int i = 0; i < 4; i++) {
-            reads.add(chunks.reading("a", 0, 1));
+            reads.add(chunks.readAsync("a", 0, 1));
         }
         assertKind(Kind.UNAVAILABLE, "3 operations", reads.get(5));
         storage.gate.countDown();
         for (CompletableFuture<byte[]> read : reads.subList(0, 5)) {
-            assertThat(Chunks.await(read)).hasSize(1);
+            assertThat(TestChunkClient.await(read)).hasSize(1);
         }
-        assertThat(storage.mostRunning).hasValue(2);
+        assertThat(storage.peakRunning).hasValue(2);
     }
 
     @Test
-    void theDeadlineCountsFromTheCallAndTheBytesStayUntilTheWorkerLetsGo() throws InterruptedException {
+    void startsDeadlineAtSubmissionAndRetainsBufferUntilWorkerReturns() throws InterruptedException {
         GatedStorage storage = storage(OPTIONS.withWorkers(1));
-        Chunks chunks = new Chunks(storage, loop);
+        TestChunkClient chunks = new TestChunkClient(storage, loop);
         ByteBuf running = Unpooled.buffer().writeZero(10);
         ByteBuf waiting = Unpooled.buffer().writeZero(10);
         CompletableFuture<Done> first = chunks.call(callback -> storage.put("a", running, loop, callback));
         storage.awaitCall();
         CompletableFuture<Done> second = chunks.call(callback -> storage.put("b", waiting, loop, callback));
-        Chunks.await(chunks.<Done>call(callback -> callback.done(Done.DONE)));
+        TestChunkClient.await(chunks.<Done>call(callback -> callback.done(Done.DONE)));
         storage.timer.expire();
         assertKind(Kind.UNAVAILABLE, "outcome is unknown", first);
         assertKind(Kind.UNAVAILABLE, "was not attempted", second);
@@ -119,17 +119,17 @@ final class BlockingChunkStorageTest {
     }
 
     @Test
-    void whatIsPassedInIsReleasedHoweverItEnds() {
+    void releasesInputBufferOnEveryOutcome() {
         GatedStorage storage = storage(OPTIONS);
         storage.gate.countDown();
-        Chunks chunks = new Chunks(storage, loop);
+        TestChunkClient chunks = new TestChunkClient(storage, loop);
         for (String chunk : List.of("works", "fails", "breaks", "bad//name")) {
             ByteBuf bytes = Unpooled.buffer().writeZero(10);
             CompletableFuture<Done> put = chunks.call(callback -> storage.put(chunk, bytes, loop, callback));
             if (chunk.equals("works")) {
-                Chunks.await(put);
+                TestChunkClient.await(put);
             } else {
-                assertThatThrownBy(() -> Chunks.await(put)).isInstanceOf(StorageException.class);
+                assertThatThrownBy(() -> TestChunkClient.await(put)).isInstanceOf(StorageException.class);
             }
             // The worker releases the buffer after delivering the result. This read cannot start until then.
             chunks.read("a", 0, 100);
@@ -137,22 +137,22 @@ final class BlockingChunkStorageTest {
         }
         storage.close();
         ByteBuf late = Unpooled.buffer().writeZero(10);
-        CompletableFuture<Done> refused = chunks.call(callback -> storage.put("a", late, loop, callback));
-        assertKind(Kind.UNAVAILABLE, "closed", refused);
+        CompletableFuture<Done> rejected = chunks.call(callback -> storage.put("a", late, loop, callback));
+        assertKind(Kind.UNAVAILABLE, "closed", rejected);
         assertThat(late.refCnt()).isZero();
     }
 
     @Test
-    void anExceptionThatNobodyExpectedIsAnAnswerToo() {
+    void reportsUnexpectedExceptionToCallback() {
         GatedStorage storage = storage(OPTIONS);
         storage.gate.countDown();
-        Chunks chunks = new Chunks(storage, loop);
-        assertKind(Kind.UNAVAILABLE, "simulated disk failure", chunks.putting("fails", new byte[1]));
-        assertKind(Kind.UNAVAILABLE, "unexpected", chunks.putting("breaks", new byte[1]));
+        TestChunkClient chunks = new TestChunkClient(storage, loop);
+        assertKind(Kind.UNAVAILABLE, "simulated disk failure", chunks.putAsync("fails", new byte[1]));
+        assertKind(Kind.UNAVAILABLE, "unexpected", chunks.putAsync("breaks", new byte[1]));
     }
 
     @Test
-    void anAnswerThatNobodyTakesIsLetGo() throws InterruptedException {
+    void releasesResultWhenExecutorRejectsCallback() throws InterruptedException {
         GatedStorage storage = storage(OPTIONS);
         storage.gate.countDown();
         BlockingQueue<ByteBuf> read = storage.read;
@@ -167,16 +167,16 @@ final class BlockingChunkStorageTest {
         ByteBuf bytes = read.poll(60, TimeUnit.SECONDS);
         assertThat(bytes).isNotNull();
         // This read cannot start until the previous operation has released its buffer.
-        new Chunks(storage, loop).read("a", 0, 100);
+        new TestChunkClient(storage, loop).read("a", 0, 100);
         assertThat(bytes.refCnt()).isZero();
     }
 
     @Test
-    void aWriterIsClosedOnceBySomeWorker() throws InterruptedException {
+    void closesTimedOutWriterExactlyOnce() throws InterruptedException {
         GatedStorage storage = storage(OPTIONS.withWorkers(1));
-        Chunks chunks = new Chunks(storage, loop);
-        Chunks.Writer writer = chunks.create("a");
-        CompletableFuture<Long> stuck = writer.writing(0, new byte[10]);
+        TestChunkClient chunks = new TestChunkClient(storage, loop);
+        TestChunkClient.Writer writer = chunks.create("a");
+        CompletableFuture<Long> stuck = writer.writeAsync(0, new byte[10]);
         storage.awaitCall();
         storage.timer.expire();
         assertKind(Kind.UNAVAILABLE, "outcome is unknown", stuck);
@@ -185,15 +185,15 @@ final class BlockingChunkStorageTest {
         storage.gate.countDown();
         storage.awaitClosed();
         assertThat(storage.closes).hasValue(1);
-        assertKind(Kind.UNAVAILABLE, "another chunk", writer.writing(0, new byte[10]));
+        assertKind(Kind.UNAVAILABLE, "another chunk", writer.writeAsync(0, new byte[10]));
         storage.close();
         assertThat(storage.closes).hasValue(1);
     }
 
     @Test
-    void writersThatAreOpenAreClosedWithTheStorage() {
+    void closesOpenWritersOnStorageClose() {
         GatedStorage storage = storage(OPTIONS);
-        Chunks chunks = new Chunks(storage, loop);
+        TestChunkClient chunks = new TestChunkClient(storage, loop);
         chunks.create("a");
         chunks.create("b").close();
         storage.close();
@@ -201,9 +201,9 @@ final class BlockingChunkStorageTest {
     }
 
     @Test
-    void aWriterThatComesTooLateIsClosed() throws InterruptedException {
+    void closesWriterCreatedAfterDeadline() throws InterruptedException {
         GatedStorage storage = storage(OPTIONS);
-        Chunks chunks = new Chunks(storage, loop);
+        TestChunkClient chunks = new TestChunkClient(storage, loop);
         CompletableFuture<ChunkWriter> late = chunks.call(callback -> storage.create("gated", loop, callback));
         storage.awaitCall();
         storage.timer.expire();
@@ -213,15 +213,15 @@ final class BlockingChunkStorageTest {
         assertThat(storage.closes).hasValue(1);
     }
 
-    private static void assertKind(Kind kind, String message, CompletableFuture<?> answer) {
-        assertThatThrownBy(() -> Chunks.await(answer))
+    private static void assertKind(Kind kind, String message, CompletableFuture<?> result) {
+        assertThatThrownBy(() -> TestChunkClient.await(result))
                 .isInstanceOfSatisfying(
                         StorageException.class, e -> assertThat(e.kind()).isEqualTo(kind))
                 .hasMessageContaining(message);
     }
 
     /** A timer whose deadlines are triggered by the test. */
-    private static final class ManualTimer implements Timer {
+    private static final class ManualTimer implements DeadlineTimer {
         private final BlockingQueue<FutureTask<?>> tasks = new LinkedBlockingQueue<>();
 
         @Override
@@ -253,7 +253,7 @@ final class BlockingChunkStorageTest {
         private final BlockingQueue<String> closed = new LinkedBlockingQueue<>();
         private final BlockingQueue<ByteBuf> read = new LinkedBlockingQueue<>();
         private final AtomicInteger running = new AtomicInteger();
-        private final AtomicInteger mostRunning = new AtomicInteger();
+        private final AtomicInteger peakRunning = new AtomicInteger();
         private final AtomicInteger closes = new AtomicInteger();
         private final ManualTimer timer;
 
@@ -278,8 +278,8 @@ final class BlockingChunkStorageTest {
             assertThat(closed.poll(60, TimeUnit.SECONDS)).isNotNull();
         }
 
-        private void pass(String call) {
-            mostRunning.accumulateAndGet(running.incrementAndGet(), Math::max);
+        private void awaitGate(String call) {
+            peakRunning.accumulateAndGet(running.incrementAndGet(), Math::max);
             calls.add(call);
             boolean open = false;
             while (!open) {
@@ -300,7 +300,7 @@ final class BlockingChunkStorageTest {
 
         @Override
         protected void put(ChunkName chunk, ByteBuf bytes) throws IOException {
-            pass("put");
+            awaitGate("put");
             if (chunk.name().equals("fails")) {
                 throw new IOException("simulated disk failure");
             }
@@ -313,17 +313,17 @@ final class BlockingChunkStorageTest {
         @Override
         protected OpenChunk create(ChunkName chunk) {
             if (chunk.name().equals("gated")) {
-                pass("create");
+                awaitGate("create");
             }
             return new OpenChunk() {
                 @Override
                 public void append(long offset, ByteBuf bytes) {
-                    pass("append");
+                    awaitGate("append");
                 }
 
                 @Override
                 public void seal(long length) {
-                    pass("seal");
+                    awaitGate("seal");
                 }
 
                 @Override
@@ -337,7 +337,7 @@ final class BlockingChunkStorageTest {
         @Override
         protected void read(ChunkName chunk, long offset, ByteBuf into) {
             read.add(into);
-            pass("read");
+            awaitGate("read");
             into.writeZero(into.writableBytes());
         }
 
@@ -363,11 +363,11 @@ final class BlockingChunkStorageTest {
         protected void merge(ChunkName target, List<ChunkName> sources, List<Long> lengths) {}
 
         @Override
-        protected void closeNow() {}
+        protected void closeBackend() {}
 
         @Override
-        protected StorageException failure(String what, IOException cause) {
-            return new StorageException(Kind.UNAVAILABLE, what + ": " + cause.getMessage(), cause);
+        protected StorageException translateException(String operation, IOException cause) {
+            return new StorageException(Kind.UNAVAILABLE, operation + ": " + cause.getMessage(), cause);
         }
     }
 }

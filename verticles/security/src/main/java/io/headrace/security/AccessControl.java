@@ -23,30 +23,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Authenticates clients by account, access token or node token. */
-public final class AccessControl implements Access, AutoCloseable {
+public final class AccessControl implements AccessService, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AccessControl.class);
 
     private static final String BASIC = "Basic ";
     private static final String BEARER = "Bearer ";
     private static final String NODE = "Node ";
-    static final String USER = "user:";
+    static final String USER_PREFIX = "user:";
     private static final String QUOTAS = "quotas";
 
     /** Deliberately does not reveal whether the username or the password was wrong. */
-    private static final String FAILED = "Authentication failed";
+    private static final String AUTHENTICATION_FAILED = "Authentication failed";
 
     /**
      * A user with an account. Has the account's current permissions, or none if the password has changed since login.
      */
-    private record User(String name, String loginVersion, WatchedFile<Accounts> accounts) implements Principal {
+    private record User(String name, String loginVersion, WatchedFile<AccountRegistry> accounts) implements Principal {
         @Override
         public String id() {
-            return USER + name;
+            return USER_PREFIX + name;
         }
 
         @Override
         public Level levelOf(Resource resource) {
-            Account account = accounts.content().of(name);
+            Account account = accounts.content().find(name);
             return account == null || !account.version().equals(loginVersion)
                     ? Level.NONE
                     : account.grants().levelOf(resource);
@@ -54,48 +54,50 @@ public final class AccessControl implements Access, AutoCloseable {
     }
 
     /** A principal without an account. Unrestricted for as long as it is valid. */
-    private record Other(String id, BooleanSupplier counts) implements Principal {
+    private record TokenPrincipal(String id, BooleanSupplier isValid) implements Principal {
         @Override
         public Level levelOf(Resource resource) {
-            return counts.getAsBoolean() ? Level.READ_UPDATE : Level.NONE;
+            return isValid.getAsBoolean() ? Level.READ_UPDATE : Level.NONE;
         }
     }
 
-    private static final Principal CLUSTER = new Other(Principal.NODE, () -> true);
+    private static final Principal CLUSTER = new TokenPrincipal(Principal.NODE, () -> true);
 
     private final List<WatchedFile<?>> files = new ArrayList<>();
-    private final WatchedFile<Accounts> accounts;
+    private final WatchedFile<AccountRegistry> accounts;
     private final WatchedFile<SigningKeys> keys;
-    private final WatchedFile<Optional<X509TrustManager>> authorities;
-    private final WatchedFile<Quotas> quotas;
-    private final Passwords passwords;
+    private final WatchedFile<Optional<X509TrustManager>> userCas;
+    private final WatchedFile<QuotaConfig> quotas;
+    private final PasswordVerifier passwords;
 
     /** Single-threaded so that concurrent updates cannot overwrite each other. */
-    private final Workers changes = new Workers("account updates", 1);
+    private final FairWorkerPool updateExecutor = new FairWorkerPool("account updates", 1);
 
-    private final StoreTokens tokens;
+    private final StoreTokenManager tokens;
     private final @Nullable IdentityProvider provider;
-    private final Level readersNeed;
+    private final Level requiredReaderLevel;
     private final AuditTrail audit;
 
     private AccessControl(AccessOptions options, AuditTrail audit) throws IOException {
         this.audit = audit;
-        this.readersNeed = options.readersNeed();
+        this.requiredReaderLevel = options.requiredReaderLevel();
         accounts = watch(options.accounts(), AccessControl::accounts);
         if (!Files.exists(options.signingKeys())) {
             SigningKeys.rotate(options.signingKeys());
         }
         keys = watch(options.signingKeys(), SigningKeys::parse);
-        authorities = WatchedFile.ofAny(options.users(), Pem::authorities);
-        files.add(authorities);
-        quotas = WatchedFile.ofAny(options.accounts().resolveSibling(QUOTAS), Quotas::parse);
+        userCas = WatchedFile.optional(options.userCas(), Pem::trustManager);
+        files.add(userCas);
+        quotas = WatchedFile.optional(options.accounts().resolveSibling(QUOTAS), QuotaConfig::parse);
         files.add(quotas);
-        passwords = new Passwords(accounts::content);
-        tokens = new StoreTokens(keys::content, options.tokenLife(), options.readersNeed(), this::bearer);
+        passwords = new PasswordVerifier(accounts::content);
+        tokens = new StoreTokenManager(
+                keys::content, options.tokenTtl(), options.requiredReaderLevel(), this::resolveBearer);
         if (options.provider().isPresent()) {
-            AccessOptions.Provider of = options.provider().get();
-            WatchedFile<ClaimRules> rules = watch(of.rules(), ClaimRules::parse);
-            provider = new IdentityProvider(of.issuer(), of.audience(), of.keys(), rules::content);
+            AccessOptions.Provider providerOptions = options.provider().get();
+            WatchedFile<ClaimRules> rules = watch(providerOptions.rules(), ClaimRules::parse);
+            provider = new IdentityProvider(
+                    providerOptions.issuer(), providerOptions.audience(), providerOptions.keys(), rules::content);
         } else {
             provider = null;
         }
@@ -126,22 +128,22 @@ public final class AccessControl implements Access, AutoCloseable {
         return file;
     }
 
-    private static Accounts accounts(byte[] file) {
-        Accounts accounts =
-                Accounts.parse(new String(file, StandardCharsets.UTF_8).lines().toList());
-        accounts.mistakes().forEach(mistake -> LOG.error("Invalid entry in accounts file, {}", mistake));
+    private static AccountRegistry accounts(byte[] file) {
+        AccountRegistry accounts = AccountRegistry.parse(
+                new String(file, StandardCharsets.UTF_8).lines().toList());
+        accounts.parseErrors().forEach(error -> LOG.error("Invalid entry in accounts file, {}", error));
         return accounts;
     }
 
     /** Reloads modified files. Call about once a second, from a single thread that may block. */
-    public void look() {
+    public void reloadChangedFiles() {
         for (WatchedFile<?> file : files) {
-            Accounts before = accounts.content();
-            if (file.look()) {
+            AccountRegistry before = accounts.content();
+            if (file.poll()) {
                 if (file == accounts) {
                     accounts.content().changesSince(before).forEach(audit::add);
                 } else {
-                    audit.add(AuditEvent.changedFile(
+                    audit.add(AuditEvent.fileChanged(
                             "changeFile", file.path().toAbsolutePath().toString()));
                 }
             }
@@ -150,12 +152,12 @@ public final class AccessControl implements Access, AutoCloseable {
 
     @Override
     public Quota quotaOf(String principal) {
-        return quotas.content().of(principal);
+        return quotas.content().quotaOf(principal);
     }
 
     @Override
-    public Level readersNeed() {
-        return readersNeed;
+    public Level requiredReaderLevel() {
+        return requiredReaderLevel;
     }
 
     @Override
@@ -176,8 +178,8 @@ public final class AccessControl implements Access, AutoCloseable {
 
     @Override
     public CompletionStage<Void> changeAccounts(AccountFile.Change change) {
-        return changes.run(() -> {
-            change.in(new AccountFile(accounts.path()));
+        return updateExecutor.run(() -> {
+            change.applyTo(new AccountFile(accounts.path()));
             return null;
         });
     }
@@ -188,37 +190,38 @@ public final class AccessControl implements Access, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Principal> logIn(@Nullable String authorization) {
+    public CompletionStage<Principal> authenticate(@Nullable String authorization) {
         if (authorization == null) {
-            return CompletableFuture.failedFuture(new RefusedException(
-                    RefusedException.Reason.CREDENTIALS,
+            return CompletableFuture.failedFuture(new LoginFailedException(
+                    LoginFailedException.Reason.CREDENTIALS,
                     "authentication is required, but the client sent no credentials"));
         }
         if (authorization.startsWith(BASIC)) {
-            return logInUser(authorization.substring(BASIC.length()));
+            return authenticateUser(authorization.substring(BASIC.length()));
         }
         if (authorization.startsWith(BEARER) && provider != null) {
-            return provider.logIn(authorization.substring(BEARER.length()));
+            return provider.authenticate(authorization.substring(BEARER.length()));
         }
         if (authorization.startsWith(NODE)) {
-            return logInNode(authorization.substring(NODE.length()));
+            return authenticateNode(authorization.substring(NODE.length()));
         }
-        return CompletableFuture.failedFuture(refused());
+        return CompletableFuture.failedFuture(authenticationFailed());
     }
 
     @Override
-    public @Nullable String userOf(List<X509Certificate> shown) {
-        Optional<X509TrustManager> known = authorities.content();
-        if (known.isEmpty()) {
+    public @Nullable String userOf(List<X509Certificate> chain) {
+        Optional<X509TrustManager> trustManager = userCas.content();
+        if (trustManager.isEmpty()) {
             return null;
         }
-        X509Certificate own = shown.get(0);
+        X509Certificate leaf = chain.get(0);
         try {
-            known.get()
+            trustManager
+                    .get()
                     .checkClientTrusted(
-                            shown.toArray(new X509Certificate[0]),
-                            own.getPublicKey().getAlgorithm());
-            return Certificates.userOf(own);
+                            chain.toArray(new X509Certificate[0]),
+                            leaf.getPublicKey().getAlgorithm());
+            return GeneratedCertificates.userOf(leaf);
         } catch (CertificateException e) {
             LOG.warn("Ignoring untrusted client certificate: {}", e.getMessage());
             return null;
@@ -226,31 +229,31 @@ public final class AccessControl implements Access, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Principal> logIn(@Nullable String authorization, @Nullable String certified) {
-        if (authorization != null || certified == null) {
-            return logIn(authorization);
+    public CompletionStage<Principal> authenticate(@Nullable String authorization, @Nullable String certificateUser) {
+        if (authorization != null || certificateUser == null) {
+            return authenticate(authorization);
         }
-        return accounts.content().of(certified) == null
-                ? CompletableFuture.failedFuture(refused())
-                : CompletableFuture.completedFuture(user(certified));
+        return accounts.content().find(certificateUser) == null
+                ? CompletableFuture.failedFuture(authenticationFailed())
+                : CompletableFuture.completedFuture(user(certificateUser));
     }
 
     /** Returns a principal bound to the current version of the named account. */
     private User user(String name) {
-        Account account = accounts.content().of(name);
+        Account account = accounts.content().find(name);
         return new User(name, account == null ? "" : account.version(), accounts);
     }
 
-    private CompletionStage<Principal> logInUser(String credentials) {
+    private CompletionStage<Principal> authenticateUser(String credentials) {
         String text;
         try {
             text = new String(Base64.getDecoder().decode(credentials), StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            return CompletableFuture.failedFuture(refused());
+            return CompletableFuture.failedFuture(authenticationFailed());
         }
         int colon = text.indexOf(':');
         if (colon < 0) {
-            return CompletableFuture.failedFuture(refused());
+            return CompletableFuture.failedFuture(authenticationFailed());
         }
         String name = text.substring(0, colon);
         // Capture the account version first, so that a password change during the check invalidates this login.
@@ -259,28 +262,28 @@ public final class AccessControl implements Access, AutoCloseable {
                 .check(name, text.substring(colon + 1))
                 .thenCompose(matches -> matches
                         ? CompletableFuture.completedFuture(user)
-                        : CompletableFuture.failedFuture(new RefusedException(
-                                RefusedException.Reason.CREDENTIALS,
-                                FAILED,
-                                accounts.content().of(name) == null ? NOBODY.id() : USER + name)));
+                        : CompletableFuture.failedFuture(new LoginFailedException(
+                                LoginFailedException.Reason.CREDENTIALS,
+                                AUTHENTICATION_FAILED,
+                                accounts.content().find(name) == null ? ANONYMOUS.id() : USER_PREFIX + name)));
     }
 
-    private CompletionStage<Principal> logInNode(String token) {
+    private CompletionStage<Principal> authenticateNode(String token) {
         try {
-            if (System.currentTimeMillis() < tokens.expiryOfNode(token)) {
+            if (System.currentTimeMillis() < tokens.nodeTokenExpiry(token)) {
                 return CompletableFuture.completedFuture(CLUSTER);
             }
-            return CompletableFuture.failedFuture(new RefusedException(
-                    RefusedException.Reason.CREDENTIALS,
+            return CompletableFuture.failedFuture(new LoginFailedException(
+                    LoginFailedException.Reason.CREDENTIALS,
                     "node token has expired; check for clock skew between the nodes"));
         } catch (InvalidTokenException e) {
             LOG.debug("Rejected node token: {}", e.getMessage());
         }
-        return CompletableFuture.failedFuture(refused());
+        return CompletableFuture.failedFuture(authenticationFailed());
     }
 
-    static RefusedException refused() {
-        return new RefusedException(RefusedException.Reason.CREDENTIALS, FAILED);
+    static LoginFailedException authenticationFailed() {
+        return new LoginFailedException(LoginFailedException.Reason.CREDENTIALS, AUTHENTICATION_FAILED);
     }
 
     /** Returns unrestricted credentials for a cluster-internal client, valid for one minute. */
@@ -293,24 +296,24 @@ public final class AccessControl implements Access, AutoCloseable {
      * from one is only valid until the claim rules change. The client must then present the access token to a
      * controller again.
      */
-    private Principal bearer(String id, @Nullable String loginVersion) {
-        if (id.startsWith(USER)) {
-            String name = id.substring(USER.length());
+    private Principal resolveBearer(String id, @Nullable String loginVersion) {
+        if (id.startsWith(USER_PREFIX)) {
+            String name = id.substring(USER_PREFIX.length());
             return loginVersion == null ? user(name) : new User(name, loginVersion, accounts);
         }
-        return new Other(
+        return new TokenPrincipal(
                 id, () -> loginVersion == null || provider == null || loginVersion.equals(provider.rulesVersion()));
     }
 
     @Override
-    public String storeToken(Principal by, Map<Resource, Level> levels) {
-        return tokens.issue(by, levels, System.currentTimeMillis());
+    public String issueStoreToken(Principal principal, Map<Resource, Level> levels) {
+        return tokens.issue(principal, levels, System.currentTimeMillis());
     }
 
     @Override
-    public StoreToken read(String storeToken) {
+    public StoreToken parseStoreToken(String storeToken) {
         try {
-            return tokens.read(storeToken);
+            return tokens.parse(storeToken);
         } catch (InvalidTokenException e) {
             return StoreToken.invalid(e);
         }
@@ -319,7 +322,7 @@ public final class AccessControl implements Access, AutoCloseable {
     @Override
     public void close() {
         passwords.close();
-        changes.close();
+        updateExecutor.close();
         if (provider != null) {
             provider.close();
         }

@@ -10,19 +10,19 @@ import java.util.Optional;
  * Access control configuration.
  *
  * @param accounts the accounts file, in Pravega's format; need not exist if a provider is configured. An optional
- *     {@code quotas} file in the same directory defines usage limits (see {@link Quotas})
- * @param users the PEM file with the CAs that sign user certificates; need not exist
+ *     {@code quotas} file in the same directory defines usage limits (see {@link QuotaConfig})
+ * @param userCas the PEM file with the CAs that sign user certificates; need not exist
  * @param signingKeys the file with the token signing keys shared by all nodes; created if missing
- * @param tokenLife the TTL of delegation tokens; must exceed 5 s
- * @param readersNeed see {@link Access#readersNeed}
+ * @param tokenTtl the TTL of delegation tokens; must exceed 5 s
+ * @param requiredReaderLevel see {@link AccessService#requiredReaderLevel}
  * @param provider the identity provider that issues access tokens, if any
  */
 public record AccessOptions(
         Path accounts,
-        Path users,
+        Path userCas,
         Path signingKeys,
-        Duration tokenLife,
-        Level readersNeed,
+        Duration tokenTtl,
+        Level requiredReaderLevel,
         Optional<Provider> provider) {
 
     /**

@@ -20,7 +20,7 @@ record Account(String name, PasswordHash password, Grants grants, String version
                         .toString());
     }
 
-    String line() {
+    String toLine() {
         return name + ":" + password.text() + ":" + grants;
     }
 }

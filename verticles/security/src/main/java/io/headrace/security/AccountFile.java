@@ -56,7 +56,7 @@ public final class AccountFile {
          *
          * @throws IllegalArgumentException if the change is invalid
          */
-        void in(AccountFile accounts) throws IOException;
+        void applyTo(AccountFile accounts) throws IOException;
     }
 
     /** Generates a cryptographically random password. */
@@ -68,14 +68,14 @@ public final class AccountFile {
 
     /** Returns all users in file order. */
     public List<User> users() throws IOException {
-        return Accounts.parse(lines()).all().stream()
+        return AccountRegistry.parse(readLines()).all().stream()
                 .map(account -> new User(account.name(), account.grants()))
                 .toList();
     }
 
     /** Returns a message for each parse error in the file. */
-    public List<String> mistakes() throws IOException {
-        return Accounts.parse(lines()).mistakes();
+    public List<String> parseErrors() throws IOException {
+        return AccountRegistry.parse(readLines()).parseErrors();
     }
 
     /**
@@ -92,7 +92,7 @@ public final class AccountFile {
      * cheap hash is used to speed up the first start and login. The timing of a failed login then reveals that the user
      * exists, so use this only for well-known usernames.
      */
-    public void addRandom(String user, String randomPassword) throws IOException {
+    public void addWithRandomPassword(String user, String randomPassword) throws IOException {
         add(user, randomPassword, RANDOM_ITERATIONS);
     }
 
@@ -109,8 +109,8 @@ public final class AccountFile {
         if (find(user).isPresent()) {
             throw new IllegalArgumentException("user " + user + " already exists");
         }
-        List<String> lines = lines();
-        lines.add(new Account(user, hash(password, iterations), Grants.NONE).line());
+        List<String> lines = readLines();
+        lines.add(new Account(user, hash(password, iterations), Grants.NONE).toLine());
         write(lines);
     }
 
@@ -132,13 +132,13 @@ public final class AccountFile {
      * @throws IllegalArgumentException if the user does not exist or the pattern is invalid
      */
     public void grant(String user, String pattern, Level level) throws IOException {
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         Grant grant = new Grant(pattern, level);
-        if (!Grants.parse(grant.toString(), mistakes).grants().equals(List.of(grant)) || !isPrintable(pattern)) {
+        if (!Grants.parse(grant.toString(), errors).grants().equals(List.of(grant)) || !isPrintable(pattern)) {
             throw new IllegalArgumentException(
                     "invalid resource \"" + pattern + "\": expected a name such as prn::/scope:plant/stream:raw");
         }
-        change(user, account -> new Account(user, account.password(), with(account.grants(), grant)));
+        change(user, account -> new Account(user, account.password(), withGrant(account.grants(), grant)));
     }
 
     /**
@@ -148,12 +148,12 @@ public final class AccountFile {
      */
     public void revoke(String user, String pattern) throws IOException {
         change(user, account -> {
-            List<Grant> left = without(account.grants(), pattern);
-            if (left.size() == account.grants().grants().size()) {
+            List<Grant> remaining = withoutPattern(account.grants(), pattern);
+            if (remaining.size() == account.grants().grants().size()) {
                 throw new IllegalArgumentException(
                         user + " has no permission for " + pattern + "; current permissions: " + account.grants());
             }
-            return new Account(user, account.password(), new Grants(left));
+            return new Account(user, account.password(), new Grants(remaining));
         });
     }
 
@@ -163,39 +163,39 @@ public final class AccountFile {
      * @throws IllegalArgumentException if the user does not exist
      */
     public void remove(String user) throws IOException {
-        var unused = find(user).orElseThrow(() -> unknown(user));
-        List<String> lines = lines();
-        lines.removeIf(line -> isOf(line, user));
+        var unused = find(user).orElseThrow(() -> userNotFound(user));
+        List<String> lines = readLines();
+        lines.removeIf(line -> isEntryFor(line, user));
         write(lines);
     }
 
     private void change(String user, UnaryOperator<Account> change) throws IOException {
-        Account account = find(user).orElseThrow(() -> unknown(user));
-        String changed = change.apply(account).line();
-        List<String> lines = lines();
-        lines.replaceAll(line -> isOf(line, user) ? changed : line);
+        Account account = find(user).orElseThrow(() -> userNotFound(user));
+        String changed = change.apply(account).toLine();
+        List<String> lines = readLines();
+        lines.replaceAll(line -> isEntryFor(line, user) ? changed : line);
         write(lines);
     }
 
     /** Inserts a grant so that longer, more specific patterns come first, because the first match wins. */
-    private static Grants with(Grants grants, Grant grant) {
-        List<Grant> all = new ArrayList<>(without(grants, grant.pattern()));
-        int place = 0;
-        while (place < all.size()
-                && all.get(place).pattern().length() > grant.pattern().length()) {
-            place++;
+    private static Grants withGrant(Grants grants, Grant grant) {
+        List<Grant> all = new ArrayList<>(withoutPattern(grants, grant.pattern()));
+        int index = 0;
+        while (index < all.size()
+                && all.get(index).pattern().length() > grant.pattern().length()) {
+            index++;
         }
-        all.add(place, grant);
+        all.add(index, grant);
         return new Grants(all);
     }
 
-    private static List<Grant> without(Grants grants, String pattern) {
+    private static List<Grant> withoutPattern(Grants grants, String pattern) {
         return grants.grants().stream()
                 .filter(grant -> !grant.pattern().equals(pattern))
                 .toList();
     }
 
-    private static IllegalArgumentException unknown(String user) {
+    private static IllegalArgumentException userNotFound(String user) {
         return new IllegalArgumentException("user " + user + " does not exist");
     }
 
@@ -210,15 +210,15 @@ public final class AccountFile {
         return text.chars().noneMatch(Character::isISOControl);
     }
 
-    private static boolean isOf(String line, String user) {
+    private static boolean isEntryFor(String line, String user) {
         return line.startsWith(user + ":");
     }
 
     private Optional<Account> find(String user) throws IOException {
-        return Optional.ofNullable(Accounts.parse(lines()).of(user));
+        return Optional.ofNullable(AccountRegistry.parse(readLines()).find(user));
     }
 
-    private List<String> lines() throws IOException {
+    private List<String> readLines() throws IOException {
         return Files.exists(path)
                 ? new ArrayList<>(Files.readAllLines(path, StandardCharsets.UTF_8))
                 : new ArrayList<>();

@@ -5,23 +5,23 @@ package io.headrace.security;
  * An audit trail entry. Contains no secrets. Fields that do not apply are empty.
  *
  * @param principal the ID from {@link Principal#id}; for a failed login, the user's ID if the account exists
- * @param face the listener that received the request; empty for logins, which apply to all listeners
+ * @param listener the listener that received the request; empty for logins, which apply to all listeners
  * @param address the client address, without the port
  * @param operation the name of the procedure, command or request
  * @param resource the target of the operation
- * @param needed the level that the operation requires
- * @param present the level that the principal had
+ * @param required the level that the operation requires
+ * @param actual the level that the principal had
  * @param reason the reason for a failed login
  */
 public record AuditEvent(
         Kind kind,
         String principal,
-        String face,
+        String listener,
         String address,
         String operation,
         String resource,
-        String needed,
-        String present,
+        String required,
+        String actual,
         String reason) {
 
     /** The event type. */
@@ -37,25 +37,25 @@ public record AuditEvent(
     }
 
     /** Limits client-controlled fields so that clients cannot flood the audit trail. */
-    private static final int MOST_CHARACTERS = 600;
+    private static final int MAX_FIELD_LENGTH = 600;
 
     public AuditEvent {
-        principal = cut(principal);
-        operation = cut(operation);
-        resource = cut(resource);
+        principal = truncate(principal);
+        operation = truncate(operation);
+        resource = truncate(resource);
     }
 
-    private static String cut(String text) {
-        return text.length() <= MOST_CHARACTERS ? text : text.substring(0, MOST_CHARACTERS) + "...";
+    private static String truncate(String text) {
+        return text.length() <= MAX_FIELD_LENGTH ? text : text.substring(0, MAX_FIELD_LENGTH) + "...";
     }
 
     /**
      * The origin of a request.
      *
-     * @param face the listener, such as {@link #CONTROLLER}
+     * @param listener the listener, such as {@link #CONTROLLER}
      * @param address the client address, without the port
      */
-    public record Origin(String face, String address) {
+    public record Origin(String listener, String address) {
         public static final String CONTROLLER = "controller";
         public static final String STORE = "store";
         public static final String HTTP = "http";
@@ -65,50 +65,52 @@ public record AuditEvent(
     }
 
     /** Creates an event for a successful login. */
-    public static AuditEvent login(Origin from, Principal by) {
-        return new AuditEvent(Kind.LOGIN, by.id(), "", from.address, "", "", "", "", "");
+    public static AuditEvent login(Origin origin, Principal actor) {
+        return new AuditEvent(Kind.LOGIN, actor.id(), "", origin.address, "", "", "", "", "");
     }
 
     /**
      * Creates an event for a failed login.
      *
-     * @param user see {@link RefusedException#user}
+     * @param user see {@link LoginFailedException#user}
      */
-    public static AuditEvent loginRefused(Origin from, String user, String reason) {
-        return new AuditEvent(Kind.LOGIN_REFUSED, user, from.face, from.address, "", "", "", "", reason);
+    public static AuditEvent loginFailed(Origin origin, String user, String reason) {
+        return new AuditEvent(Kind.LOGIN_REFUSED, user, origin.listener, origin.address, "", "", "", "", reason);
     }
 
     /** Creates an event for a denied operation. */
-    public static AuditEvent refused(Origin from, Principal by, String operation, Permission needed) {
-        return refused(from, by.id(), operation, needed, by.levelOf(needed.resource()));
+    public static AuditEvent denied(Origin origin, Principal actor, String operation, Permission required) {
+        return denied(origin, actor.id(), operation, required, actor.levelOf(required.resource()));
     }
 
     /** Creates an event for a denied operation by the bearer of a delegation token. */
-    public static AuditEvent refused(Origin from, String by, String operation, Permission needed, Level present) {
+    public static AuditEvent denied(Origin origin, String actor, String operation, Permission required, Level actual) {
         return new AuditEvent(
                 Kind.REFUSED,
-                by,
-                from.face,
-                from.address,
+                actor,
+                origin.listener,
+                origin.address,
                 operation,
-                needed.resource().name(),
-                needed.level().name(),
-                present.name(),
+                required.resource().name(),
+                required.level().name(),
+                actual.name(),
                 "");
     }
 
     /** Creates an event for an administrative change. */
-    public static AuditEvent changed(Origin from, Principal by, String operation, Resource resource) {
-        return new AuditEvent(Kind.CHANGED, by.id(), from.face, from.address, operation, resource.name(), "", "", "");
+    public static AuditEvent changed(Origin origin, Principal actor, String operation, Resource resource) {
+        return new AuditEvent(
+                Kind.CHANGED, actor.id(), origin.listener, origin.address, operation, resource.name(), "", "", "");
     }
 
     /** Returns a copy of this event for a change whose outcome is unknown. */
     public AuditEvent inDoubt() {
-        return new AuditEvent(Kind.IN_DOUBT, principal, face, address, operation, resource, needed, present, reason);
+        return new AuditEvent(
+                Kind.IN_DOUBT, principal, listener, address, operation, resource, required, actual, reason);
     }
 
     /** Creates an event for a modified security file. The principal is unknown. */
-    static AuditEvent changedFile(String operation, String what) {
-        return new AuditEvent(Kind.CHANGED, "", Origin.FILES.face, "", operation, what, "", "", "");
+    static AuditEvent fileChanged(String operation, String resource) {
+        return new AuditEvent(Kind.CHANGED, "", Origin.FILES.listener, "", operation, resource, "", "", "");
     }
 }

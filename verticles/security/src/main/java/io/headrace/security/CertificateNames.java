@@ -31,13 +31,13 @@ public record CertificateNames(List<String> hosts, List<String> addresses) {
 
     /** Extracts the subject alternative names. Falls back to the common name if they include no host name. */
     public static CertificateNames of(X509Certificate certificate) {
-        List<String> hosts = alternatives(certificate, DNS_NAME);
-        String common = Certificates.userOf(certificate);
+        List<String> hosts = alternativeNames(certificate, DNS_NAME);
+        String common = GeneratedCertificates.userOf(certificate);
         return new CertificateNames(
-                hosts.isEmpty() && common != null ? List.of(common) : hosts, alternatives(certificate, IP_ADDRESS));
+                hosts.isEmpty() && common != null ? List.of(common) : hosts, alternativeNames(certificate, IP_ADDRESS));
     }
 
-    private static List<String> alternatives(X509Certificate certificate, int kind) {
+    private static List<String> alternativeNames(X509Certificate certificate, int kind) {
         try {
             Collection<List<?>> all = certificate.getSubjectAlternativeNames();
             return all == null
@@ -57,9 +57,9 @@ public record CertificateNames(List<String> hosts, List<String> addresses) {
     }
 
     /** Returns whether clients accept the certificate for the given host name or IP address. */
-    public boolean fit(String host) {
+    public boolean matches(String host) {
         if (isAddress(host)) {
-            return addresses.stream().anyMatch(address -> isSame(address, host));
+            return addresses.stream().anyMatch(address -> isSameAddress(address, host));
         }
         int dot = host.indexOf('.');
         return hosts.stream()
@@ -68,7 +68,7 @@ public record CertificateNames(List<String> hosts, List<String> addresses) {
     }
 
     /** Compares parsed addresses, because an IPv6 address has several textual forms. */
-    private static boolean isSame(String address, String other) {
+    private static boolean isSameAddress(String address, String other) {
         try {
             return InetAddress.getByName(address).equals(InetAddress.getByName(other));
         } catch (UnknownHostException e) {

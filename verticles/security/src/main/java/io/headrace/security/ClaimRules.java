@@ -19,17 +19,17 @@ import org.jspecify.annotations.Nullable;
  */
 record ClaimRules(List<Rule> rules, String version) {
     record Rule(List<String> claim, String value, Grants grants) {
-        boolean fits(Map<String, Object> claims) {
+        boolean matches(Map<String, Object> claims) {
             Object found = claims;
             for (String name : claim) {
                 found = found instanceof Map<?, ?> map ? map.get(name) : null;
             }
-            return isValue(found);
+            return matchesValue(found);
         }
 
-        private boolean isValue(@Nullable Object found) {
-            return found instanceof Collection<?> several
-                    ? several.stream().anyMatch(this::isValue)
+        private boolean matchesValue(@Nullable Object found) {
+            return found instanceof Collection<?> values
+                    ? values.stream().anyMatch(this::matchesValue)
                     : found != null && found.toString().equals(value);
         }
     }
@@ -47,13 +47,13 @@ record ClaimRules(List<Rule> rules, String version) {
             if (!line.isEmpty() && !line.startsWith("#")) {
                 int equals = line.indexOf('=');
                 int colon = line.indexOf(":prn::");
-                List<String> mistakes = new ArrayList<>();
+                List<String> errors = new ArrayList<>();
                 if (equals <= 0 || colon < equals) {
                     throw new IOException("line " + (i + 1) + ": malformed rule, expected claim=value:permissions");
                 }
-                Grants grants = Grants.parse(line.substring(colon + 1), mistakes);
-                if (!mistakes.isEmpty()) {
-                    throw new IOException("line " + (i + 1) + ": " + mistakes.get(0));
+                Grants grants = Grants.parse(line.substring(colon + 1), errors);
+                if (!errors.isEmpty()) {
+                    throw new IOException("line " + (i + 1) + ": " + errors.get(0));
                 }
                 rules.add(new Rule(
                         List.of(line.substring(0, equals).strip().split("\\.", -1)),
@@ -75,7 +75,7 @@ record ClaimRules(List<Rule> rules, String version) {
     Grants grantsOf(Map<String, Object> claims) {
         List<Grant> grants = new ArrayList<>();
         for (Rule rule : rules) {
-            if (rule.fits(claims)) {
+            if (rule.matches(claims)) {
                 grants.addAll(rule.grants().grants());
             }
         }

@@ -7,9 +7,9 @@ package io.headrace.security;
  * @param pattern matched against the entire resource name; {@code *} matches zero or more characters, including slashes
  */
 public record Grant(String pattern, Level level) {
-    private static final char ANY = '*';
+    private static final char WILDCARD = '*';
 
-    boolean isAbout(Resource resource) {
+    boolean appliesTo(Resource resource) {
         return matches(pattern, resource.name());
     }
 
@@ -21,7 +21,7 @@ public record Grant(String pattern, Level level) {
         int afterStar = -1;
         int retry = 0;
         while (t < text.length()) {
-            if (p < pattern.length() && pattern.charAt(p) == ANY) {
+            if (p < pattern.length() && pattern.charAt(p) == WILDCARD) {
                 p++;
                 afterStar = p;
                 retry = t;
@@ -36,7 +36,7 @@ public record Grant(String pattern, Level level) {
                 return false;
             }
         }
-        while (p < pattern.length() && pattern.charAt(p) == ANY) {
+        while (p < pattern.length() && pattern.charAt(p) == WILDCARD) {
             p++;
         }
         return p == pattern.length();

@@ -25,7 +25,7 @@ public record Grants(List<Grant> grants) {
     /** Returns the level granted on a resource. */
     public Level levelOf(Resource resource) {
         for (Grant grant : grants) {
-            if (grant.isAbout(resource)) {
+            if (grant.appliesTo(resource)) {
                 return grant.level();
             }
         }
@@ -36,21 +36,21 @@ public record Grants(List<Grant> grants) {
      * Parses grants in accounts file syntax: {@code pattern,LEVEL;pattern,LEVEL}. Ignores empty entries and whitespace
      * around patterns and levels.
      *
-     * @param mistakes receives an error message for each invalid entry
+     * @param errors receives an error message for each invalid entry
      */
-    static Grants parse(String text, List<String> mistakes) {
+    static Grants parse(String text, List<String> errors) {
         List<Grant> grants = new ArrayList<>();
         for (String entry : text.split(";", -1)) {
             if (!entry.isBlank()) {
                 int comma = entry.lastIndexOf(',');
                 String pattern = (comma < 0 ? entry : entry.substring(0, comma)).strip();
                 Level level =
-                        comma < 0 ? null : level(entry.substring(comma + 1).strip());
+                        comma < 0 ? null : parseLevel(entry.substring(comma + 1).strip());
                 if (level == null) {
-                    mistakes.add("\"" + entry.strip()
+                    errors.add("\"" + entry.strip()
                             + "\" has no valid level; append ,READ or ,READ_UPDATE to the resource");
                 } else if (!pattern.startsWith(PREFIX)) {
-                    mistakes.add("\"" + entry.strip() + "\" has an invalid resource; resource names must start with "
+                    errors.add("\"" + entry.strip() + "\" has an invalid resource; resource names must start with "
                             + PREFIX);
                 } else {
                     grants.add(new Grant(pattern, level));
@@ -60,7 +60,7 @@ public record Grants(List<Grant> grants) {
         return new Grants(grants);
     }
 
-    private static @Nullable Level level(String text) {
+    private static @Nullable Level parseLevel(String text) {
         for (Level level : Level.values()) {
             if (level.name().equals(text)) {
                 return level;

@@ -39,13 +39,13 @@ final class IdentityProvider implements AutoCloseable {
     private static final long OUTAGE_MILLIS = 4L * 60 * 60 * 1000;
 
     /** The library default of 500 ms is too short for a distant or busy provider. */
-    private static final int FETCH_MILLIS = 3_000;
+    private static final int FETCH_TIMEOUT_MILLIS = 3_000;
 
     /** Tolerated clock skew between the provider and servers. */
     private static final int LEEWAY_SECONDS = 5;
 
     /** The token cache is cleared when it reaches this size. */
-    private static final int MOST_KNOWN = 10_000;
+    private static final int MAX_CACHED_TOKENS = 10_000;
 
     /** Excludes symmetric algorithms so that a public key can never be used as an HMAC secret. */
     private static final Set<JWSAlgorithm> ALGORITHMS = Set.of(
@@ -62,13 +62,13 @@ final class IdentityProvider implements AutoCloseable {
     /** A principal authenticated by an access token. */
     private record Bearer(String id, JWTClaimsSet claims, Supplier<ClaimRules> rules, long expiresMillis)
             implements Principal {
-        boolean counts() {
+        boolean isValid() {
             return System.currentTimeMillis() < expiresMillis + LEEWAY_SECONDS * 1_000L;
         }
 
         @Override
         public Level levelOf(Resource resource) {
-            return counts() ? rules.get().grantsOf(claims.getClaims()).levelOf(resource) : Level.NONE;
+            return isValid() ? rules.get().grantsOf(claims.getClaims()).levelOf(resource) : Level.NONE;
         }
 
         @Override
@@ -79,24 +79,24 @@ final class IdentityProvider implements AutoCloseable {
 
     private final DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
     private final Supplier<ClaimRules> rules;
-    private final Workers workers = new Workers("access tokens", THREADS);
-    private final ConcurrentHashMap<String, Bearer> known = new ConcurrentHashMap<>();
+    private final FairWorkerPool workers = new FairWorkerPool("access tokens", THREADS);
+    private final ConcurrentHashMap<String, Bearer> cache = new ConcurrentHashMap<>();
 
     /** Whether fetching the provider's keys failed and no cached keys are available. */
-    private volatile boolean isSilent;
+    private volatile boolean isUnavailable;
 
     /** @param keys the URL of the provider's JWK set */
     IdentityProvider(String issuer, String audience, URL keys, Supplier<ClaimRules> rules) {
-        this(issuer, audience, keys, rules, FETCH_MILLIS);
+        this(issuer, audience, keys, rules, FETCH_TIMEOUT_MILLIS);
     }
 
-    /** @param fetchMillis the connect timeout and the read timeout for fetching keys */
-    IdentityProvider(String issuer, String audience, URL keys, Supplier<ClaimRules> rules, int fetchMillis) {
+    /** @param fetchTimeoutMillis the connect timeout and the read timeout for fetching keys */
+    IdentityProvider(String issuer, String audience, URL keys, Supplier<ClaimRules> rules, int fetchTimeoutMillis) {
         this.rules = rules;
         JWKSource<SecurityContext> source = JWKSourceBuilder.<SecurityContext>create(
                         keys,
                         new DefaultResourceRetriever(
-                                fetchMillis, fetchMillis, JWKSourceBuilder.DEFAULT_HTTP_SIZE_LIMIT))
+                                fetchTimeoutMillis, fetchTimeoutMillis, JWKSourceBuilder.DEFAULT_HTTP_SIZE_LIMIT))
                 .retrying(true)
                 .outageTolerant(OUTAGE_MILLIS)
                 .build();
@@ -107,7 +107,7 @@ final class IdentityProvider implements AutoCloseable {
                 audience, new JWTClaimsSet.Builder().issuer(issuer).build(), Set.of("sub", "exp"));
         claims.setMaxClockSkew(LEEWAY_SECONDS);
         processor.setJWTClaimsSetVerifier((signed, context) -> {
-            checkTimes(signed);
+            checkValidityPeriod(signed);
             claims.verify(signed, context);
         });
     }
@@ -117,73 +117,76 @@ final class IdentityProvider implements AutoCloseable {
         return rules.get().version();
     }
 
-    CompletionStage<Principal> logIn(String token) {
-        Bearer bearer = known.get(token);
-        if (bearer != null && bearer.counts()) {
+    CompletionStage<Principal> authenticate(String token) {
+        Bearer bearer = cache.get(token);
+        if (bearer != null && bearer.isValid()) {
             return CompletableFuture.completedFuture(bearer);
         }
-        return workers.run(() -> read(token));
+        return workers.run(() -> verify(token));
     }
 
-    private Principal read(String token) throws RefusedException {
+    private Principal verify(String token) throws LoginFailedException {
         try {
             JWTClaimsSet claims = processor.process(token, null);
-            isSilent = false;
+            isUnavailable = false;
             Object name = claims.getClaim("preferred_username");
             Bearer bearer = new Bearer(
                     "token:" + (name instanceof String ? name : claims.getSubject()),
                     claims,
                     rules,
                     claims.getExpirationTime().toInstant().toEpochMilli());
-            if (known.size() >= MOST_KNOWN) {
-                known.clear();
+            if (cache.size() >= MAX_CACHED_TOKENS) {
+                cache.clear();
             }
-            known.put(token, bearer);
+            cache.put(token, bearer);
             return bearer;
-        } catch (UntimelyException e) {
-            throw new RefusedException(RefusedException.Reason.CREDENTIALS, String.valueOf(e.getMessage()));
+        } catch (ValidityPeriodException e) {
+            throw new LoginFailedException(LoginFailedException.Reason.CREDENTIALS, String.valueOf(e.getMessage()));
         } catch (RateLimitReachedException e) {
             // A key fetch was just attempted. Either it failed, or another token with an unknown key triggered it.
-            throw isSilent ? silent() : AccessControl.refused();
+            throw isUnavailable ? unavailable() : AccessControl.authenticationFailed();
         } catch (KeySourceException e) {
-            if (!isSilent) {
-                isSilent = true;
+            if (!isUnavailable) {
+                isUnavailable = true;
                 LOG.warn(
                         "Cannot authenticate access tokens because the identity provider is" + " unavailable: {}",
                         e.getMessage());
             }
-            throw silent();
+            throw unavailable();
         } catch (ParseException | BadJOSEException | JOSEException e) {
-            throw AccessControl.refused();
+            throw AccessControl.authenticationFailed();
         }
     }
 
     /** Signals an expired or not yet valid token. The signature has been verified, so the reason can be disclosed. */
-    private static final class UntimelyException extends BadJWTException {
+    private static final class ValidityPeriodException extends BadJWTException {
         private static final long serialVersionUID = 1;
 
-        UntimelyException(String message) {
+        ValidityPeriodException(String message) {
             super(message);
         }
     }
 
-    private static void checkTimes(JWTClaimsSet claims) throws UntimelyException {
+    private static void checkValidityPeriod(JWTClaimsSet claims) throws ValidityPeriodException {
         Instant now = Instant.now();
         Date expires = claims.getExpirationTime();
-        Date begins = claims.getNotBeforeTime();
+        Date notBefore = claims.getNotBeforeTime();
         if (expires != null && expires.toInstant().plusSeconds(LEEWAY_SECONDS).isBefore(now)) {
-            throw new UntimelyException("access token has expired (exp); obtain a new token, or check for clock skew"
-                    + " between the server and the identity provider");
+            throw new ValidityPeriodException(
+                    "access token has expired (exp); obtain a new token, or check for clock skew"
+                            + " between the server and the identity provider");
         }
-        if (begins != null && begins.toInstant().minusSeconds(LEEWAY_SECONDS).isAfter(now)) {
-            throw new UntimelyException(
+        if (notBefore != null
+                && notBefore.toInstant().minusSeconds(LEEWAY_SECONDS).isAfter(now)) {
+            throw new ValidityPeriodException(
                     "access token is not yet valid (nbf); check for clock skew between the server and"
                             + " the identity provider");
         }
     }
 
-    private static RefusedException silent() {
-        return new RefusedException(RefusedException.Reason.BUSY, "identity provider is unavailable; retry later");
+    private static LoginFailedException unavailable() {
+        return new LoginFailedException(
+                LoginFailedException.Reason.BUSY, "identity provider is unavailable; retry later");
     }
 
     @Override

@@ -5,15 +5,15 @@ package io.headrace.security;
 final class InvalidTokenException extends Exception {
     private static final long serialVersionUID = 1;
 
-    private final boolean mayBeRenewed;
+    private final boolean isRenewable;
 
-    InvalidTokenException(String message, boolean mayBeRenewed) {
+    InvalidTokenException(String message, boolean isRenewable) {
         super(message, null, false, false);
-        this.mayBeRenewed = mayBeRenewed;
+        this.isRenewable = isRenewable;
     }
 
     /** Returns whether a new token from the controller may help, because this one was not signed with a current key. */
-    boolean mayBeRenewed() {
-        return mayBeRenewed;
+    boolean isRenewable() {
+        return isRenewable;
     }
 }

@@ -7,8 +7,8 @@ public enum Level {
     READ,
     READ_UPDATE;
 
-    /** Returns whether this level is at least {@code needed}. */
-    public boolean allows(Level needed) {
-        return compareTo(needed) >= 0;
+    /** Returns whether this level is at least {@code required}. */
+    public boolean allows(Level required) {
+        return compareTo(required) >= 0;
     }
 }

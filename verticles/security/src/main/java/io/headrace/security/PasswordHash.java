@@ -22,7 +22,7 @@ record PasswordHash(int iterations, String salt, String result) {
     /** The 2023 OWASP recommendation for this function. Takes a few hundred milliseconds. */
     static final int ITERATIONS = 600_000;
 
-    private static final int MOST_ITERATIONS = 10_000_000;
+    private static final int MAX_ITERATIONS = 10_000_000;
     private static final int SALT_BYTES = 32;
     private static final int RESULT_BYTES = 64;
     private static final int COMPARED_BYTES = 32;
@@ -42,8 +42,9 @@ record PasswordHash(int iterations, String salt, String result) {
             String[] parts = new String(HEX.parseHex(text), StandardCharsets.US_ASCII).split(":", -1);
             if (parts.length == 3) {
                 int iterations = Integer.parseInt(parts[0]);
-                boolean isWhole = HEX.parseHex(parts[1]).length > 0 && HEX.parseHex(parts[2]).length >= COMPARED_BYTES;
-                if (isWhole && iterations > 0 && iterations <= MOST_ITERATIONS) {
+                boolean isComplete =
+                        HEX.parseHex(parts[1]).length > 0 && HEX.parseHex(parts[2]).length >= COMPARED_BYTES;
+                if (isComplete && iterations > 0 && iterations <= MAX_ITERATIONS) {
                     return new PasswordHash(iterations, parts[1], parts[2]);
                 }
             }

@@ -28,10 +28,10 @@ import javax.net.ssl.X509TrustManager;
 public final class Pem {
     private static final String CERTIFICATE = "CERTIFICATE";
     private static final String PRIVATE_KEY = "PRIVATE KEY";
-    private static final String OWN = "own";
+    private static final String KEY_ALIAS = "own";
 
     /** Omits the cause, whose message could leak the key. */
-    private static final String DAMAGED =
+    private static final String INVALID_KEY_PAIR =
             "certificate or private key is malformed, or they do not match; the key must be unencrypted"
                     + " PKCS #8 in PEM format";
 
@@ -47,7 +47,7 @@ public final class Pem {
         try {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");
             List<X509Certificate> all = new ArrayList<>();
-            for (byte[] part : parts(CERTIFICATE, file)) {
+            for (byte[] part : decodeBlocks(CERTIFICATE, file)) {
                 all.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(part)));
             }
             if (all.isEmpty() && file.length > 0) {
@@ -64,11 +64,11 @@ public final class Pem {
      *
      * @throws IOException if a certificate is malformed
      */
-    public static KeyStore trusted(byte[] file) throws IOException {
+    public static KeyStore trustStore(byte[] file) throws IOException {
         try {
-            KeyStore store = empty();
-            for (X509Certificate one : certificates(file)) {
-                store.setCertificateEntry(Integer.toString(store.size()), one);
+            KeyStore store = emptyKeyStore();
+            for (X509Certificate certificate : certificates(file)) {
+                store.setCertificateEntry(Integer.toString(store.size()), certificate);
             }
             return store;
         } catch (GeneralSecurityException e) {
@@ -77,10 +77,10 @@ public final class Pem {
     }
 
     /** Creates a trust manager for the CAs in a file, or returns empty if there are none. */
-    static Optional<X509TrustManager> authorities(byte[] file) throws IOException {
+    static Optional<X509TrustManager> trustManager(byte[] file) throws IOException {
         try {
             TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-            factory.init(trusted(file));
+            factory.init(trustStore(file));
             return file.length == 0 ? Optional.empty() : Optional.of((X509TrustManager) factory.getTrustManagers()[0]);
         } catch (GeneralSecurityException e) {
             throw new IOException("cannot create a trust manager from the certificates: " + e.getMessage(), e);
@@ -92,18 +92,19 @@ public final class Pem {
      *
      * @throws IOException if either is missing or malformed
      */
-    public static KeyStore own(byte[] file) throws IOException {
+    public static KeyStore keyStore(byte[] file) throws IOException {
         List<X509Certificate> chain = certificates(file);
         try {
-            KeyStore store = empty();
-            store.setKeyEntry(OWN, key(file, chain.get(0)), new char[0], chain.toArray(new Certificate[0]));
+            KeyStore store = emptyKeyStore();
+            store.setKeyEntry(
+                    KEY_ALIAS, parsePrivateKey(file, chain.get(0)), new char[0], chain.toArray(new Certificate[0]));
             return store;
         } catch (GeneralSecurityException | IllegalArgumentException | IndexOutOfBoundsException e) {
-            throw new IOException(DAMAGED);
+            throw new IOException(INVALID_KEY_PAIR);
         }
     }
 
-    private static KeyStore empty() throws IOException, GeneralSecurityException {
+    private static KeyStore emptyKeyStore() throws IOException, GeneralSecurityException {
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         return store;
@@ -114,38 +115,39 @@ public final class Pem {
      *
      * @throws IOException if they do not match, or either is malformed
      */
-    public static void check(byte[] certificate, byte[] key) throws IOException {
+    public static void verifyKeyPair(byte[] certificate, byte[] key) throws IOException {
         X509Certificate first = certificates(certificate).get(0);
         try {
-            PublicKey known = first.getPublicKey();
+            PublicKey publicKey = first.getPublicKey();
             Signature signature = Signature.getInstance(
-                    switch (known.getAlgorithm()) {
+                    switch (publicKey.getAlgorithm()) {
                         case "RSA" -> "SHA256withRSA";
                         case "EC" -> "SHA256withECDSA";
-                        default -> known.getAlgorithm();
+                        default -> publicKey.getAlgorithm();
                     });
-            signature.initSign(key(key, first));
+            signature.initSign(parsePrivateKey(key, first));
             signature.update(certificate);
             byte[] signed = signature.sign();
-            signature.initVerify(known);
+            signature.initVerify(publicKey);
             signature.update(certificate);
             if (!signature.verify(signed)) {
                 throw new IOException("private key does not match the certificate");
             }
         } catch (GeneralSecurityException | IllegalArgumentException | IndexOutOfBoundsException e) {
-            throw new IOException(DAMAGED);
+            throw new IOException(INVALID_KEY_PAIR);
         }
     }
 
-    private static PrivateKey key(byte[] file, X509Certificate of) throws GeneralSecurityException {
-        return KeyFactory.getInstance(of.getPublicKey().getAlgorithm())
+    private static PrivateKey parsePrivateKey(byte[] file, X509Certificate certificate)
+            throws GeneralSecurityException {
+        return KeyFactory.getInstance(certificate.getPublicKey().getAlgorithm())
                 .generatePrivate(
-                        new PKCS8EncodedKeySpec(parts(PRIVATE_KEY, file).get(0)));
+                        new PKCS8EncodedKeySpec(decodeBlocks(PRIVATE_KEY, file).get(0)));
     }
 
     /** Decodes all PEM blocks with the given label. */
-    private static List<byte[]> parts(String kind, byte[] file) {
-        Matcher matcher = Pattern.compile("-----BEGIN " + kind + "-----([^-]*)-----END " + kind + "-----")
+    private static List<byte[]> decodeBlocks(String label, byte[] file) {
+        Matcher matcher = Pattern.compile("-----BEGIN " + label + "-----([^-]*)-----END " + label + "-----")
                 .matcher(new String(file, StandardCharsets.US_ASCII));
         List<byte[]> parts = new ArrayList<>();
         while (matcher.find()) {
@@ -163,9 +165,9 @@ public final class Pem {
         return encode(PRIVATE_KEY, key.getEncoded());
     }
 
-    private static byte[] encode(String kind, byte[] bytes) {
+    private static byte[] encode(String label, byte[] bytes) {
         String body = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(bytes);
-        return ("-----BEGIN " + kind + "-----\n" + body + "\n-----END " + kind + "-----\n")
+        return ("-----BEGIN " + label + "-----\n" + body + "\n-----END " + label + "-----\n")
                 .getBytes(StandardCharsets.US_ASCII);
     }
 }

@@ -36,17 +36,17 @@ public interface Principal {
      * that stream. The Pravega client's readers also open a writer on the mark streams that they read.
      *
      * @param stream the stream name as it appears in segment names
-     * @param readersNeed see {@link Access#readersNeed}
+     * @param requiredReaderLevel see {@link AccessService#requiredReaderLevel}
      * @return the level, or {@link Level#NONE} if either name is empty or contains a separator
      */
-    default Level levelOfSegments(String scope, String stream, Level readersNeed) {
-        if (!isOneName(scope) || !isOneName(stream)) {
+    default Level levelOfSegments(String scope, String stream, Level requiredReaderLevel) {
+        if (!isSimpleName(scope) || !isSimpleName(stream)) {
             return Level.NONE;
         }
-        boolean isOfGroup = Names.isReaderGroupStream(stream);
-        if (isOfGroup || Names.isMarkStream(stream)) {
-            Level needed = isOfGroup ? readersNeed : Level.READ;
-            return levelOf(Resource.servedBy(scope, stream)).allows(needed) ? Level.READ_UPDATE : Level.NONE;
+        boolean isGroupStream = Names.isReaderGroupStream(stream);
+        if (isGroupStream || Names.isMarkStream(stream)) {
+            Level required = isGroupStream ? requiredReaderLevel : Level.READ;
+            return levelOf(Resource.resolveStream(scope, stream)).allows(required) ? Level.READ_UPDATE : Level.NONE;
         }
         return levelOf(Resource.ofSegments(scope, stream));
     }
@@ -55,7 +55,7 @@ public interface Principal {
      * Tokens match segments by name prefix, so an empty name or a separator could match another resource. The stream
      * naming rules would be too strict here, because the schema registry uses its own table names.
      */
-    private static boolean isOneName(String text) {
+    private static boolean isSimpleName(String text) {
         return !text.isEmpty() && text.indexOf('/') < 0 && text.indexOf(':') < 0;
     }
 }

@@ -37,14 +37,14 @@ public record Resource(String name) {
      * Returns the resource for a single account. Permissions are granted on {@link #ACCOUNTS}, never on this resource.
      */
     public static Resource account(String user) {
-        return new Resource(AccessControl.USER + user);
+        return new Resource(AccessControl.USER_PREFIX + user);
     }
 
     /**
      * Returns the resource that governs access to a stream: the reader group for a group's state stream, the parent
      * stream for a mark stream, and otherwise the stream itself.
      */
-    public static Resource servedBy(String scope, String stream) {
+    public static Resource resolveStream(String scope, String stream) {
         if (Names.isReaderGroupStream(stream)) {
             return readerGroup(
                     scope, stream.substring(Names.readerGroupStream("").length()));
@@ -64,7 +64,7 @@ public record Resource(String name) {
         String suffix = Names.tableStream("");
         return stream.endsWith(suffix)
                 ? table(scope, stream.substring(0, stream.length() - suffix.length()))
-                : servedBy(scope, stream);
+                : resolveStream(scope, stream);
     }
 
     @Override

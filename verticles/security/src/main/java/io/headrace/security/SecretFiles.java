@@ -32,46 +32,47 @@ public final class SecretFiles {
     }
 
     /** Like {@link #replace}, but the file is always owned by the current user. */
-    static void replaceAsOwn(Path path, byte[] bytes) throws IOException {
+    static void replaceAsCurrentUser(Path path, byte[] bytes) throws IOException {
         write(path, bytes, false);
     }
 
-    private static void write(Path path, byte[] bytes, boolean givesAway) throws IOException {
-        Path folder = Objects.requireNonNull(path.toAbsolutePath().getParent());
+    private static void write(Path path, byte[] bytes, boolean preserveOwner) throws IOException {
+        Path directory = Objects.requireNonNull(path.toAbsolutePath().getParent());
         // Java creates temporary files with owner-only permissions.
-        Path written = Files.createTempFile(folder, "." + path.getFileName(), ".new");
+        Path temporary = Files.createTempFile(directory, "." + path.getFileName(), ".new");
         try {
-            try (FileChannel channel = FileChannel.open(written, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
-                ByteBuffer left = ByteBuffer.wrap(bytes);
-                while (left.hasRemaining()) {
-                    channel.write(left);
+            try (FileChannel channel =
+                    FileChannel.open(temporary, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
+                ByteBuffer buffer = ByteBuffer.wrap(bytes);
+                while (buffer.hasRemaining()) {
+                    channel.write(buffer);
                 }
                 channel.force(true);
             }
-            if (givesAway) {
-                giveAway(written, Files.exists(path) ? path : folder);
+            if (preserveOwner) {
+                copyOwnership(temporary, Files.exists(path) ? path : directory);
             }
-            Files.move(written, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } finally {
-            Files.deleteIfExists(written);
+            Files.deleteIfExists(temporary);
         }
     }
 
-    private static void giveAway(Path file, Path model) throws IOException {
+    private static void copyOwnership(Path file, Path reference) throws IOException {
         PosixFileAttributeView view =
                 Files.getFileAttributeView(file, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
         if (view == null) {
             return;
         }
-        PosixFileAttributes wanted = Files.readAttributes(model, PosixFileAttributes.class);
+        PosixFileAttributes attributes = Files.readAttributes(reference, PosixFileAttributes.class);
         try {
-            if (wanted.isRegularFile()
-                    && wanted.permissions().contains(PosixFilePermission.GROUP_READ)
-                    && !wanted.permissions().contains(PosixFilePermission.OTHERS_READ)) {
-                view.setGroup(wanted.group());
+            if (attributes.isRegularFile()
+                    && attributes.permissions().contains(PosixFilePermission.GROUP_READ)
+                    && !attributes.permissions().contains(PosixFilePermission.OTHERS_READ)) {
+                view.setGroup(attributes.group());
                 view.setPermissions(PosixFilePermissions.fromString("rw-r-----"));
             }
-            view.setOwner(wanted.owner());
+            view.setOwner(attributes.owner());
         } catch (FileSystemException e) {
             // Only root can change ownership, so the file stays owned by the current user.
         }

@@ -20,7 +20,7 @@ record SigningKeys(List<byte[]> keys) {
     /** Minimum key length for HS512. */
     private static final int MIN_BYTES = 64;
 
-    private static final int MOST = 2;
+    private static final int MAX_KEYS = 2;
 
     SigningKeys {
         keys = List.copyOf(keys);
@@ -50,7 +50,7 @@ record SigningKeys(List<byte[]> keys) {
         if (Files.exists(path)) {
             lines.addAll(lines(Files.readAllBytes(path)));
         }
-        String kept = String.join("\n", lines.subList(0, Math.min(MOST, lines.size()))) + "\n";
+        String kept = String.join("\n", lines.subList(0, Math.min(MAX_KEYS, lines.size()))) + "\n";
         SecretFiles.replace(path, kept.getBytes(StandardCharsets.UTF_8));
     }
 

@@ -7,17 +7,17 @@ import java.util.function.Supplier;
 /** A parsed delegation token, which authorizes requests to segment stores. */
 public final class StoreToken {
     /** Allows all requests. Used when security is disabled. */
-    static final StoreToken ANY = new StoreToken(
+    static final StoreToken ALLOW_ALL = new StoreToken(
             List.of(new Entry(Entry.ALL, Level.READ_UPDATE, () -> Level.READ_UPDATE)),
             Long.MAX_VALUE,
-            Access.ANYBODY.id());
+            AccessService.UNRESTRICTED.id());
 
     /** The result of an authorization check. */
     public enum Verdict {
         ALLOWED,
         /** The token no longer allows the request; the client should retry with a new token. */
         RENEW,
-        REFUSED
+        DENIED
     }
 
     /**
@@ -25,23 +25,23 @@ public final class StoreToken {
      *
      * @param name a segment name, a name prefix up to a slash, or {@link #ALL}
      * @param level the level when the token was issued
-     * @param present supplies the bearer's current level
+     * @param currentLevel supplies the bearer's current level
      */
-    record Entry(String name, Level level, Supplier<Level> present) {
+    record Entry(String name, Level level, Supplier<Level> currentLevel) {
         static final String ALL = "*";
 
-        boolean isAbout(String segment) {
+        boolean appliesTo(String segment) {
             if (name.equals(ALL)) {
                 return true;
             }
-            boolean isWhole = segment.length() == name.length() || name.endsWith("/");
-            return segment.startsWith(name) && (isWhole || segment.charAt(name.length()) == '/');
+            boolean endsAtBoundary = segment.length() == name.length() || name.endsWith("/");
+            return segment.startsWith(name) && (endsAtBoundary || segment.charAt(name.length()) == '/');
         }
     }
 
     private final List<Entry> entries;
     private final long expiresMillis;
-    private final Verdict otherwise;
+    private final Verdict defaultVerdict;
     private final String problem;
     private final String bearer;
 
@@ -52,13 +52,13 @@ public final class StoreToken {
      * @param bearer see {@link #bearer()}
      */
     StoreToken(List<Entry> entries, long expiresMillis, String bearer) {
-        this(entries, expiresMillis, Verdict.REFUSED, "", bearer);
+        this(entries, expiresMillis, Verdict.DENIED, "", bearer);
     }
 
-    private StoreToken(List<Entry> entries, long expiresMillis, Verdict otherwise, String problem, String bearer) {
+    private StoreToken(List<Entry> entries, long expiresMillis, Verdict defaultVerdict, String problem, String bearer) {
         this.entries = List.copyOf(entries);
         this.expiresMillis = expiresMillis;
-        this.otherwise = otherwise;
+        this.defaultVerdict = defaultVerdict;
         this.problem = problem;
         this.bearer = bearer;
     }
@@ -68,9 +68,9 @@ public final class StoreToken {
         return new StoreToken(
                 List.of(),
                 Long.MAX_VALUE,
-                cause.mayBeRenewed() ? Verdict.RENEW : Verdict.REFUSED,
+                cause.isRenewable() ? Verdict.RENEW : Verdict.DENIED,
                 String.valueOf(cause.getMessage()),
-                Access.NOBODY.id());
+                AccessService.ANONYMOUS.id());
     }
 
     /** Returns the {@link Principal#id} of the principal that the token was issued to. */
@@ -89,17 +89,17 @@ public final class StoreToken {
      * @param segment the name of the target segment
      * @param nowMillis the current time in epoch milliseconds
      */
-    public Verdict check(String segment, Level needed, long nowMillis) {
+    public Verdict check(String segment, Level required, long nowMillis) {
         boolean wasAllowed = false;
         for (Entry entry : entries) {
-            if (entry.level().allows(needed) && entry.isAbout(segment)) {
-                if (nowMillis < expiresMillis && entry.present().get().allows(needed)) {
+            if (entry.level().allows(required) && entry.appliesTo(segment)) {
+                if (nowMillis < expiresMillis && entry.currentLevel().get().allows(required)) {
                     return Verdict.ALLOWED;
                 }
                 wasAllowed = true;
             }
         }
-        return wasAllowed ? Verdict.RENEW : otherwise;
+        return wasAllowed ? Verdict.RENEW : defaultVerdict;
     }
 
     /** Returns the level that this token currently grants on a segment. */

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * A small file that is reloaded while the server runs. If a new version is malformed, the error is logged and the
  * previous content stays in effect.
  *
- * <p>{@link #look} must be called from a single thread; {@link #content} is thread-safe.
+ * <p>{@link #poll} must be called from a single thread; {@link #content} is thread-safe.
  */
 public final class WatchedFile<T> {
     private static final Logger LOG = LoggerFactory.getLogger(WatchedFile.class);
@@ -34,12 +34,12 @@ public final class WatchedFile<T> {
     private volatile T content;
 
     /** The bytes last passed to the parser, whether or not parsing succeeded. */
-    private byte[] known;
+    private byte[] lastParsed;
 
     /** The bytes read by the previous poll. */
-    private byte[] seen;
+    private byte[] lastRead;
 
-    private String problem = "";
+    private String lastError = "";
 
     /**
      * Loads the file.
@@ -54,10 +54,10 @@ public final class WatchedFile<T> {
         this.path = path;
         this.parser = parser;
         this.mayBeMissing = mayBeMissing;
-        this.known = read();
-        this.seen = known;
+        this.lastParsed = read();
+        this.lastRead = lastParsed;
         try {
-            this.content = parser.parse(known);
+            this.content = parser.parse(lastParsed);
         } catch (IOException e) {
             throw new IOException(path + ": " + e.getMessage(), e);
         }
@@ -68,7 +68,7 @@ public final class WatchedFile<T> {
      *
      * @throws IOException if the file is unreadable or malformed; the message includes the path
      */
-    public static <T> WatchedFile<T> ofAny(Path path, Parser<T> parser) throws IOException {
+    public static <T> WatchedFile<T> optional(Path path, Parser<T> parser) throws IOException {
         return new WatchedFile<>(path, parser, true);
     }
 
@@ -90,23 +90,23 @@ public final class WatchedFile<T> {
      *
      * @return whether the content was replaced
      */
-    public boolean look() {
+    public boolean poll() {
         try {
-            byte[] now = read();
-            boolean isWritten = Arrays.equals(now, seen);
-            seen = now;
-            if (!isWritten || Arrays.equals(now, known)) {
+            byte[] current = read();
+            boolean isStable = Arrays.equals(current, lastRead);
+            lastRead = current;
+            if (!isStable || Arrays.equals(current, lastParsed)) {
                 return false;
             }
-            known = now;
-            content = parser.parse(now);
-            problem = "";
+            lastParsed = current;
+            content = parser.parse(current);
+            lastError = "";
             LOG.info("Reloaded {}", path);
             return true;
         } catch (IOException e) {
             String message = String.valueOf(e.getMessage());
-            if (!message.equals(problem)) {
-                problem = message;
+            if (!message.equals(lastError)) {
+                lastError = message;
                 LOG.error("Failed to reload {}, keeping the previous version: {}", path, message);
             }
             return false;

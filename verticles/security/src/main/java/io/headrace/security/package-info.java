@@ -5,7 +5,7 @@
  * layers below them do not.
  *
  * <p>This package contains rules, files and tokens, but no listeners. All types may be used from any thread, and
- * permission checks never block. See {@link io.headrace.security.Passwords} for how slow password hashing is offloaded.
+ * permission checks never block. See {@link io.headrace.security.PasswordVerifier} for how slow password hashing is offloaded.
  */
 @NullMarked
 package io.headrace.security;

@@ -39,27 +39,29 @@ final class AccessControlTest {
     private static final Resource SCOPE = Resource.scope("s");
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private Path accounts;
     private Path keys;
     private Path rules;
     private RSAKey provider;
-    private final List<AuditEvent> noted = new ArrayList<>();
+    private final List<AuditEvent> auditEvents = new ArrayList<>();
     private AccessControl access;
 
     @BeforeEach
     void open() throws Exception {
-        accounts = folder.resolve("accounts");
-        keys = folder.resolve("signing-keys");
-        write("anna", "a:\u00e4", "prn::/scope:s*,READ");
+        accounts = directory.resolve("accounts");
+        keys = directory.resolve("signing-keys");
+        writeAccount("anna", "a:\u00e4", "prn::/scope:s*,READ");
         provider = new RSAKeyGenerator(2048).keyID("1").generate();
-        Path published = Files.writeString(folder.resolve("keys.json"), new JWKSet(provider.toPublicJWK()).toString());
-        rules = Files.writeString(folder.resolve("rules"), "realm_access.roles=operators:prn::/scope:s,READ_UPDATE\n");
+        Path published =
+                Files.writeString(directory.resolve("keys.json"), new JWKSet(provider.toPublicJWK()).toString());
+        rules = Files.writeString(
+                directory.resolve("rules"), "realm_access.roles=operators:prn::/scope:s,READ_UPDATE\n");
         access = AccessControl.open(
                 new AccessOptions(
                         accounts,
-                        accounts.resolveSibling(Certificates.USERS_FILE),
+                        accounts.resolveSibling(GeneratedCertificates.USER_CA_FILE),
                         keys,
                         Duration.ofMinutes(10),
                         Level.READ,
@@ -68,7 +70,7 @@ final class AccessControlTest {
                                 "headrace",
                                 published.toUri().toURL(),
                                 rules))),
-                noted::add);
+                auditEvents::add);
     }
 
     @AfterEach
@@ -76,7 +78,7 @@ final class AccessControlTest {
         access.close();
     }
 
-    private void write(String user, String password, String grants) throws IOException {
+    private void writeAccount(String user, String password, String grants) throws IOException {
         Files.writeString(accounts, user + ":" + PasswordHash.of(password, 1).text() + ":" + grants + "\n");
     }
 
@@ -85,11 +87,11 @@ final class AccessControlTest {
     }
 
     private Principal logIn(String authorization) throws Exception {
-        return access.logIn(authorization).toCompletableFuture().get();
+        return access.authenticate(authorization).toCompletableFuture().get();
     }
 
     @Test
-    void whoHasThePasswordMayDoWhatHeWasGranted() throws Exception {
+    void grantsAccountPermissionsForValidPassword() throws Exception {
         Principal anna = logIn(basic("anna:a:\u00e4"));
         assertThat(anna.id()).isEqualTo("user:anna");
         assertThat(anna.levelOf(SCOPE)).isEqualTo(Level.READ);
@@ -98,7 +100,7 @@ final class AccessControlTest {
     }
 
     @Test
-    void nobodyElseGetsInAndAllHearTheSame() {
+    void rejectsInvalidCredentialsWithUniformMessage() {
         for (String wrong : List.of(
                 basic("anna:b"),
                 basic("anna:b"),
@@ -111,88 +113,91 @@ final class AccessControlTest {
                 "",
                 "Bearer x.y.z",
                 "Node x.y.z")) {
-            assertRefused(() -> logIn(wrong), "Authentication failed");
+            assertRejected(() -> logIn(wrong), "Authentication failed");
         }
-        assertRefused(() -> access.logIn(null).toCompletableFuture().get(), "the client sent no credentials");
+        assertRejected(() -> access.authenticate(null).toCompletableFuture().get(), "the client sent no credentials");
     }
 
     @Test
-    void onlyCertificatesOfKnownAuthoritiesNameUsers() throws Exception {
-        Path folder = accounts.resolveSibling("");
-        Path own = folder.resolve("own.pem");
-        Path foreign = folder.resolve("foreign.pem");
-        Certificates.ofUser(folder, "anna", own);
-        Certificates.ofUser(Files.createDirectory(folder.resolve("other")), "anna", foreign);
+    void acceptsOnlyCertificatesFromTrustedCas() throws Exception {
+        Path directory = accounts.resolveSibling("");
+        Path own = directory.resolve("own.pem");
+        Path foreign = directory.resolve("foreign.pem");
+        GeneratedCertificates.generateForUser(directory, "anna", own);
+        GeneratedCertificates.generateForUser(Files.createDirectory(directory.resolve("other")), "anna", foreign);
         assertThat(access.userOf(Pem.certificates(Files.readAllBytes(own)))).isNull();
-        access.look();
-        access.look();
+        access.reloadChangedFiles();
+        access.reloadChangedFiles();
         assertThat(access.userOf(Pem.certificates(Files.readAllBytes(own)))).isEqualTo("anna");
         assertThat(access.userOf(Pem.certificates(Files.readAllBytes(foreign)))).isNull();
     }
 
     @Test
-    void aCertificateSaysWhoSomebodyIsUnlessHeSaysItHimself() throws Exception {
-        assertThat(logInCertified(null, "anna").levelOf(SCOPE)).isEqualTo(Level.READ);
-        assertThat(logInCertified(basic("anna:a:\u00e4"), "bob").id()).isEqualTo("user:anna");
-        assertRefused(() -> logInCertified(basic("anna:b"), "anna"), "Authentication failed");
-        assertRefused(() -> logInCertified(null, "bob"), "Authentication failed");
-        assertRefused(() -> logInCertified(null, null), "the client sent no credentials");
+    void prefersCredentialsOverClientCertificate() throws Exception {
+        assertThat(logInWithCertificate(null, "anna").levelOf(SCOPE)).isEqualTo(Level.READ);
+        assertThat(logInWithCertificate(basic("anna:a:\u00e4"), "bob").id()).isEqualTo("user:anna");
+        assertRejected(() -> logInWithCertificate(basic("anna:b"), "anna"), "Authentication failed");
+        assertRejected(() -> logInWithCertificate(null, "bob"), "Authentication failed");
+        assertRejected(() -> logInWithCertificate(null, null), "the client sent no credentials");
     }
 
-    private Principal logInCertified(@Nullable String authorization, @Nullable String certified) throws Exception {
-        return access.logIn(authorization, certified).toCompletableFuture().get();
+    private Principal logInWithCertificate(@Nullable String authorization, @Nullable String certificateUser)
+            throws Exception {
+        return access.authenticate(authorization, certificateUser)
+                .toCompletableFuture()
+                .get();
     }
 
-    private static void assertRefused(ThrowingCallable login, String message) {
+    private static void assertRejected(ThrowingCallable login, String message) {
         assertThatThrownBy(login)
                 .isInstanceOf(ExecutionException.class)
                 .cause()
-                .isInstanceOf(RefusedException.class)
+                .isInstanceOf(LoginFailedException.class)
                 .hasMessageContaining(message);
     }
 
     @Test
-    void changesCountForThoseWhoAreLoggedIn() throws Exception {
+    void appliesAccountChangesToLoggedInUsers() throws Exception {
         Principal anna = logIn(basic("anna:a:\u00e4"));
-        String token = access.storeToken(anna, Map.of(Resource.stream("s", "t"), Level.READ));
+        String token = access.issueStoreToken(anna, Map.of(Resource.stream("s", "t"), Level.READ));
         assertThat(check(token)).isEqualTo(StoreToken.Verdict.ALLOWED);
-        write("anna", "new", "prn::/,READ");
-        access.look();
+        writeAccount("anna", "new", "prn::/,READ");
+        access.reloadChangedFiles();
         assertThat(anna.levelOf(SCOPE))
                 .as("level after one poll, when the file may be partially written")
                 .isEqualTo(Level.READ);
-        access.look();
+        access.reloadChangedFiles();
         assertThat(anna.levelOf(SCOPE)).isEqualTo(Level.NONE);
         assertThat(check(token)).isEqualTo(StoreToken.Verdict.RENEW);
-        assertRefused(() -> logIn(basic("anna:a:\u00e4")), "Authentication failed");
+        assertRejected(() -> logIn(basic("anna:a:\u00e4")), "Authentication failed");
         assertThat(logIn(basic("anna:new")).levelOf(Resource.ROOT)).isEqualTo(Level.READ);
     }
 
     @Test
-    void aNewPasswordEndsWhatTheOldOneHasOpened() throws Exception {
+    void invalidatesLoginsAndTokensOnPasswordChange() throws Exception {
         Principal anna = logIn(basic("anna:a:\u00e4"));
-        String token = access.storeToken(anna, Map.of(Resource.stream("s", "t"), Level.READ));
+        String token = access.issueStoreToken(anna, Map.of(Resource.stream("s", "t"), Level.READ));
         new AccountFile(accounts, 1).grant("anna", "prn::/", Level.READ);
-        access.look();
-        access.look();
+        access.reloadChangedFiles();
+        access.reloadChangedFiles();
         assertThat(anna.levelOf(Resource.ROOT)).isEqualTo(Level.READ);
         assertThat(check(token)).isEqualTo(StoreToken.Verdict.ALLOWED);
         new AccountFile(accounts, 1).changePassword("anna", "new");
-        access.look();
-        access.look();
+        access.reloadChangedFiles();
+        access.reloadChangedFiles();
         assertThat(anna.levelOf(SCOPE)).isEqualTo(Level.NONE);
         assertThat(check(token)).isEqualTo(StoreToken.Verdict.RENEW);
         assertThat(logIn(basic("anna:new")).levelOf(SCOPE)).isEqualTo(Level.READ);
     }
 
     @Test
-    void whatWasChangedIsNoted() throws Exception {
-        write("anna", "new", "prn::/,READ");
+    void auditsFileChanges() throws Exception {
+        writeAccount("anna", "new", "prn::/,READ");
         Files.writeString(accounts, "bob:" + PasswordHash.of("b", 1).text() + "\n", StandardOpenOption.APPEND);
         AccessControl.rotate(keys);
-        access.look();
-        access.look();
-        assertThat(noted)
+        access.reloadChangedFiles();
+        access.reloadChangedFiles();
+        assertThat(auditEvents)
                 .allMatch(event -> event.kind() == AuditEvent.Kind.CHANGED)
                 .extracting(event -> event.operation() + " " + event.resource())
                 .containsExactly(
@@ -204,44 +209,44 @@ final class AccessControlTest {
 
     /** A password typed into the username field must not appear in the audit trail. */
     @Test
-    void onlyNamesOfUsersAreToldWhenALoginFails() {
+    void reportsOnlyExistingUsernamesOnFailedLogin() {
         Map.of("anna:b", "user:anna", "secret:b", "nobody", "secret", "nobody")
                 .forEach((text, user) -> assertThatThrownBy(() -> logIn(basic(text)))
                         .cause()
-                        .isInstanceOfSatisfying(RefusedException.class, refused -> assertThat(refused.user())
+                        .isInstanceOfSatisfying(LoginFailedException.class, failure -> assertThat(failure.user())
                                 .isEqualTo(user)));
     }
 
     /** Each check occupies one of a few threads for hundreds of milliseconds, so attempts queue up or are rejected. */
     @Test
-    void aFloodOfWrongPasswordsDelaysNobodyWhoHasLoggedIn() throws Exception {
+    void servesCachedLoginsDuringPasswordFlood() throws Exception {
         String anna = basic("anna:a:\u00e4");
         logIn(anna);
         List<CompletableFuture<Principal>> flood = IntStream.range(0, 3_000)
-                .mapToObj(i -> access.logIn(basic("bob:" + i)).toCompletableFuture())
+                .mapToObj(i -> access.authenticate(basic("bob:" + i)).toCompletableFuture())
                 .toList();
-        assertThat(access.logIn(anna)).isCompleted();
+        assertThat(access.authenticate(anna)).isCompleted();
         assertThat(flood).noneMatch(login -> login.isDone() && !login.isCompletedExceptionally());
-        assertRefused(() -> flood.get(flood.size() - 1).get(), "too many concurrent logins; retry later");
+        assertRejected(() -> flood.get(flood.size() - 1).get(), "too many concurrent logins; retry later");
     }
 
     private StoreToken.Verdict check(String token) {
-        return access.read(token).check("s/t/0", Level.READ, System.currentTimeMillis());
+        return access.parseStoreToken(token).check("s/t/0", Level.READ, System.currentTimeMillis());
     }
 
     @Test
-    void aDamagedKeyLeavesTheFormerInForce() throws Exception {
+    void keepsPreviousKeyWhenKeyFileIsInvalid() throws Exception {
         String token = access.nodeCredentials();
         Files.writeString(keys, "short\n");
-        access.look();
-        access.look();
+        access.reloadChangedFiles();
+        access.reloadChangedFiles();
         assertThat(logIn(token).levelOf(Resource.ROOT)).isEqualTo(Level.READ_UPDATE);
         AccessControl.rotate(keys);
         assertThat(Files.readAllLines(keys)).hasSize(2);
     }
 
     @Test
-    void accessTokensOfTheProviderCount() throws Exception {
+    void acceptsAccessTokensFromProvider() throws Exception {
         Principal operator = logIn(bearer(claims().build()));
         assertThat(operator.id()).isEqualTo("token:o");
         assertThat(operator.levelOf(SCOPE)).isEqualTo(Level.READ_UPDATE);
@@ -251,60 +256,62 @@ final class AccessControlTest {
     }
 
     @Test
-    void aTokenForStoresEndsWithTheAccessToken() throws Exception {
+    void expiresStoreTokenWithAccessToken() throws Exception {
         JWTClaimsSet claims = claims().build();
         long expires = claims.getExpirationTime().toInstant().toEpochMilli();
-        StoreToken token = access.read(storeTokenOfOperator(claims));
+        StoreToken token = access.parseStoreToken(operatorStoreToken(claims));
         assertThat(token.check("s/t/0", Level.READ, expires)).isEqualTo(StoreToken.Verdict.ALLOWED);
         assertThat(token.check("s/t/0", Level.READ, expires + 5_000)).isEqualTo(StoreToken.Verdict.RENEW);
     }
 
     @Test
-    void aTokenForStoresEndsWithTheRulesThatItWasIssuedBy() throws Exception {
-        String token = storeTokenOfOperator(claims().build());
+    void invalidatesStoreTokenWhenClaimRulesChange() throws Exception {
+        String token = operatorStoreToken(claims().build());
         changeRules("# the same\n" + Files.readString(rules));
         assertThat(check(token)).isEqualTo(StoreToken.Verdict.ALLOWED);
         changeRules("realm_access.roles=viewers:prn::/scope:s/stream:u,READ\n");
         assertThat(check(token)).isEqualTo(StoreToken.Verdict.RENEW);
-        String next = access.storeToken(logIn(bearer(claims().build())), Map.of(Resource.stream("s", "t"), Level.READ));
-        assertThat(check(next)).isEqualTo(StoreToken.Verdict.REFUSED);
+        String next =
+                access.issueStoreToken(logIn(bearer(claims().build())), Map.of(Resource.stream("s", "t"), Level.READ));
+        assertThat(check(next)).isEqualTo(StoreToken.Verdict.DENIED);
     }
 
-    private String storeTokenOfOperator(JWTClaimsSet claims) throws Exception {
+    private String operatorStoreToken(JWTClaimsSet claims) throws Exception {
         changeRules("realm_access.roles=operators:prn::/scope:s/stream:t,READ\n");
-        return access.storeToken(logIn(bearer(claims)), Map.of(Resource.stream("s", "t"), Level.READ));
+        return access.issueStoreToken(logIn(bearer(claims)), Map.of(Resource.stream("s", "t"), Level.READ));
     }
 
     private void changeRules(String text) throws IOException {
         Files.writeString(rules, text);
-        access.look();
-        access.look();
+        access.reloadChangedFiles();
+        access.reloadChangedFiles();
     }
 
     @Test
-    void thoseOfOthersDoNot() {
+    void rejectsAccessTokensWithInvalidClaims() {
         for (JWTClaimsSet wrong : List.of(
                 claims().issuer("https://other.example.org").build(),
                 claims().audience("other").build(),
                 claims().expirationTime(null).build())) {
-            assertRefused(() -> logIn(bearer(wrong)), "Authentication failed");
+            assertRejected(() -> logIn(bearer(wrong)), "Authentication failed");
         }
     }
 
     @Test
-    void aClockThatIsAMinuteOffIsNamed() throws Exception {
+    void reportsClockSkew() throws Exception {
         long now = System.currentTimeMillis();
-        assertRefused(
+        assertRejected(
                 () -> logIn(bearer(claims().expirationTime(date(now - 60_000)).build())),
                 "has expired (exp); obtain a new token");
         JWTClaimsSet early = claims().notBeforeTime(date(now + 60_000))
                 .expirationTime(date(now + 600_000))
                 .build();
-        assertRefused(() -> logIn(bearer(early)), "is not yet valid (nbf); check for clock skew");
+        assertRejected(() -> logIn(bearer(early)), "is not yet valid (nbf); check for clock skew");
         SigningKeys known = SigningKeys.parse(Files.readAllBytes(keys));
-        String late = new StoreTokens(() -> known, Duration.ofMinutes(10), Level.READ, (id, version) -> Access.NOBODY)
+        String late = new StoreTokenManager(
+                        () -> known, Duration.ofMinutes(10), Level.READ, (id, version) -> AccessService.ANONYMOUS)
                 .issueForNode(now - 70_000);
-        assertRefused(() -> logIn("Node " + late), "check for clock skew between the nodes");
+        assertRejected(() -> logIn("Node " + late), "check for clock skew between the nodes");
     }
 
     private static JWTClaimsSet.Builder claims() {

@@ -24,19 +24,19 @@ final class AccountFileTest {
                     + "393937616236333331333366353939633139313238343865383062393764663138333362653766616136326261393865";
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private Path path;
     private AccountFile file;
 
     @BeforeEach
-    void choose() {
-        path = folder.resolve("accounts");
+    void setUp() {
+        path = directory.resolve("accounts");
         file = new AccountFile(path, 1);
     }
 
     @Test
-    void usersComeAndGo() throws IOException {
+    void addsAndRemovesUsersAndGrants() throws IOException {
         Files.writeString(path, "# ours\n");
         file.add("anna", "secret");
         file.add("bo b", "secret");
@@ -59,15 +59,15 @@ final class AccountFileTest {
     /** Otherwise, after an edit with sudo, the service would keep the previous accounts and fail to restart. */
     @Test
     @EnabledIfSystemProperty(named = "user.name", matches = "root")
-    void whatRootChangesStaysReadableForTheService() throws IOException {
+    void preservesOwnershipWhenEditedByRoot() throws IOException {
         UserPrincipal service =
-                folder.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("10001");
-        UserPrincipal root = Files.getOwner(folder);
-        Files.setOwner(folder, service);
+                directory.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("10001");
+        UserPrincipal root = Files.getOwner(directory);
+        Files.setOwner(directory, service);
         file.add("anna", "secret");
         assertThat(Files.getOwner(path)).isEqualTo(service);
 
-        Files.setOwner(folder, root);
+        Files.setOwner(directory, root);
         Files.setAttribute(path, "unix:gid", 10_002);
         Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-r-----"));
         file.remove("anna");
@@ -78,29 +78,29 @@ final class AccountFileTest {
     }
 
     @Test
-    void aChangeOfAPasswordKeepsPermissions() throws IOException {
+    void keepsPermissionsOnPasswordChange() throws IOException {
         file.add("anna", "old");
         file.grant("anna", "prn::/", Level.READ);
         file.changePassword("anna", "new");
-        Account anna = Accounts.parse(Files.readAllLines(path)).all().get(0);
+        Account anna = AccountRegistry.parse(Files.readAllLines(path)).all().get(0);
         assertThat(anna.password().matches("new")).isTrue();
         assertThat(anna.password().matches("old")).isFalse();
         assertThat(anna.grants()).hasToString("prn::/,READ");
     }
 
     @Test
-    void aRandomPasswordIsHashedAsFastAsPravegaDoes() throws IOException {
+    void hashesRandomPasswordWithPravegaIterationCount() throws IOException {
         String password = AccountFile.randomPassword();
-        new AccountFile(path).addRandom("admin", password);
+        new AccountFile(path).addWithRandomPassword("admin", password);
         PasswordHash hash =
-                Accounts.parse(Files.readAllLines(path)).all().get(0).password();
+                AccountRegistry.parse(Files.readAllLines(path)).all().get(0).password();
         assertThat(hash.iterations()).isEqualTo(5_000);
         assertThat(hash.matches(password)).isTrue();
         assertThat(hash.matches(AccountFile.randomPassword())).isFalse();
     }
 
     @Test
-    void whatCannotBeIsRefusedWithAReason() throws IOException {
+    void rejectsInvalidChanges() throws IOException {
         file.add("anna", "secret");
         assertThatThrownBy(() -> file.add("anna", "x")).hasMessage("user anna already exists");
         assertThatThrownBy(() -> file.add("an:na", "x")).hasMessageContaining("must not be blank, contain ':'");
@@ -114,9 +114,9 @@ final class AccountFileTest {
     }
 
     @Test
-    void damagedLinesHurtNobodyElse() {
+    void skipsAndReportsMalformedLines() {
         PasswordHash hash = PasswordHash.of("p", 1);
-        Accounts accounts = Accounts.parse(List.of(
+        AccountRegistry accounts = AccountRegistry.parse(List.of(
                 "# a comment",
                 "anna:" + hash.text() + ":prn::/,READ;prn::/scope:s,ALL;",
                 "",
@@ -124,7 +124,7 @@ final class AccountFileTest {
                 "carl",
                 "dora:" + hash.text()));
         assertThat(accounts.all()).extracting(Account::name).containsExactly("anna", "dora");
-        assertThat(accounts.mistakes())
+        assertThat(accounts.parseErrors())
                 .containsExactly(
                         "line 2: \"prn::/scope:s,ALL\" has no valid level; append ,READ or ,READ_UPDATE"
                                 + " to the resource",
@@ -133,7 +133,7 @@ final class AccountFileTest {
     }
 
     @Test
-    void hashesAreThoseOfPravega() {
+    void parsesPravegaHashFormat() {
         PasswordHash hash = PasswordHash.parse(HASH);
         assertThat(hash.matches("p\u00e4ssword:1")).isTrue();
         assertThat(hash.matches("password:1")).isFalse();

@@ -11,15 +11,15 @@ final class CertificateNamesTest {
             List.of("node1.example.org", "*.plant.example.org", "10.0.0.2"), List.of("10.0.0.1", "0:0:0:0:0:0:0:1"));
 
     @Test
-    void aStarStandsForOneLabel() {
-        assertThat(List.of("NODE1.example.org", "a.plant.example.org")).allMatch(names::fit);
+    void matchesWildcardAgainstSingleLabel() {
+        assertThat(List.of("NODE1.example.org", "a.plant.example.org")).allMatch(names::matches);
         assertThat(List.of("node1", "node2.example.org", "plant.example.org", "a.b.plant.example.org"))
-                .noneMatch(names::fit);
+                .noneMatch(names::matches);
     }
 
     @Test
-    void anAddressHasToBeThereAsOne() {
-        assertThat(List.of("10.0.0.1", "::1")).allMatch(names::fit);
-        assertThat(List.of("10.0.0.2", "::2")).noneMatch(names::fit);
+    void matchesIpAddressOnlyAgainstIpEntries() {
+        assertThat(List.of("10.0.0.1", "::1")).allMatch(names::matches);
+        assertThat(List.of("10.0.0.2", "::2")).noneMatch(names::matches);
     }
 }

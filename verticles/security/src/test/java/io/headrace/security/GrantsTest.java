@@ -27,7 +27,7 @@ final class GrantsTest {
         "prn::/scope:S, -------",
         "prn::/scope:., -------",
     })
-    void aPatternIsAboutWhatItMatchesAsAWhole(String pattern, String expected) {
+    void matchesPatternAgainstEntireName(String pattern, String expected) {
         Grants grants = new Grants(List.of(new Grant(pattern, Level.READ)));
         StringBuilder matched = new StringBuilder();
         for (Resource resource : List.of(
@@ -44,31 +44,31 @@ final class GrantsTest {
     }
 
     @Test
-    void theFirstThatFitsCounts() {
+    void usesFirstMatchingGrant() {
         Grants grants = Grants.parse("prn::/scope:s/stream:t,READ;prn::*,READ_UPDATE", new ArrayList<>());
         assertThat(grants.levelOf(STREAM)).isEqualTo(Level.READ);
         assertThat(grants.levelOf(SCOPE)).isEqualTo(Level.READ_UPDATE);
     }
 
     @Test
-    void whatHasNoLevelOrNoResourceGrantsNothingAndIsReported() {
-        List<String> mistakes = new ArrayList<>();
-        Grants grants = Grants.parse("*,READ_UPDATE; prn::/ ,read;; prn::/scope:s , READ ;prn::/scope:u", mistakes);
+    void skipsAndReportsInvalidEntries() {
+        List<String> errors = new ArrayList<>();
+        Grants grants = Grants.parse("*,READ_UPDATE; prn::/ ,read;; prn::/scope:s , READ ;prn::/scope:u", errors);
         assertThat(grants).hasToString("prn::/scope:s,READ");
-        assertThat(mistakes).hasSize(3).last().asString().contains("\"prn::/scope:u\" has no valid level");
+        assertThat(errors).hasSize(3).last().asString().contains("\"prn::/scope:u\" has no valid level");
     }
 
     @Test
-    void internalStreamsStandForWhatTheyServe() {
-        assertThat(Resource.servedBy("s", "_RGg")).isEqualTo(Resource.readerGroup("s", "g"));
-        assertThat(Resource.servedBy("s", "_MARKt")).isEqualTo(STREAM);
-        assertThat(Resource.servedBy("s", "_other")).isEqualTo(Resource.stream("s", "_other"));
+    void resolvesInternalStreamsToOwningResource() {
+        assertThat(Resource.resolveStream("s", "_RGg")).isEqualTo(Resource.readerGroup("s", "g"));
+        assertThat(Resource.resolveStream("s", "_MARKt")).isEqualTo(STREAM);
+        assertThat(Resource.resolveStream("s", "_other")).isEqualTo(Resource.stream("s", "_other"));
     }
 
     @Test
-    void manyStarsCostNoTimeWorthMentioning() {
+    void avoidsExponentialBacktracking() {
         String pattern = "prn::" + "*a".repeat(200) + "b";
-        assertThat(new Grant(pattern, Level.READ).isAbout(new Resource("prn::" + "a".repeat(5_000))))
+        assertThat(new Grant(pattern, Level.READ).appliesTo(new Resource("prn::" + "a".repeat(5_000))))
                 .isFalse();
     }
 }

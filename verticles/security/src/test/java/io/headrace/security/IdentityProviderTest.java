@@ -38,7 +38,7 @@ final class IdentityProviderTest {
     private static final String AUDIENCE = "headrace";
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final CountDownLatch isFast = new CountDownLatch(1);
+    private final CountDownLatch responseGate = new CountDownLatch(1);
     private ECKey key;
     private HttpServer server;
     private IdentityProvider provider;
@@ -51,10 +51,10 @@ final class IdentityProviderTest {
         server.setExecutor(threads);
         server.createContext("/", exchange -> {
             try (exchange;
-                    OutputStream answer = exchange.getResponseBody()) {
-                isFast.await();
+                    OutputStream body = exchange.getResponseBody()) {
+                responseGate.await();
                 exchange.sendResponseHeaders(200, published.length);
-                answer.write(published);
+                body.write(published);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
@@ -70,8 +70,8 @@ final class IdentityProviderTest {
     }
 
     @AfterEach
-    void end() {
-        isFast.countDown();
+    void tearDown() {
+        responseGate.countDown();
         provider.close();
         server.stop(0);
         threads.shutdownNow();
@@ -96,31 +96,31 @@ final class IdentityProviderTest {
     }
 
     private CompletableFuture<Principal> logIn(String token) {
-        return provider.logIn(token).toCompletableFuture();
+        return provider.authenticate(token).toCompletableFuture();
     }
 
-    private void assertRefused(String token, RefusedException.Reason reason) {
+    private void assertRejected(String token, LoginFailedException.Reason reason) {
         assertThatThrownBy(() -> logIn(token).get())
                 .isInstanceOf(ExecutionException.class)
                 .cause()
-                .isInstanceOfSatisfying(RefusedException.class, refused -> assertThat(refused.reason())
+                .isInstanceOfSatisfying(LoginFailedException.class, failure -> assertThat(failure.reason())
                         .isEqualTo(reason));
     }
 
     /** Without keys the token cannot be verified, so every attempt must fail as retriable. */
     @Test
-    void whoComesWhileNoKeysAreKnownIsToldToTryAgain() throws Exception {
+    void failsAsRetriableWhileKeysAreUnavailable() throws Exception {
         provider.close();
         provider = provider(50);
         String token = token(key, "anna");
         for (int i = 0; i < 4; i++) {
-            assertRefused(token, RefusedException.Reason.BUSY);
+            assertRejected(token, LoginFailedException.Reason.BUSY);
         }
     }
 
     @Test
-    void whileTheProviderIsAwayItsKeysCount() throws Exception {
-        isFast.countDown();
+    void usesCachedKeysDuringProviderOutage() throws Exception {
+        responseGate.countDown();
         String first = token(key, "anna");
         assertThat(logIn(first).get().id()).isEqualTo("token:anna");
         server.stop(0);
@@ -128,7 +128,7 @@ final class IdentityProviderTest {
         assertThat(logIn(token(key, "bob")).get().id()).isEqualTo("token:bob");
         String foreign = token(key("2"), "anna");
         for (int i = 0; i < 4; i++) {
-            assertThatThrownBy(() -> logIn(foreign).get()).hasCauseInstanceOf(RefusedException.class);
+            assertThatThrownBy(() -> logIn(foreign).get()).hasCauseInstanceOf(LoginFailedException.class);
         }
     }
 }

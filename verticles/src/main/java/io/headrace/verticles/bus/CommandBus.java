@@ -5,7 +5,7 @@ import io.headrace.codecs.flow.Backoff;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.verticles.cluster.ClusteredVertx;
 import io.headrace.verticles.host.HostedPartition;
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.host.PartitionRouter;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.DeliveryOptions;
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * reply    0 · reply   or   1 (lost) · UTF-8 reason   or   2 (not executed) · UTF-8 reason
  * </pre>
  */
-public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
+public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(CommandBus.class);
 
     private static final byte VERSION = 1;
@@ -51,25 +51,25 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
     private static final int OVERHEAD_BYTES = 512;
 
     /** Maximum total size of in-flight commands. Commands that exceed it are reported as lost immediately. */
-    private static final long MOST_BYTES = 32L << 20;
+    private static final long MAX_IN_FLIGHT_BYTES = 32L << 20;
 
-    private static final long WATCH_MILLIS = 250;
-    private static final long FIRST_PAUSE_MILLIS = 10;
-    private static final long LONGEST_PAUSE_MILLIS = 320;
+    private static final long CHECK_INTERVAL_MILLIS = 250;
+    private static final long INITIAL_BACKOFF_MILLIS = 10;
+    private static final long MAX_BACKOFF_MILLIS = 320;
 
     /**
      * Timeout and retry settings for commands.
      *
      * @param deadlineMillis the total time after which a command is reported as lost
-     * @param attemptMillis the time after which the outcome of an attempt is considered unknown
-     * @param repeats the maximum number of retries after an unknown outcome; 0 if retrying is unsafe
+     * @param attemptTimeoutMillis the time after which the outcome of an attempt is considered unknown
+     * @param maxRetries the maximum number of retries after an unknown outcome; 0 if retrying is unsafe
      */
-    public record Patience(long deadlineMillis, long attemptMillis, int repeats) {
+    public record RetryOptions(long deadlineMillis, long attemptTimeoutMillis, int maxRetries) {
         /** For commands that the sender retries itself. The deadline exceeds the recovery time of a partition. */
-        public static final Patience ONCE = new Patience(20_000, 20_000, 0);
+        public static final RetryOptions NO_RETRY = new RetryOptions(20_000, 20_000, 0);
 
         /** For idempotent commands, where a retry joins the operation that the first attempt started. */
-        public static final Patience REPEATING = new Patience(20_000, 5_000, 3);
+        public static final RetryOptions IDEMPOTENT = new RetryOptions(20_000, 5_000, 3);
     }
 
     private final Vertx vertx;
@@ -77,8 +77,8 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
     private final String kind;
     private final CommandFormat<C> commands;
     private final CommandFormat<R> replies;
-    private final Function<Integer, @Nullable String> nodeOf;
-    private final Patience patience;
+    private final Function<Integer, @Nullable String> ownerLookup;
+    private final RetryOptions retryOptions;
     private final AtomicLong bytes = new AtomicLong();
     private final LongAdder sent = new LongAdder();
     private final LongAdder delayed = new LongAdder();
@@ -90,22 +90,22 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
      * @param kind the partition kind, used in event bus addresses
      * @param commands the sealed command interface
      * @param replies the sealed reply interface
-     * @param nodeOf returns the ID of the node that owns a partition, or null if it has no owner; called on any thread
+     * @param ownerLookup returns the ID of the node that owns a partition, or null if it has no owner; called on any thread
      */
     public CommandBus(
             Vertx vertx,
             String kind,
             Class<C> commands,
             Class<R> replies,
-            Function<Integer, @Nullable String> nodeOf,
-            Patience patience) {
+            Function<Integer, @Nullable String> ownerLookup,
+            RetryOptions retryOptions) {
         this.vertx = vertx;
         this.bus = vertx.eventBus();
         this.kind = kind;
         this.commands = new CommandFormat<>(commands);
         this.replies = new CommandFormat<>(replies);
-        this.nodeOf = nodeOf;
-        this.patience = patience;
+        this.ownerLookup = ownerLookup;
+        this.retryOptions = retryOptions;
     }
 
     private String address(String node) {
@@ -133,17 +133,17 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
     }
 
     /** Returns the memory used by in-flight commands, in bytes. */
-    public long bytesUnderWay() {
+    public long inFlightBytes() {
         return bytes.get();
     }
 
     @Override
     public void submit(int partition, C command, ReplyTo<? super R> replyTo) {
-        new Sending(partition, command, replyTo).begin();
+        new InFlightCommand(partition, command, replyTo).start();
     }
 
     @Override
-    public ReplyTo<? super R> following(int partition, C command, ReplyTo<? super R> replyTo) {
+    public ReplyTo<? super R> withForwarding(int partition, C command, ReplyTo<? super R> replyTo) {
         return new ReplyTo<R>() {
             @Override
             public void reply(R reply) {
@@ -152,7 +152,7 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
 
             @Override
             public void lost(String reason) {
-                if (patience.repeats == 0) {
+                if (retryOptions.maxRetries == 0) {
                     replyTo.lost(reason);
                 } else {
                     submit(partition, command, replyTo);
@@ -167,36 +167,37 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
     }
 
     /** An in-flight command. Its steps run sequentially on any thread; a late reply may complete it at any time. */
-    private final class Sending {
+    private final class InFlightCommand {
         private final int partition;
         private final ReplyTo<? super R> replyTo;
         private final byte[] body;
-        private final long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patience.deadlineMillis);
-        private final AtomicBoolean isOver = new AtomicBoolean();
-        private int pauses;
-        private int repeatsLeft = patience.repeats;
+        private final long deadlineNanos =
+                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(retryOptions.deadlineMillis);
+        private final AtomicBoolean completed = new AtomicBoolean();
+        private int backoffCount;
+        private int retriesLeft = retryOptions.maxRetries;
 
-        Sending(int partition, C command, ReplyTo<? super R> replyTo) {
+        InFlightCommand(int partition, C command, ReplyTo<? super R> replyTo) {
             this.partition = partition;
             this.replyTo = replyTo;
             this.body = commands.write(command);
         }
 
-        void begin() {
-            if (bytes.addAndGet(body.length + OVERHEAD_BYTES) > MOST_BYTES) {
-                lost("in-flight commands to other nodes exceed the limit of " + MOST_BYTES + " bytes");
+        void start() {
+            if (bytes.addAndGet(body.length + OVERHEAD_BYTES) > MAX_IN_FLIGHT_BYTES) {
+                lost("in-flight commands to other nodes exceed the limit of " + MAX_IN_FLIGHT_BYTES + " bytes");
             } else {
                 attempt();
             }
         }
 
         private void attempt() {
-            if (isOver.get()) {
+            if (completed.get()) {
                 return;
             }
-            String node = nodeOf.apply(partition);
+            String node = ownerLookup.apply(partition);
             if (node == null) {
-                later("partition " + kind + "-" + partition + " currently has no owner");
+                scheduleRetry("partition " + kind + "-" + partition + " currently has no owner");
                 return;
             }
             Buffer message = Buffer.buffer(HEADER_BYTES + body.length)
@@ -205,17 +206,22 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
                     .appendBytes(body);
             sent.increment();
             Attempt attempt = new Attempt(node);
-            bus.<Buffer>request(address(node), message, new DeliveryOptions().setSendTimeout(Math.max(1, millisLeft())))
-                    .onComplete(answer -> {
+            bus.<Buffer>request(
+                            address(node),
+                            message,
+                            new DeliveryOptions().setSendTimeout(Math.max(1, remainingMillis())))
+                    .onComplete(response -> {
                         boolean isReply =
-                                answer.succeeded() && answer.result().body().getByte(0) == REPLY;
-                        if (!attempt.end() && !isReply) {
+                                response.succeeded() && response.result().body().getByte(0) == REPLY;
+                        if (!attempt.tryComplete() && !isReply) {
                             return;
                         }
-                        if (answer.succeeded()) {
-                            answered(node, answer.result().body());
+                        if (response.succeeded()) {
+                            onResponse(node, response.result().body());
                         } else {
-                            failed("node " + node + ": " + answer.cause().getMessage(), wasNotSent(answer.cause()));
+                            onFailure(
+                                    "node " + node + ": " + response.cause().getMessage(),
+                                    wasNotSent(response.cause()));
                         }
                     });
         }
@@ -228,119 +234,125 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
         private final class Attempt {
             private final String node;
             private final AtomicBoolean ended = new AtomicBoolean();
-            private final long overNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patience.attemptMillis);
-            private final long watch;
+            private final long attemptDeadlineNanos =
+                    System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(retryOptions.attemptTimeoutMillis);
+            private final long timerId;
             private boolean moved;
 
             Attempt(String node) {
                 this.node = node;
-                this.watch = vertx.setPeriodic(WATCH_MILLIS, this::look);
+                this.timerId = vertx.setPeriodic(CHECK_INTERVAL_MILLIS, this::checkProgress);
             }
 
             /** Runs on the timer thread, possibly before the constructor returns. */
-            private void look(long timer) {
-                if (System.nanoTime() - overNanos >= 0) {
-                    if (end(timer)) {
-                        failed("node " + node + ": no reply within " + patience.attemptMillis + " ms", false);
+            private void checkProgress(long timer) {
+                if (System.nanoTime() - attemptDeadlineNanos >= 0) {
+                    if (tryComplete(timer)) {
+                        onFailure(
+                                "node " + node + ": no reply within " + retryOptions.attemptTimeoutMillis + " ms",
+                                false);
                     }
-                } else if (node.equals(nodeOf.apply(partition))) {
+                } else if (node.equals(ownerLookup.apply(partition))) {
                     moved = false;
                 } else if (!moved) {
                     moved = true; // the reply may still be in flight
-                } else if (end(timer)) {
-                    failed("node " + node + " lost ownership of " + kind + "-" + partition + " before replying", false);
+                } else if (tryComplete(timer)) {
+                    onFailure(
+                            "node " + node + " lost ownership of " + kind + "-" + partition + " before replying",
+                            false);
                 }
             }
 
             /** Completes the attempt. Returns false if it was already complete. */
-            boolean end() {
-                return end(watch);
+            boolean tryComplete() {
+                return tryComplete(timerId);
             }
 
-            private boolean end(long timer) {
+            private boolean tryComplete(long timer) {
                 vertx.cancelTimer(timer);
                 return ended.compareAndSet(false, true);
             }
         }
 
-        private void answered(String node, Buffer answer) {
-            byte type = answer.getByte(0);
+        private void onResponse(String node, Buffer response) {
+            byte type = response.getByte(0);
             if (type != REPLY) {
-                failed("node " + node + ": " + answer.getString(1, answer.length()), type == NOT_EXECUTED);
+                onFailure("node " + node + ": " + response.getString(1, response.length()), type == NOT_EXECUTED);
                 return;
             }
             R reply;
             try {
-                reply = replies.read(answer.getBytes(), 1, answer.length() - 1);
+                reply = replies.read(response.getBytes(), 1, response.length() - 1);
             } catch (IllegalArgumentException e) {
                 LOG.error("Received a reply of unknown type from node {}", node, e);
                 lost("received a reply of unknown type from node " + node);
                 return;
             }
-            if (end()) {
+            if (tryComplete()) {
                 replyTo.reply(reply);
             }
         }
 
-        private void failed(String reason, boolean wasNotExecuted) {
-            if (wasNotExecuted || repeatsLeft-- > 0) {
-                later(reason);
+        private void onFailure(String reason, boolean wasNotExecuted) {
+            if (wasNotExecuted || retriesLeft-- > 0) {
+                scheduleRetry(reason);
             } else {
                 lost(reason);
             }
         }
 
-        private void later(String reason) {
-            long pause = Backoff.millisAfter(pauses++, FIRST_PAUSE_MILLIS, LONGEST_PAUSE_MILLIS);
-            if (millisLeft() <= pause) {
+        private void scheduleRetry(String reason) {
+            long backoffMillis = Backoff.delayMillis(backoffCount++, INITIAL_BACKOFF_MILLIS, MAX_BACKOFF_MILLIS);
+            if (remainingMillis() <= backoffMillis) {
                 lost(reason);
                 return;
             }
             delayed.increment();
-            vertx.setTimer(pause, id -> attempt());
+            vertx.setTimer(backoffMillis, id -> attempt());
         }
 
-        private long millisLeft() {
-            return TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
+        private long remainingMillis() {
+            return TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
         }
 
         private void lost(String reason) {
-            if (end()) {
+            if (tryComplete()) {
                 lost.increment();
                 replyTo.lost(reason);
             }
         }
 
         /** Completes the command. Returns false if it was already complete. */
-        private boolean end() {
-            boolean ends = isOver.compareAndSet(false, true);
-            if (ends) {
+        private boolean tryComplete() {
+            boolean isFirst = completed.compareAndSet(false, true);
+            if (isFirst) {
                 bytes.addAndGet(-(body.length + OVERHEAD_BYTES));
             }
-            return ends;
+            return isFirst;
         }
     }
 
     private static boolean wasNotSent(Throwable cause) {
-        return cause instanceof ReplyException refused && refused.failureType() == ReplyFailure.NO_HANDLERS;
+        return cause instanceof ReplyException failure && failure.failureType() == ReplyFailure.NO_HANDLERS;
     }
 
     /** Receives commands from other nodes until the returned consumer is unregistered. */
-    public MessageConsumer<Buffer> listen(String me, Partitions<C, R> here) {
-        return bus.consumer(address(me), message -> received(message, here));
+    public MessageConsumer<Buffer> listen(String nodeId, PartitionRouter<C, R> partitions) {
+        return bus.consumer(address(nodeId), message -> onMessage(message, partitions));
     }
 
-    private void received(Message<Buffer> message, Partitions<C, R> here) {
-        Answer<R> answer = new Answer<>(message, replies);
+    private void onMessage(Message<Buffer> message, PartitionRouter<C, R> partitions) {
+        RemoteReplyTo<R> response = new RemoteReplyTo<>(message, replies);
         Buffer body = message.body();
         if (body.length() < HEADER_BYTES || body.getByte(0) != VERSION) {
-            answer.lost("unsupported command format version");
+            response.lost("unsupported command format version");
             return;
         }
         int partition = body.getInt(1);
-        HostedPartition<C, R> owner = partition < 0 || partition >= here.count() ? null : here.at(partition);
+        HostedPartition<C, R> owner =
+                partition < 0 || partition >= partitions.count() ? null : partitions.getLocal(partition);
         if (owner == null) {
-            answer.notExecuted("not the owner of " + kind + "-" + partition);
+            response.notExecuted("not the owner of " + kind + "-" + partition);
             return;
         }
         C command;
@@ -348,13 +360,13 @@ public final class CommandBus<C, R> implements Partitions.Elsewhere<C, R> {
             command = commands.read(body.getBytes(), HEADER_BYTES, body.length() - HEADER_BYTES);
         } catch (IllegalArgumentException e) {
             LOG.error("Received an unknown command from another node", e);
-            answer.lost("unknown command");
+            response.lost("unknown command");
             return;
         }
-        owner.submit(command, answer);
+        owner.submit(command, response);
     }
 
-    private record Answer<R>(Message<Buffer> message, CommandFormat<R> replies) implements ReplyTo<R> {
+    private record RemoteReplyTo<R>(Message<Buffer> message, CommandFormat<R> replies) implements ReplyTo<R> {
         @Override
         public void reply(R reply) {
             byte[] bytes = replies.write(reply);

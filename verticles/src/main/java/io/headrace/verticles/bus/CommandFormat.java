@@ -51,15 +51,15 @@ final class CommandFormat<T> {
             JsonTypeInfo.Value.construct(JsonTypeInfo.Id.NAME, JsonTypeInfo.As.PROPERTY, "@", null, false, null);
 
     private static final ObjectMapper MAPPER = CBORMapper.builder()
-            .annotationIntrospector(new SealedTypes())
+            .annotationIntrospector(new SealedTypeIntrospector())
             .visibility(PropertyAccessor.ALL, Visibility.NONE)
             .visibility(PropertyAccessor.FIELD, Visibility.ANY)
             .visibility(PropertyAccessor.CREATOR, Visibility.ANY)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .addModule(new SimpleModule("headrace")
-                    .addSerializer(ByteBuf.class, new BytesOut())
-                    .addDeserializer(ByteBuf.class, new BytesIn())
-                    .addKeyDeserializer(StreamName.class, new StreamNameIn()))
+                    .addSerializer(ByteBuf.class, new ByteBufSerializer())
+                    .addDeserializer(ByteBuf.class, new ByteBufDeserializer())
+                    .addKeyDeserializer(StreamName.class, new StreamNameKeyDeserializer()))
             .build();
 
     private final ObjectWriter writer;
@@ -93,7 +93,7 @@ final class CommandFormat<T> {
     }
 
     /** Adds the subtype name to every value whose declared type is a sealed interface. */
-    private static final class SealedTypes extends JacksonAnnotationIntrospector {
+    private static final class SealedTypeIntrospector extends JacksonAnnotationIntrospector {
         private static final long serialVersionUID = 1L;
 
         @Override
@@ -114,7 +114,7 @@ final class CommandFormat<T> {
         }
 
         private static void collect(Class<?> type, List<NamedType> types) {
-            if (type == SegmentCommand.Own.class) {
+            if (type == SegmentCommand.Internal.class) {
                 return; // never sent to other nodes
             }
             if (type.isSealed()) {
@@ -162,10 +162,10 @@ final class CommandFormat<T> {
         }
     }
 
-    private static final class BytesOut extends StdScalarSerializer<ByteBuf> {
+    private static final class ByteBufSerializer extends StdScalarSerializer<ByteBuf> {
         private static final long serialVersionUID = 1L;
 
-        BytesOut() {
+        ByteBufSerializer() {
             super(ByteBuf.class);
         }
 
@@ -175,10 +175,10 @@ final class CommandFormat<T> {
         }
     }
 
-    private static final class BytesIn extends StdScalarDeserializer<ByteBuf> {
+    private static final class ByteBufDeserializer extends StdScalarDeserializer<ByteBuf> {
         private static final long serialVersionUID = 1L;
 
-        BytesIn() {
+        ByteBufDeserializer() {
             super(ByteBuf.class);
         }
 
@@ -189,7 +189,7 @@ final class CommandFormat<T> {
     }
 
     /** Parses map keys, which are serialized with {@code toString()}. */
-    private static final class StreamNameIn extends KeyDeserializer {
+    private static final class StreamNameKeyDeserializer extends KeyDeserializer {
         @Override
         public Object deserializeKey(String key, DeserializationContext context) {
             int slash = key.indexOf('/');

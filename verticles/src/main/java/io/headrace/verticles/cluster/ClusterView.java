@@ -21,7 +21,7 @@ public record ClusterView(long session, Map<String, NodeInfo> nodes, Map<String,
     }
 
     /** Returns the live nodes with the given role. */
-    public List<NodeInfo> nodesThatAre(Role role) {
+    public List<NodeInfo> nodesWithRole(Role role) {
         return nodes.values().stream()
                 .filter(node -> node.roles().contains(role))
                 .toList();

@@ -41,28 +41,28 @@ public final class ClusteredVertx {
      *
      * @param busPort the port that the event bus listens on
      */
-    public record Joined(Vertx vertx, int busPort) {}
+    public record JoinResult(Vertx vertx, int busPort) {}
 
     /**
      * Mutual TLS settings for the event bus. Messages are encrypted, and accepted only from nodes with a certificate
      * from the same CA.
      *
      * @param keys provides this node's certificate; queried for each connection, so that the certificate can be rotated
-     * @param authority the PEM file with the CA certificate
+     * @param caFile the PEM file with the CA certificate
      */
-    public record Encryption(X509KeyManager keys, Path authority) {
-        private KeyCertOptions own() {
+    public record TlsConfig(X509KeyManager keys, Path caFile) {
+        private KeyCertOptions keyCertOptions() {
             return KeyCertOptions.wrap(keys);
         }
 
-        private TrustOptions trusted() {
-            return new PemTrustOptions().addCertPath(authority.toString());
+        private TrustOptions trustOptions() {
+            return new PemTrustOptions().addCertPath(caFile.toString());
         }
     }
 
-    private static final int CONNECT_MILLIS = 3_000;
-    private static final int PING_MILLIS = 2_000;
-    private static final int PONG_MILLIS = 3_000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
+    private static final int PING_INTERVAL_MILLIS = 2_000;
+    private static final int PING_TIMEOUT_MILLIS = 3_000;
 
     private ClusteredVertx() {}
 
@@ -78,40 +78,40 @@ public final class ClusteredVertx {
     /**
      * Joins the cluster event bus.
      *
-     * @param me the ID of this node
-     * @param busOf returns the event bus endpoint for a node ID, or null if the node is not live; called on any thread
+     * @param nodeId the ID of this node
+     * @param endpointLookup returns the event bus endpoint for a node ID, or null if the node is not live; called on any thread
      * @param encryption the TLS settings, or empty for plaintext
      */
-    public static Future<Joined> start(
+    public static Future<JoinResult> start(
             VertxOptions options,
-            String me,
-            Function<String, @Nullable Endpoint> busOf,
+            String nodeId,
+            Function<String, @Nullable Endpoint> endpointLookup,
             Listener listener,
-            Optional<Encryption> encryption) {
+            Optional<TlsConfig> encryption) {
         Endpoint advertised = listener.advertised();
         EventBusOptions bus = options.getEventBusOptions()
                 .setHost(listener.bind())
                 .setPort(listener.port())
                 .setClusterPublicHost(advertised.host())
                 // Drop the connection to an unresponsive node at about the time its session expires, then reconnect.
-                .setConnectTimeout(CONNECT_MILLIS)
-                .setClusterPingInterval(PING_MILLIS)
-                .setClusterPingReplyInterval(PONG_MILLIS);
+                .setConnectTimeout(CONNECT_TIMEOUT_MILLIS)
+                .setClusterPingInterval(PING_INTERVAL_MILLIS)
+                .setClusterPingReplyInterval(PING_TIMEOUT_MILLIS);
         if (advertised.port() != 0) {
             bus.setClusterPublicPort(advertised.port());
         }
         encryption.ifPresent(
-                with -> bus.setSsl(true).setTrustOptions(with.trusted()).setClientAuth(ClientAuth.REQUIRED));
-        ViewClusterManager manager = new ViewClusterManager(me, busOf);
+                tls -> bus.setSsl(true).setTrustOptions(tls.trustOptions()).setClientAuth(ClientAuth.REQUIRED));
+        ViewClusterManager manager = new ViewClusterManager(nodeId, endpointLookup);
         return Vertx.builder()
                 .with(options)
                 .withClusterManager(manager)
                 .buildClustered()
                 .compose(vertx -> encryption
-                        .map(with -> showCertificate(vertx, with).onFailure(cause -> vertx.close()))
+                        .map(tls -> installCertificate(vertx, tls).onFailure(cause -> vertx.close()))
                         .orElseGet(Future::succeededFuture)
                         .map(vertx))
-                .map(vertx -> new Joined(
+                .map(vertx -> new JoinResult(
                         vertx,
                         listener.port() != 0
                                 ? listener.port()
@@ -123,23 +123,23 @@ public final class ClusteredVertx {
      * from JSON options, which can hold file paths but not a key manager, and does not expose the server and client
      * that it creates.
      */
-    private static Future<Void> showCertificate(Vertx vertx, Encryption with) {
-        NetServer server = part(vertx, "server", NetServer.class);
-        NetClient client = part(vertx, "client", NetClient.class);
+    private static Future<Void> installCertificate(Vertx vertx, TlsConfig tls) {
+        NetServer server = readEventBusField(vertx, "server", NetServer.class);
+        NetClient client = readEventBusField(vertx, "client", NetClient.class);
         return Future.all(
                         server.updateSSLOptions(new ServerSSLOptions()
-                                .setKeyCertOptions(with.own())
-                                .setTrustOptions(with.trusted())
+                                .setKeyCertOptions(tls.keyCertOptions())
+                                .setTrustOptions(tls.trustOptions())
                                 .setClientAuth(ClientAuth.REQUIRED)),
                         client.updateSSLOptions(new ClientSSLOptions()
-                                .setKeyCertOptions(with.own())
-                                .setTrustOptions(with.trusted())
+                                .setKeyCertOptions(tls.keyCertOptions())
+                                .setTrustOptions(tls.trustOptions())
                                 // Nodes connect by address, and the address may not be in the certificate.
                                 .setHostnameVerificationAlgorithm("")))
                 .mapEmpty();
     }
 
-    private static <T> T part(Vertx vertx, String name, Class<T> type) {
+    private static <T> T readEventBusField(Vertx vertx, String name, Class<T> type) {
         try {
             Field field = ClusteredEventBus.class.getDeclaredField(name);
             field.setAccessible(true);

@@ -19,7 +19,7 @@ import java.util.Set;
  * @param bus the advertised event bus endpoint; port 0 if unknown
  * @param roles the roles of the node
  * @param weight the node's relative share of partitions, at least 1; 0 while the node is drained of all partitions
- * @param refused the partitions that the node cannot open because of a local disk failure, to be assigned to other
+ * @param rejected the partitions that the node cannot open because of a local disk failure, to be assigned to other
  *     nodes
  */
 public record NodeInfo(
@@ -30,11 +30,11 @@ public record NodeInfo(
         Endpoint bus,
         Set<Role> roles,
         int weight,
-        Set<String> refused) {
+        Set<String> rejected) {
     private static final int FORMAT = 1;
 
     public NodeInfo {
-        if (!isId(id)) {
+        if (!isValidId(id)) {
             throw new IllegalArgumentException(
                     "node ID must consist of 1 to 64 letters, digits, '.', '_' or '-', got \"" + id + "\"");
         }
@@ -42,7 +42,7 @@ public record NodeInfo(
             throw new IllegalArgumentException("node weight must not be negative, got " + weight);
         }
         roles = Set.copyOf(roles);
-        refused = Set.copyOf(refused);
+        rejected = Set.copyOf(rejected);
     }
 
     /** Creates a registration with no rejected partitions. */
@@ -52,17 +52,17 @@ public record NodeInfo(
     }
 
     /** Returns whether the text is a valid node ID. */
-    public static boolean isId(String text) {
+    public static boolean isValidId(String text) {
         return text.matches("[A-Za-z0-9._-]{1,64}");
     }
 
     /** Returns a copy with the given weight. */
-    public NodeInfo weighing(int newWeight) {
-        return new NodeInfo(id, store, controller, http, bus, roles, newWeight, refused);
+    public NodeInfo withWeight(int newWeight) {
+        return new NodeInfo(id, store, controller, http, bus, roles, newWeight, rejected);
     }
 
     /** Returns a copy that rejects exactly the given partitions. */
-    public NodeInfo refusing(Set<String> partitions) {
+    public NodeInfo withRejected(Set<String> partitions) {
         return new NodeInfo(id, store, controller, http, bus, roles, weight, partitions);
     }
 
@@ -80,7 +80,7 @@ public record NodeInfo(
                 .put("bus", bus.toString())
                 .put("roles", names)
                 .put("weight", weight)
-                .put("refused", new JsonArray(refused.stream().sorted().toList()));
+                .put("refused", new JsonArray(rejected.stream().sorted().toList()));
     }
 
     private static Set<Role> sorted(Collection<Role> roles) {
@@ -102,9 +102,9 @@ public record NodeInfo(
                     roles.add(role);
                 }
             }
-            Set<String> refused = new HashSet<>();
+            Set<String> rejected = new HashSet<>();
             // Older versions do not write this field.
-            json.getJsonArray("refused", new JsonArray()).forEach(partition -> refused.add((String) partition));
+            json.getJsonArray("refused", new JsonArray()).forEach(partition -> rejected.add((String) partition));
             return new NodeInfo(
                     json.getString("id"),
                     Endpoint.parse(json.getString("store")),
@@ -113,7 +113,7 @@ public record NodeInfo(
                     Endpoint.parse(json.getString("bus")),
                     roles,
                     json.getInteger("weight"),
-                    refused);
+                    rejected);
         } catch (ClassCastException | NullPointerException e) {
             throw new IllegalArgumentException("invalid node registration: " + json.encode(), e);
         }

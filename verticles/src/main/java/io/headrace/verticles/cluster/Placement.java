@@ -28,28 +28,29 @@ public final class Placement {
      * @param nodes the eligible nodes; nodes with weight 0 receive no partitions
      * @return the node IDs by partition; empty if no node is eligible
      */
-    public static Map<String, String> of(Collection<String> partitions, Collection<NodeInfo> nodes) {
+    public static Map<String, String> assign(Collection<String> partitions, Collection<NodeInfo> nodes) {
         List<NodeInfo> candidates = nodes.stream()
                 .filter(node -> node.weight() > 0)
                 .sorted(Comparator.comparing(NodeInfo::id))
                 .toList();
-        Map<String, String> placed = new TreeMap<>();
+        Map<String, String> assignment = new TreeMap<>();
         if (candidates.isEmpty()) {
-            return placed;
+            return assignment;
         }
-        Capacity room = new Capacity(partitions.size(), candidates);
+        Capacity capacity = new Capacity(partitions.size(), candidates);
         for (String partition : partitions.stream().sorted().toList()) {
-            List<NodeInfo> byLiking = new ArrayList<>(candidates);
-            byLiking.sort(Comparator.comparingDouble((NodeInfo node) -> liking(partition, node))
+            List<NodeInfo> byScore = new ArrayList<>(candidates);
+            byScore.sort(Comparator.comparingDouble((NodeInfo node) -> score(partition, node))
                     .reversed());
-            for (NodeInfo node : byLiking) {
-                if (room.take(node.id())) {
-                    placed.put(partition, willing(partition, node, byLiking).id());
+            for (NodeInfo node : byScore) {
+                if (capacity.tryReserve(node.id())) {
+                    assignment.put(
+                            partition, firstAccepting(partition, node, byScore).id());
                     break;
                 }
             }
         }
-        return placed;
+        return assignment;
     }
 
     /**
@@ -57,9 +58,9 @@ public final class Placement {
      * {@code node} stays reserved, so that no other partition moves. If all nodes reject the partition, it stays on
      * {@code node}.
      */
-    private static NodeInfo willing(String partition, NodeInfo node, List<NodeInfo> byLiking) {
-        return Stream.concat(Stream.of(node), byLiking.stream())
-                .filter(candidate -> !candidate.refused().contains(partition))
+    private static NodeInfo firstAccepting(String partition, NodeInfo node, List<NodeInfo> byScore) {
+        return Stream.concat(Stream.of(node), byScore.stream())
+                .filter(candidate -> !candidate.rejected().contains(partition))
                 .findFirst()
                 .orElse(node);
     }
@@ -68,7 +69,7 @@ public final class Placement {
      * Returns the score of a node for a partition; higher is better. Uses StrictMath so that all nodes compute the same
      * result.
      */
-    private static double liking(String partition, NodeInfo node) {
+    private static double score(String partition, NodeInfo node) {
         byte[] key = (partition + "@" + node.id()).getBytes(StandardCharsets.UTF_8);
         long hash = UUID.nameUUIDFromBytes(key).getLeastSignificantBits() & (1L << 52) - 1;
         double uniform = (hash + 0.5) / (1L << 52);
@@ -77,28 +78,28 @@ public final class Placement {
 
     /** Tracks the remaining capacity of each node: its share rounded down, plus one extra partition for some nodes. */
     private static final class Capacity {
-        private final Map<String, Integer> left = new HashMap<>();
+        private final Map<String, Integer> remaining = new HashMap<>();
         private int extra;
 
         Capacity(int partitions, List<NodeInfo> nodes) {
-            long weights = nodes.stream().mapToLong(NodeInfo::weight).sum();
+            long totalWeight = nodes.stream().mapToLong(NodeInfo::weight).sum();
             extra = partitions;
             for (NodeInfo node : nodes) {
-                int share = (int) ((long) partitions * node.weight() / weights);
-                left.put(node.id(), share);
+                int share = (int) ((long) partitions * node.weight() / totalWeight);
+                remaining.put(node.id(), share);
                 extra -= share;
             }
         }
 
-        boolean take(String node) {
-            int room = left.getOrDefault(node, 0);
-            if (room > 0) {
-                left.put(node, room - 1);
+        boolean tryReserve(String node) {
+            int capacity = remaining.getOrDefault(node, 0);
+            if (capacity > 0) {
+                remaining.put(node, capacity - 1);
                 return true;
             }
-            if (room == 0 && extra > 0) {
+            if (capacity == 0 && extra > 0) {
                 extra--;
-                left.put(node, -1);
+                remaining.put(node, -1);
                 return true;
             }
             return false;

@@ -25,32 +25,32 @@ import org.jspecify.annotations.Nullable;
  */
 final class ViewClusterManager implements ClusterManager {
     /** Prefix of all node addresses, followed by the command kind and the node ID. */
-    private static final String OURS = "headrace.";
+    private static final String ADDRESS_PREFIX = "headrace.";
 
-    private static final String NOTHING_SHARED = "Vert.x cluster-wide shared data is not supported";
+    private static final String SHARED_DATA_UNSUPPORTED = "Vert.x cluster-wide shared data is not supported";
 
-    private final String me;
-    private final Function<String, @Nullable Endpoint> busOf;
-    private volatile NodeInfo own = new NodeInfo();
+    private final String nodeId;
+    private final Function<String, @Nullable Endpoint> endpointLookup;
+    private volatile NodeInfo nodeInfo = new NodeInfo();
     private volatile boolean isActive;
 
-    ViewClusterManager(String me, Function<String, @Nullable Endpoint> busOf) {
-        this.me = me;
-        this.busOf = busOf;
+    ViewClusterManager(String nodeId, Function<String, @Nullable Endpoint> endpointLookup) {
+        this.nodeId = nodeId;
+        this.endpointLookup = endpointLookup;
     }
 
     /** Returns the address on which a node receives commands of one kind. Node IDs may contain dots; kinds may not. */
     static String address(String kind, String node) {
-        return OURS + kind + "." + node;
+        return ADDRESS_PREFIX + kind + "." + node;
     }
 
     /** Returns whether the address was created by {@link #address}. */
-    static boolean isOurs(String address) {
-        return address.startsWith(OURS);
+    static boolean isNodeAddress(String address) {
+        return address.startsWith(ADDRESS_PREFIX);
     }
 
     private static String nodeOf(String address) {
-        return address.substring(address.indexOf('.', OURS.length()) + 1);
+        return address.substring(address.indexOf('.', ADDRESS_PREFIX.length()) + 1);
     }
 
     @Override
@@ -58,40 +58,40 @@ final class ViewClusterManager implements ClusterManager {
 
     @Override
     public String getNodeId() {
-        return me;
+        return nodeId;
     }
 
     @Override
     public void setNodeInfo(NodeInfo info, Completable<Void> done) {
-        own = info;
+        nodeInfo = info;
         done.succeed();
     }
 
     @Override
     public NodeInfo getNodeInfo() {
-        return own;
+        return nodeInfo;
     }
 
     @Override
-    public void getNodeInfo(String node, Completable<NodeInfo> found) {
-        Endpoint bus = busOf.apply(node);
+    public void getNodeInfo(String node, Completable<NodeInfo> promise) {
+        Endpoint bus = endpointLookup.apply(node);
         if (bus == null) {
-            found.fail("node " + node + " is not currently in the cluster");
+            promise.fail("node " + node + " is not currently in the cluster");
         } else {
-            found.succeed(new NodeInfo(bus.host(), bus.port(), null));
+            promise.succeed(new NodeInfo(bus.host(), bus.port(), null));
         }
     }
 
     /** Returns only the local node. Other nodes are looked up individually. */
     @Override
     public List<String> getNodes() {
-        return List.of(me);
+        return List.of(nodeId);
     }
 
     /** Returns no registrations for non-node addresses, so that Vert.x delivers those messages locally. */
     @Override
-    public void getRegistrations(String address, Completable<List<RegistrationInfo>> found) {
-        found.succeed(isOurs(address) ? List.of(new RegistrationInfo(nodeOf(address), 0, false)) : List.of());
+    public void getRegistrations(String address, Completable<List<RegistrationInfo>> promise) {
+        promise.succeed(isNodeAddress(address) ? List.of(new RegistrationInfo(nodeOf(address), 0, false)) : List.of());
     }
 
     @Override
@@ -128,22 +128,22 @@ final class ViewClusterManager implements ClusterManager {
     }
 
     @Override
-    public <K, V> void getAsyncMap(String name, Completable<AsyncMap<K, V>> found) {
-        found.fail(NOTHING_SHARED);
+    public <K, V> void getAsyncMap(String name, Completable<AsyncMap<K, V>> promise) {
+        promise.fail(SHARED_DATA_UNSUPPORTED);
     }
 
     @Override
     public <K, V> Map<K, V> getSyncMap(String name) {
-        throw new UnsupportedOperationException(NOTHING_SHARED);
+        throw new UnsupportedOperationException(SHARED_DATA_UNSUPPORTED);
     }
 
     @Override
-    public void getLockWithTimeout(String name, long millis, Completable<Lock> found) {
-        found.fail(NOTHING_SHARED);
+    public void getLockWithTimeout(String name, long millis, Completable<Lock> promise) {
+        promise.fail(SHARED_DATA_UNSUPPORTED);
     }
 
     @Override
-    public void getCounter(String name, Completable<Counter> found) {
-        found.fail(NOTHING_SHARED);
+    public void getCounter(String name, Completable<Counter> promise) {
+        promise.fail(SHARED_DATA_UNSUPPORTED);
     }
 }

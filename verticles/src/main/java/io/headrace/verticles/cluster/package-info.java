@@ -2,7 +2,7 @@
 
 /**
  * Assigns partitions to cluster nodes. Placement is a function of the live nodes, and each node's
- * {@link PartitionKeeper} opens and closes the partitions assigned to that node. That class is confined to one event
+ * {@link PartitionOwnershipManager} opens and closes the partitions assigned to that node. That class is confined to one event
  * loop; views are immutable and can be used on any thread. Code in this package must not block.
  *
  * <p><b>Safety does not depend on this package:</b> it relies on log fencing and compare-and-set. A stale owner is
@@ -34,7 +34,7 @@
  *   <li><b>Shared state</b>: all nodes share the log, and the data and checkpoints in long-term storage. A node does
  *       not start if its long-term storage differs from that of the first node, for example because it is not mounted.
  *   <li><b>Immutable metadata</b>: the first node permanently sets the partition count and the slot assignment
- *       ({@link ClusterFacts}).
+ *       ({@link ClusterMetadata}).
  * </ul>
  */
 @NullMarked

@@ -12,11 +12,11 @@ public final class ControlCounters {
     private final LongAdder calls = new LongAdder();
     private final Map<GrpcStatus, LongAdder> failures = new ConcurrentHashMap<>();
 
-    void called() {
+    void recordCall() {
         calls.increment();
     }
 
-    void failed(GrpcStatus status) {
+    void recordFailure(GrpcStatus status) {
         failures.computeIfAbsent(status, key -> new LongAdder()).increment();
     }
 

@@ -6,20 +6,20 @@ package io.headrace.verticles.control;
  *
  * @param host the bind address
  * @param port the port to bind, or 0 for an ephemeral port
- * @param connections the maximum number of connections; further ones are rejected
- * @param silentSeconds the idle timeout for connections that have not sent any data; gRPC clients send data immediately
+ * @param maxConnections the maximum number of connections; further ones are rejected
+ * @param initialIdleSeconds the idle timeout for connections that have not sent any data; gRPC clients send data immediately
  * @param idleSeconds the idle timeout for all other connections; must exceed the time that a call waits for its
  *     response
  * @param callBytes the limit for in-flight calls across all connections, and separately for unsent responses. When
  *     unsent responses exceed it, stalled peers are disconnected
  */
 public record ControlOptions(
-        String host, int port, int connections, int silentSeconds, int idleSeconds, long callBytes) {
-    private static final int SILENT_SECONDS = 10;
+        String host, int port, int maxConnections, int initialIdleSeconds, int idleSeconds, long callBytes) {
+    private static final int INITIAL_IDLE_SECONDS = 10;
     private static final int IDLE_SECONDS = 300;
     private static final long CALL_BYTES = 64L << 20;
 
-    public ControlOptions(String host, int port, int connections) {
-        this(host, port, connections, SILENT_SECONDS, IDLE_SECONDS, CALL_BYTES);
+    public ControlOptions(String host, int port, int maxConnections) {
+        this(host, port, maxConnections, INITIAL_IDLE_SECONDS, IDLE_SECONDS, CALL_BYTES);
     }
 }

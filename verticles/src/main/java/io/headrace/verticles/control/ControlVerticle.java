@@ -14,20 +14,20 @@ import io.headrace.codecs.name.Names;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
-import io.headrace.security.Access;
+import io.headrace.security.AccessService;
 import io.headrace.security.AuditEvent;
 import io.headrace.security.AuditEvent.Origin;
+import io.headrace.security.LoginFailedException;
 import io.headrace.security.Permission;
 import io.headrace.security.Principal;
-import io.headrace.security.RefusedException;
 import io.headrace.verticles.cluster.ReportedProblem;
-import io.headrace.verticles.host.Partitions;
-import io.headrace.verticles.net.CertifiedUser;
+import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.Channels;
+import io.headrace.verticles.net.ClientCertificateUser;
 import io.headrace.verticles.net.Endpoint;
+import io.headrace.verticles.net.ListenerTls;
 import io.headrace.verticles.net.LogLimiter;
-import io.headrace.verticles.net.Tls;
-import io.headrace.verticles.quota.Shares;
+import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.quota.StreamQuota;
 import io.netty.channel.Channel;
 import io.vertx.core.Context;
@@ -68,7 +68,7 @@ public final class ControlVerticle extends VerticleBase {
             ServiceName.create("io.pravega.controller.stream.api.grpc.v1", "ControllerService");
 
     /** Maximum accepted message size. A stream cut with thousands of segments is well below this limit. */
-    static final long MESSAGE_BYTES_MAX = 4L << 20;
+    static final long MAX_MESSAGE_BYTES = 4L << 20;
 
     /** The gRPC encoding name for uncompressed messages. */
     static final String IDENTITY = "identity";
@@ -78,19 +78,19 @@ public final class ControlVerticle extends VerticleBase {
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlVerticle.class);
     private static final int LOG_LINES_PER_INTERVAL = 20;
-    private static final long SHARES_MILLIS = 1_000;
+    private static final long QUOTA_REFILL_MILLIS = 1_000;
 
     private final ControlOptions options;
-    private final Partitions<StreamCommand, StreamReply> streams;
-    private final Directory directory;
-    private final Access access;
-    private final Shares shares;
-    private final Tls tls;
-    private final Needs needs;
-    private final StoreAccess stores;
-    private final Peers peers;
+    private final PartitionRouter<StreamCommand, StreamReply> streams;
+    private final EndpointDirectory directory;
+    private final AccessService access;
+    private final QuotaManager quotas;
+    private final ListenerTls tls;
+    private final RequiredPermissions permissions;
+    private final DelegationTokenIssuer tokenIssuer;
+    private final ControlConnectionManager connections;
     private final ControlCounters counters = new ControlCounters();
-    private final MirroredStreams mirrored = new MirroredStreams();
+    private final MirrorLagTracker mirrorLags = new MirrorLagTracker();
     private final LogLimiter log = new LogLimiter(LOG, LOG_LINES_PER_INTERVAL);
     private @Nullable HttpServer server;
     private volatile Callable<List<ReportedProblem>> problems = List::of;
@@ -102,19 +102,19 @@ public final class ControlVerticle extends VerticleBase {
      */
     public ControlVerticle(
             ControlOptions options,
-            Partitions<StreamCommand, StreamReply> streams,
-            Directory directory,
-            Access access,
-            Tls tls) {
+            PartitionRouter<StreamCommand, StreamReply> streams,
+            EndpointDirectory directory,
+            AccessService access,
+            ListenerTls tls) {
         this.options = options;
         this.streams = streams;
         this.directory = directory;
         this.access = access;
-        this.shares = new Shares(access);
+        this.quotas = new QuotaManager(access);
         this.tls = tls;
-        this.needs = new Needs(access.readersNeed());
-        this.stores = new StoreAccess(access);
-        this.peers = new Peers(options);
+        this.permissions = new RequiredPermissions(access.requiredReaderLevel());
+        this.tokenIssuer = new DelegationTokenIssuer(access);
+        this.connections = new ControlConnectionManager(options);
     }
 
     public ControlCounters counters() {
@@ -122,12 +122,12 @@ public final class ControlVerticle extends VerticleBase {
     }
 
     /** Returns the replication lag that mirrors have reported to this node. */
-    public MirroredStreams mirrored() {
-        return mirrored;
+    public MirrorLagTracker mirrorLags() {
+        return mirrorLags;
     }
 
     /** Sets the data source for {@code listProblems}. The source is called on a worker thread. */
-    public void reportProblems(Callable<List<ReportedProblem>> source) {
+    public void setProblemSource(Callable<List<ReportedProblem>> source) {
         problems = source;
     }
 
@@ -142,24 +142,26 @@ public final class ControlVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        GrpcServer grpc = GrpcServer.server(vertx, new GrpcServerOptions().setMaxMessageSize(MESSAGE_BYTES_MAX));
-        HttpServer starting = vertx.createHttpServer(tls.on(
+        GrpcServer grpc = GrpcServer.server(vertx, new GrpcServerOptions().setMaxMessageSize(MAX_MESSAGE_BYTES));
+        HttpServer starting = vertx.createHttpServer(tls.configure(
                         new HttpServerOptions()
                                 .setHost(options.host())
                                 .setPort(options.port())
                                 // Applies only until a connection sends data, because it does not count toward the
                                 // limit before then.
-                                .setIdleTimeout(options.silentSeconds())
-                                .setUseAlpn(tls.isOn()),
-                        new PlainTextCalls(
-                                peers.limit(), options.silentSeconds(), () -> SegmentProcedures.list(controllers()))))
-                .connectionHandler(peers::accept)
-                .invalidRequestHandler(peers::notHttp)
+                                .setIdleTimeout(options.initialIdleSeconds())
+                                .setUseAlpn(tls.isEnabled()),
+                        new PlainTextCallHandler(
+                                connections.limit(),
+                                options.initialIdleSeconds(),
+                                () -> SegmentProcedures.toServerResponse(controllers()))))
+                .connectionHandler(connections::accept)
+                .invalidRequestHandler(connections::rejectNonHttp)
                 .requestHandler(request -> handle(grpc, request));
         server = starting;
         register(grpc);
-        tls.opened(starting::updateSSLOptions);
-        vertx.setPeriodic(SHARES_MILLIS, timer -> shares.refill());
+        tls.register(starting::updateSSLOptions);
+        vertx.setPeriodic(QUOTA_REFILL_MILLIS, timer -> quotas.refill());
         return starting.listen();
     }
 
@@ -171,29 +173,30 @@ public final class ControlVerticle extends VerticleBase {
 
     private void register(GrpcServer grpc) {
         Procedure.Target target = (command, replyTo) -> streams.submit(command.scope(), command, replyTo);
-        List<Procedure<?, ?>> procedures = answeredByPartitions(target);
-        procedures.addAll(SegmentProcedures.all(target, this::controllers, directory, stores));
+        List<Procedure<?, ?>> procedures = partitionProcedures(target);
+        procedures.addAll(SegmentProcedures.all(target, this::controllers, directory, tokenIssuer));
         procedures.add(Procedure.local(
                 "noteMirrorLags",
                 MirrorLags.getDefaultInstance(),
                 MirrorLagsNoted.getDefaultInstance(),
-                mirrored::note));
+                mirrorLags::update));
         procedures.add(new Procedure<>(
                 "listScopes",
                 ScopesRequest.getDefaultInstance(),
                 ScopesResponse.getDefaultInstance(),
-                new ScopeListing(streams)));
+                new ListScopesHandler(streams)));
         procedures.add(new Procedure<>(
                 "listProblems",
                 ProblemsRequest.getDefaultInstance(),
                 ProblemsResponse.getDefaultInstance(),
-                (request, by, answer) -> vertx.executeBlocking(problems)
-                        .onSuccess(found -> answer.ok(() -> ToProto.problems(found)))
-                        .onFailure(cause -> answer.fail(GrpcStatus.UNAVAILABLE, String.valueOf(cause.getMessage())))));
+                (request, caller, responder) -> vertx.executeBlocking(problems)
+                        .onSuccess(found -> responder.succeed(() -> ToProto.problems(found)))
+                        .onFailure(
+                                cause -> responder.fail(GrpcStatus.UNAVAILABLE, String.valueOf(cause.getMessage())))));
         procedures.forEach(procedure -> register(grpc, procedure));
     }
 
-    private static List<Procedure<?, ?>> answeredByPartitions(Procedure.Target target) {
+    private static List<Procedure<?, ?>> partitionProcedures(Procedure.Target target) {
         List<Procedure<?, ?>> procedures = new ArrayList<>();
         procedures.addAll(ScopeProcedures.all(target));
         procedures.addAll(StreamProcedures.all(target));
@@ -209,7 +212,7 @@ public final class ControlVerticle extends VerticleBase {
      * startup.
      */
     public static void preload() {
-        var unused = answeredByPartitions((command, replyTo) -> {});
+        var unused = partitionProcedures((command, replyTo) -> {});
     }
 
     private void handle(GrpcServer grpc, HttpServerRequest request) {
@@ -217,12 +220,12 @@ public final class ControlVerticle extends VerticleBase {
         String encoding = request.getHeader(GrpcHeaderNames.GRPC_ENCODING);
         // Prevent DNS rebinding: a web page can resolve its own host name to this server. The browser then uses HTTP/1,
         // over which Vert.x would accept calls.
-        boolean mayBeOfPage = request.version() != HttpVersion.HTTP_2;
-        if (mayBeOfPage || contentType == null || !contentType.startsWith("application/grpc")) {
-            peers.notGrpc(request);
+        boolean mayBeBrowser = request.version() != HttpVersion.HTTP_2;
+        if (mayBeBrowser || contentType == null || !contentType.startsWith("application/grpc")) {
+            connections.rejectNonGrpc(request);
         } else if (encoding != null && !encoding.equals(IDENTITY)) {
             // Vert.x would decompress the message without a size limit.
-            peers.compressed(request);
+            connections.rejectCompressed(request);
         } else {
             // Without an encoding header, Vert.x fails on a message flagged as compressed and buffers all subsequent
             // data.
@@ -232,8 +235,8 @@ public final class ControlVerticle extends VerticleBase {
     }
 
     private <Q extends Message, A extends Message> void register(GrpcServer grpc, Procedure<Q, A> procedure) {
-        if (!Needs.isOpen(procedure.name())) {
-            var unused = needs.of(procedure.name());
+        if (!RequiredPermissions.allowsAnonymous(procedure.name())) {
+            var unused = permissions.forProcedure(procedure.name());
         }
         ServiceMethod<Q, A> method = ServiceMethod.server(
                 SERVICE,
@@ -241,10 +244,10 @@ public final class ControlVerticle extends VerticleBase {
                 GrpcMessageEncoder.encoder(),
                 GrpcMessageDecoder.decoder(procedure.request()));
         grpc.callHandler(method, call -> {
-            call.invalidMessageHandler(cause -> peers.invalid(procedure.name(), call, cause));
+            call.invalidMessageHandler(cause -> connections.rejectInvalidMessage(procedure.name(), call, cause));
             call.handler(request -> {
                 // Ignore further messages: limits apply per call, and all procedures are unary.
-                call.handler(further -> {});
+                call.handler(extraMessage -> {});
                 call(procedure, request, call);
             });
         });
@@ -252,7 +255,7 @@ public final class ControlVerticle extends VerticleBase {
 
     private <Q extends Message, A extends Message> void call(
             Procedure<Q, A> procedure, Q request, GrpcServerRequest<Q, A> call) {
-        CallAnswer<A> answer = new CallAnswer<>(
+        GrpcResponder<A> responder = new GrpcResponder<>(
                 procedure.name(),
                 counters,
                 new Origin(
@@ -261,155 +264,158 @@ public final class ControlVerticle extends VerticleBase {
                 vertx.getOrCreateContext(),
                 Channels.of(call.connection()),
                 call.response());
-        call.errorHandler(reset -> answer.giveUp());
-        counters.called();
-        if (Needs.isOpen(procedure.name())) {
-            execute(procedure, request, Access.NOBODY, answer);
+        call.errorHandler(reset -> responder.cancel());
+        counters.recordCall();
+        if (RequiredPermissions.allowsAnonymous(procedure.name())) {
+            execute(procedure, request, AccessService.ANONYMOUS, responder);
             return;
         }
-        CompletableFuture<Principal> login = access.logIn(
-                        call.headers().get(HttpHeaders.AUTHORIZATION), CertifiedUser.of(call.connection(), access))
+        CompletableFuture<Principal> login = access.authenticate(
+                        call.headers().get(HttpHeaders.AUTHORIZATION),
+                        ClientCertificateUser.resolve(call.connection(), access))
                 .toCompletableFuture();
         if (login.isDone()) {
-            loggedIn(procedure, request, login, answer);
+            onLoginCompleted(procedure, request, login, responder);
         } else {
             var unused = login.whenComplete((principal, failure) ->
-                    answer.context.runOnContext(nothing -> loggedIn(procedure, request, login, answer)));
+                    responder.context.runOnContext(v -> onLoginCompleted(procedure, request, login, responder)));
         }
     }
 
-    private <Q extends Message, A extends Message> void loggedIn(
-            Procedure<Q, A> procedure, Q request, CompletableFuture<Principal> login, CallAnswer<A> answer) {
-        Principal by;
+    private <Q extends Message, A extends Message> void onLoginCompleted(
+            Procedure<Q, A> procedure, Q request, CompletableFuture<Principal> login, GrpcResponder<A> responder) {
+        Principal caller;
         try {
-            by = login.join();
+            caller = login.join();
         } catch (CompletionException e) {
-            refuse(procedure, e.getCause(), answer);
+            onLoginFailed(procedure, e.getCause(), responder);
             return;
         }
-        access.audit().add(AuditEvent.login(answer.from, by));
-        String tooMany = shares.admit(answer.connection, by.id());
-        Optional<Permission> missing = needs.of(procedure.name()).missing(request, by);
-        if (!tooMany.isEmpty()) {
-            log.warn("Rejected call from {}: {}", answer.from.address(), tooMany);
-            answer.fail(GrpcStatus.RESOURCE_EXHAUSTED, tooMany);
+        access.audit().add(AuditEvent.login(responder.origin, caller));
+        String quotaError = quotas.admit(responder.connection, caller.id());
+        Optional<Permission> missing =
+                permissions.forProcedure(procedure.name()).findMissing(request, caller);
+        if (!quotaError.isEmpty()) {
+            log.warn("Rejected call from {}: {}", responder.origin.address(), quotaError);
+            responder.fail(GrpcStatus.RESOURCE_EXHAUSTED, quotaError);
         } else if (missing.isEmpty()) {
-            executeWithinQuota(procedure, request, by, answer);
+            executeWithinQuota(procedure, request, caller, responder);
         } else {
-            Permission needed = missing.get();
+            Permission required = missing.get();
             log.warn(
                     "Permission denied for {} calling {}: requires {}, has {}",
-                    by.id(),
+                    caller.id(),
                     procedure.name(),
-                    needed,
-                    by.levelOf(needed.resource()));
-            access.audit().add(AuditEvent.refused(answer.from, by, procedure.name(), needed));
-            answer.fail(GrpcStatus.PERMISSION_DENIED, FORBIDDEN);
+                    required,
+                    caller.levelOf(required.resource()));
+            access.audit().add(AuditEvent.denied(responder.origin, caller, procedure.name(), required));
+            responder.fail(GrpcStatus.PERMISSION_DENIED, FORBIDDEN);
         }
     }
 
-    private void refuse(Procedure<?, ?> procedure, @Nullable Throwable cause, CallAnswer<?> answer) {
-        if (cause instanceof RefusedException refused) {
-            boolean isBusy = refused.reason() == RefusedException.Reason.BUSY;
+    private void onLoginFailed(Procedure<?, ?> procedure, @Nullable Throwable cause, GrpcResponder<?> responder) {
+        if (cause instanceof LoginFailedException denied) {
+            boolean isBusy = denied.reason() == LoginFailedException.Reason.BUSY;
             log.warn(
                     "Authentication failed for {} from {}: {}",
                     procedure.name(),
-                    answer.from.address(),
-                    String.valueOf(refused.getMessage()));
+                    responder.origin.address(),
+                    String.valueOf(denied.getMessage()));
             if (!isBusy) {
                 access.audit()
-                        .add(AuditEvent.loginRefused(
-                                answer.from, refused.user(), String.valueOf(refused.getMessage())));
+                        .add(AuditEvent.loginFailed(
+                                responder.origin, denied.user(), String.valueOf(denied.getMessage())));
             }
-            answer.fail(
-                    isBusy ? GrpcStatus.UNAVAILABLE : GrpcStatus.UNAUTHENTICATED, String.valueOf(refused.getMessage()));
+            responder.fail(
+                    isBusy ? GrpcStatus.UNAVAILABLE : GrpcStatus.UNAUTHENTICATED, String.valueOf(denied.getMessage()));
         } else {
             LOG.error("Unexpected error during authentication", cause);
-            answer.fail(GrpcStatus.INTERNAL, Procedure.INTERNAL_ERROR);
+            responder.fail(GrpcStatus.INTERNAL, Procedure.INTERNAL_ERROR);
         }
     }
 
     private <Q extends Message, A extends Message> void executeWithinQuota(
-            Procedure<Q, A> procedure, Q request, Principal by, CallAnswer<A> answer) {
+            Procedure<Q, A> procedure, Q request, Principal caller, GrpcResponder<A> responder) {
         boolean isNewStream = procedure.name().equals("createStream")
                 && request instanceof StreamConfig config
                 && Names.isUserName(config.getStreamInfo().getStream());
-        if (!isNewStream || access.quotaOf(by.id()).streams() == Long.MAX_VALUE) {
-            execute(procedure, request, by, answer);
+        if (!isNewStream || access.quotaOf(caller.id()).streams() == Long.MAX_VALUE) {
+            execute(procedure, request, caller, responder);
             return;
         }
         StreamInfo stream = ((StreamConfig) request).getStreamInfo();
-        StreamQuota.check(streams, access, by, new StreamName(stream.getScope(), stream.getStream()))
-                .onComplete(checked -> answer.context.runOnContext(nothing -> {
+        StreamQuota.check(streams, access, caller, new StreamName(stream.getScope(), stream.getStream()))
+                .onComplete(checked -> responder.context.runOnContext(v -> {
                     if (checked.failed()) {
-                        answer.fail(
+                        responder.fail(
                                 GrpcStatus.UNAVAILABLE,
                                 String.valueOf(checked.cause().getMessage()));
                     } else if (checked.result().isEmpty()) {
-                        execute(procedure, request, by, answer);
+                        execute(procedure, request, caller, responder);
                     } else {
                         // Clients would retry any other status for a long time.
-                        answer.fail(GrpcStatus.PERMISSION_DENIED, checked.result());
+                        responder.fail(GrpcStatus.PERMISSION_DENIED, checked.result());
                     }
                 }));
     }
 
     private <Q extends Message, A extends Message> void execute(
-            Procedure<Q, A> procedure, Q request, Principal by, CallAnswer<A> answer) {
-        if (Changes.isMadeBy(procedure.name())) {
-            AuditEvent change = AuditEvent.changed(answer.from, by, procedure.name(), Changes.subject(request));
-            answer.audit = message -> {
-                if (Changes.isDone(request, message)) {
+            Procedure<Q, A> procedure, Q request, Principal caller, GrpcResponder<A> responder) {
+        if (AuditedProcedures.isAudited(procedure.name())) {
+            AuditEvent change = AuditEvent.changed(
+                    responder.origin, caller, procedure.name(), AuditedProcedures.resourceOf(request));
+            responder.audit = message -> {
+                if (AuditedProcedures.wasApplied(request, message)) {
                     access.audit().add(change);
                 }
             };
-            answer.unanswered = () -> access.audit().add(change.inDoubt());
+            responder.onUnknownOutcome = () -> access.audit().add(change.inDoubt());
         }
-        answer.complete = message -> stores.withToken(message, request, by);
+        responder.postProcessor = message -> tokenIssuer.withToken(message, request, caller);
         try {
-            procedure.body().call(request, by, answer);
+            procedure.body().call(request, caller, responder);
         } catch (IllegalArgumentException e) {
-            answer.fail(GrpcStatus.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+            responder.fail(GrpcStatus.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
             LOG.error("Procedure {} failed", procedure.name(), e);
-            answer.fail(GrpcStatus.INTERNAL, Procedure.INTERNAL_ERROR);
+            responder.fail(GrpcStatus.INTERNAL, Procedure.INTERNAL_ERROR);
         }
     }
 
     /** Dispatches the result to the call's context and sends it through the connection's response queue. */
-    private static final class CallAnswer<A extends Message> implements Answer<A>, Runnable {
+    private static final class GrpcResponder<A extends Message> implements CallResponder<A>, Runnable {
         private final String procedure;
         private final ControlCounters counters;
-        private final Origin from;
+        private final Origin origin;
         private final Context context;
         private final Channel connection;
         private final ResponseQueue responses;
         private final GrpcServerResponse<?, A> response;
 
         /** Post-processes the response before it is sent. */
-        private UnaryOperator<A> complete = UnaryOperator.identity();
+        private UnaryOperator<A> postProcessor = UnaryOperator.identity();
 
         /** Receives the response immediately, even if the caller has disconnected; null if the call is not audited. */
         private @Nullable Consumer<A> audit;
 
         /** Runs if the partition did not report the outcome of the call. */
-        private Runnable unanswered = () -> {};
+        private Runnable onUnknownOutcome = () -> {};
 
         /** Builds the response; null until the outcome is known. */
         private @Nullable Supplier<A> outcome;
 
-        private boolean isGivenUp;
+        private boolean cancelled;
 
-        CallAnswer(
+        GrpcResponder(
                 String procedure,
                 ControlCounters counters,
-                Origin from,
+                Origin origin,
                 Context context,
                 Channel connection,
                 GrpcServerResponse<?, A> response) {
             this.procedure = procedure;
             this.counters = counters;
-            this.from = from;
+            this.origin = origin;
             this.context = context;
             this.connection = connection;
             this.responses = ResponseQueue.of(connection);
@@ -417,31 +423,31 @@ public final class ControlVerticle extends VerticleBase {
         }
 
         /** Handles cancellation by the caller. Must be called on the call's context. */
-        void giveUp() {
-            isGivenUp = true;
+        void cancel() {
+            cancelled = true;
             responses.cancel(this);
         }
 
         @Override
-        public void ok(Supplier<A> message) {
-            context.runOnContext(nothing -> {
+        public void succeed(Supplier<A> message) {
+            context.runOnContext(v -> {
                 outcome = message;
                 if (audit != null) {
-                    A made = make(message);
-                    if (made == null) {
+                    A built = buildResponse(message);
+                    if (built == null) {
                         return;
                     }
-                    outcome = () -> made;
-                    audit.accept(made);
+                    outcome = () -> built;
+                    audit.accept(built);
                 }
-                if (!isGivenUp) {
+                if (!cancelled) {
                     responses.add(this);
                 }
             });
         }
 
         /** Builds the response. On error, fails the call and returns null. */
-        private @Nullable A make(Supplier<A> message) {
+        private @Nullable A buildResponse(Supplier<A> message) {
             try {
                 return message.get();
             } catch (RuntimeException e) {
@@ -454,27 +460,27 @@ public final class ControlVerticle extends VerticleBase {
         @Override
         public void run() {
             Supplier<A> message = Objects.requireNonNull(outcome);
-            A made = make(() -> complete.apply(message.get()));
-            if (made == null) {
+            A built = buildResponse(() -> postProcessor.apply(message.get()));
+            if (built == null) {
                 return;
             }
             end(() -> {
-                Future<Void> taken = response.write(made);
+                Future<Void> written = response.write(built);
                 // End the call only after the write completes: Vert.x fails if the caller disconnects while the end is
                 // queued. The end must precede the next response, which the peer may be slow to read.
-                Future<Void> ended = taken.compose(done -> response.end());
-                var unused = responses.sent(made.getSerializedSize(), taken);
+                Future<Void> ended = written.compose(done -> response.end());
+                var unused = responses.trackWrite(built.getSerializedSize(), written);
                 return ended;
             });
         }
 
         @Override
         public void fail(GrpcStatus status, String message) {
-            counters.failed(status);
+            counters.recordFailure(status);
             if (status == GrpcStatus.UNAVAILABLE || status == GrpcStatus.DEADLINE_EXCEEDED) {
-                unanswered.run();
+                onUnknownOutcome.run();
             }
-            context.runOnContext(nothing ->
+            context.runOnContext(v ->
                     end(() -> response.status(status).statusMessage(message).end()));
         }
 
@@ -484,13 +490,13 @@ public final class ControlVerticle extends VerticleBase {
          */
         private void end(Supplier<Future<Void>> end) {
             try {
-                end.get().onFailure(this::gone);
+                end.get().onFailure(this::onCallerDisconnected);
             } catch (IllegalStateException e) {
-                gone(e);
+                onCallerDisconnected(e);
             }
         }
 
-        private void gone(Throwable cause) {
+        private void onCallerDisconnected(Throwable cause) {
             LOG.debug("Caller of {} cancelled or disconnected: {}", procedure, cause.toString());
         }
     }

@@ -33,7 +33,7 @@ final class GroupProcedures {
                         request -> new StreamCommand.CreateReaderGroup(
                                 request.getScope(), request.getReaderGroupName(), FromProto.readerGroup(request)),
                         StreamReply.ReaderGroupCreated.class,
-                        GroupProcedures::created),
+                        GroupProcedures::toCreateResponse),
                 command(
                         target,
                         "getReaderGroupConfig",
@@ -105,7 +105,8 @@ final class GroupProcedures {
                                 .build()));
     }
 
-    static CreateReaderGroupResponse created(ReaderGroupConfiguration request, StreamReply.ReaderGroupCreated reply) {
+    static CreateReaderGroupResponse toCreateResponse(
+            ReaderGroupConfiguration request, StreamReply.ReaderGroupCreated reply) {
         return CreateReaderGroupResponse.newBuilder()
                 .setStatus(
                         CreateReaderGroupResponse.Status.valueOf(reply.status().name()))

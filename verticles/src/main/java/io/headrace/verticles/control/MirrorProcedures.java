@@ -29,7 +29,7 @@ final class MirrorProcedures {
                         io.headrace.codecs.control.MirrorStep.getDefaultInstance(),
                         state,
                         request -> new StreamCommand.MirrorStream(
-                                FromProto.stream(request.getStreamInfo()), id(request.getMirror()), step(request)),
+                                FromProto.stream(request.getStreamInfo()), parseId(request.getMirror()), step(request)),
                         StreamReply.Mirror.class,
                         (request, reply) -> state(reply)),
                 command(
@@ -48,10 +48,10 @@ final class MirrorProcedures {
                         request -> new StreamCommand.MirrorReaderGroup(
                                 request.getScope(), request.getReaderGroupName(), FromProto.readerGroup(request)),
                         StreamReply.ReaderGroupCreated.class,
-                        GroupProcedures::created));
+                        GroupProcedures::toCreateResponse));
     }
 
-    private static UUID id(String text) {
+    private static UUID parseId(String text) {
         try {
             return UUID.fromString(text);
         } catch (IllegalArgumentException e) {
@@ -74,7 +74,7 @@ final class MirrorProcedures {
                         request.getSkip().getSegmentId(), request.getSkip().getOffset());
             case TRUNCATE -> new MirrorStep.Truncate(FromProto.cut(request.getTruncate()));
             case NOTE ->
-                new MirrorStep.Note(
+                new MirrorStep.RecordWatermark(
                         request.getNote().getLower(),
                         request.getNote().getUpper(),
                         StreamCut.of(request.getNote().getPositionMap()));

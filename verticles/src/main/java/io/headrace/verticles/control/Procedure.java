@@ -31,7 +31,7 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
 
     /** Implements a procedure. Called on an event loop; an {@link IllegalArgumentException} indicates a bad request. */
     interface Body<Q, A> {
-        void call(Q request, Principal by, Answer<A> answer);
+        void call(Q request, Principal caller, CallResponder<A> responder);
     }
 
     /** The destination for commands. The reply may arrive on any thread. */
@@ -42,7 +42,8 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
     /** Creates a procedure that responds without involving a partition. */
     static <Q extends Message, A extends Message> Procedure<Q, A> local(
             String name, Q request, A response, Function<Q, A> body) {
-        return new Procedure<>(name, request, response, (message, by, answer) -> answer.ok(() -> body.apply(message)));
+        return new Procedure<>(
+                name, request, response, (message, caller, responder) -> responder.succeed(() -> body.apply(message)));
     }
 
     /** Creates a procedure that submits one command to a partition and expects a reply of type {@code reply}. */
@@ -58,9 +59,9 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
                 name,
                 request,
                 response,
-                (message, by, answer) -> target.submit(
+                (message, caller, responder) -> target.submit(
                         toCommand.apply(message),
-                        replyTo(reply, answer, value -> answer.ok(() -> toResponse.apply(message, value)))));
+                        replyTo(reply, responder, value -> responder.succeed(() -> toResponse.apply(message, value)))));
     }
 
     /**
@@ -82,58 +83,60 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
             BiFunction<Q, StreamReply.NamePage, A> toResponse) {
         return new Procedure<>(name, request, response, new Body<>() {
             @Override
-            public void call(Q message, Principal by, Answer<A> answer) {
-                list(message, token.apply(message), by, answer);
+            public void call(Q message, Principal caller, CallResponder<A> responder) {
+                list(message, token.apply(message), caller, responder);
             }
 
-            private void list(Q message, String from, Principal by, Answer<A> answer) {
-                target.submit(toCommand.apply(message, from), replyTo(StreamReply.NamePage.class, answer, page -> {
-                    StreamReply.NamePage seen = only(page, item -> by.levelOf(resource.apply(message, item))
-                            .allows(Level.READ));
-                    if (seen.names().isEmpty() && !page.names().isEmpty()) {
-                        list(message, page.token(), by, answer);
-                    } else {
-                        answer.ok(() -> toResponse.apply(message, seen));
-                    }
-                }));
+            private void list(Q message, String pageToken, Principal caller, CallResponder<A> responder) {
+                target.submit(
+                        toCommand.apply(message, pageToken), replyTo(StreamReply.NamePage.class, responder, page -> {
+                            StreamReply.NamePage visible =
+                                    filter(page, item -> caller.levelOf(resource.apply(message, item))
+                                            .allows(Level.READ));
+                            if (visible.names().isEmpty() && !page.names().isEmpty()) {
+                                list(message, page.token(), caller, responder);
+                            } else {
+                                responder.succeed(() -> toResponse.apply(message, visible));
+                            }
+                        }));
             }
         });
     }
 
     /** Returns a copy of the page with only the matching names. */
-    static StreamReply.NamePage only(StreamReply.NamePage page, Predicate<String> isSeen) {
+    static StreamReply.NamePage filter(StreamReply.NamePage page, Predicate<String> isVisible) {
         return new StreamReply.NamePage(
-                page.status(), page.names().stream().filter(isSeen).toList(), page.token());
+                page.status(), page.names().stream().filter(isVisible).toList(), page.token());
     }
 
     /** Passes a reply of the expected type to {@code onReply}, and otherwise responds with an error status. */
     static <A, R extends StreamReply> ReplyTo<StreamReply> replyTo(
-            Class<R> expected, Answer<A> answer, Consumer<R> onReply) {
+            Class<R> expected, CallResponder<A> responder, Consumer<R> onReply) {
         return new ReplyTo<>() {
             @Override
             public void reply(StreamReply reply) {
                 try {
-                    sortOut(reply);
+                    dispatch(reply);
                 } catch (RuntimeException e) {
                     // Do not propagate the exception to the partition, which has other replies to deliver.
                     LOG.error("Failed to dispatch reply {}", reply, e);
-                    answer.fail(GrpcStatus.INTERNAL, INTERNAL_ERROR);
+                    responder.fail(GrpcStatus.INTERNAL, INTERNAL_ERROR);
                 }
             }
 
-            private void sortOut(StreamReply reply) {
+            private void dispatch(StreamReply reply) {
                 if (expected.isInstance(reply)) {
                     onReply.accept(expected.cast(reply));
                 } else if (reply instanceof StreamReply.Failed failed) {
-                    answer.fail(GrpcStatus.valueOf(failed.code().name()), failed.message());
+                    responder.fail(GrpcStatus.valueOf(failed.code().name()), failed.message());
                 } else {
-                    answer.fail(GrpcStatus.INTERNAL, "unexpected reply " + reply);
+                    responder.fail(GrpcStatus.INTERNAL, "unexpected reply " + reply);
                 }
             }
 
             @Override
             public void lost(String reason) {
-                answer.fail(GrpcStatus.UNAVAILABLE, reason);
+                responder.fail(GrpcStatus.UNAVAILABLE, reason);
             }
         };
     }

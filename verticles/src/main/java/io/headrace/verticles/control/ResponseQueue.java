@@ -2,7 +2,7 @@
 package io.headrace.verticles.control;
 
 import io.headrace.codecs.flow.ByteBudget;
-import io.headrace.verticles.net.UnsentBytes;
+import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import io.vertx.core.Future;
@@ -17,7 +17,7 @@ final class ResponseQueue {
     private static final long MAX_UNSENT_BYTES = 1 << 20;
 
     /** A queued response. It is skipped if the connection closes first. */
-    private record Waiting(Channel peer, Runnable response) implements Runnable {
+    private record QueuedResponse(Channel peer, Runnable response) implements Runnable {
         @Override
         public void run() {
             if (peer.isOpen()) {
@@ -42,9 +42,9 @@ final class ResponseQueue {
         return queue;
     }
 
-    /** Queues a response to be encoded and {@linkplain #sent sent} in order. */
+    /** Queues a response to be encoded and {@linkplain #trackWrite sent} in order. */
     void add(Runnable response) {
-        unsent.reserve(0, new Waiting(peer, response));
+        unsent.reserve(0, new QueuedResponse(peer, response));
     }
 
     /**
@@ -52,17 +52,17 @@ final class ResponseQueue {
      * responses would otherwise accumulate.
      */
     void cancel(Runnable response) {
-        unsent.cancel(0, new Waiting(peer, response));
+        unsent.cancel(0, new QueuedResponse(peer, response));
     }
 
     /**
      * Counts written bytes as unsent until the write completes.
      *
-     * @param taken completes when the write finishes or the connection closes
-     * @return {@code taken}
+     * @param writeFuture completes when the write finishes or the connection closes
+     * @return {@code writeFuture}
      */
-    Future<Void> sent(long bytes, Future<Void> taken) {
+    Future<Void> trackWrite(long bytes, Future<Void> writeFuture) {
         unsent.reserve(bytes);
-        return UnsentBytes.count(peer, bytes, taken).onComplete(done -> unsent.release(bytes));
+        return UnsentBytesLimiter.trackWrite(peer, bytes, writeFuture).onComplete(done -> unsent.release(bytes));
     }
 }

@@ -41,7 +41,7 @@ final class ScopeProcedures {
                         DeleteScopeStatus.getDefaultInstance(),
                         request -> new StreamCommand.DeleteScope(request.getScope()),
                         StreamReply.DeleteScopeStatus.class,
-                        (request, status) -> deleted(status)),
+                        (request, status) -> toDeleteStatus(status)),
                 command(
                         target,
                         "deleteScopeRecursive",
@@ -49,7 +49,7 @@ final class ScopeProcedures {
                         DeleteScopeStatus.getDefaultInstance(),
                         request -> new StreamCommand.DeleteScopeRecursive(request.getScope()),
                         StreamReply.DeleteScopeStatus.class,
-                        (request, status) -> deleted(status)),
+                        (request, status) -> toDeleteStatus(status)),
                 command(
                         target,
                         "checkScopeExists",
@@ -67,9 +67,9 @@ final class ScopeProcedures {
                         StreamsInScopeResponse.getDefaultInstance(),
                         request -> FromProto.token(request.getContinuationToken()),
                         (request, token) -> new StreamCommand.ListStreams(
-                                request.getScope().getScope(), token, StreamCommand.MAX_PAGE),
+                                request.getScope().getScope(), token, StreamCommand.MAX_PAGE_SIZE),
                         (request, stream) -> Resource.stream(request.getScope().getScope(), stream),
-                        (request, page) -> streams(request.getScope().getScope(), page)),
+                        (request, page) -> toStreamsResponse(request.getScope().getScope(), page)),
                 listing(
                         target,
                         "listStreamsInScopeForTag",
@@ -77,18 +77,18 @@ final class ScopeProcedures {
                         StreamsInScopeResponse.getDefaultInstance(),
                         request -> FromProto.token(request.getContinuationToken()),
                         (request, token) -> new StreamCommand.ListStreamsForTag(
-                                request.getScope().getScope(), request.getTag(), token, StreamCommand.MAX_PAGE),
+                                request.getScope().getScope(), request.getTag(), token, StreamCommand.MAX_PAGE_SIZE),
                         (request, stream) -> Resource.stream(request.getScope().getScope(), stream),
-                        (request, page) -> streams(request.getScope().getScope(), page)));
+                        (request, page) -> toStreamsResponse(request.getScope().getScope(), page)));
     }
 
-    private static DeleteScopeStatus deleted(StreamReply.DeleteScopeStatus status) {
+    private static DeleteScopeStatus toDeleteStatus(StreamReply.DeleteScopeStatus status) {
         return DeleteScopeStatus.newBuilder()
                 .setStatus(DeleteScopeStatus.Status.valueOf(status.name()))
                 .build();
     }
 
-    private static StreamsInScopeResponse streams(String scope, StreamReply.NamePage page) {
+    private static StreamsInScopeResponse toStreamsResponse(String scope, StreamReply.NamePage page) {
         StreamsInScopeResponse.Builder response = StreamsInScopeResponse.newBuilder()
                 .setStatus(StreamsInScopeResponse.Status.valueOf(page.status().name()))
                 .setContinuationToken(ToProto.token(page.token()));

@@ -39,10 +39,13 @@ final class SegmentProcedures {
      *
      * @param controllers supplies the endpoints of all controllers
      * @param directory locates the segment store that owns a segment
-     * @param access issues delegation tokens for segment stores
+     * @param tokenIssuer issues delegation tokens for segment stores
      */
     static List<Procedure<?, ?>> all(
-            Procedure.Target target, Supplier<List<Endpoint>> controllers, Directory directory, StoreAccess access) {
+            Procedure.Target target,
+            Supplier<List<Endpoint>> controllers,
+            EndpointDirectory directory,
+            DelegationTokenIssuer tokenIssuer) {
         StreamInfo info = StreamInfo.getDefaultInstance();
         SegmentId segment = SegmentId.getDefaultInstance();
         SegmentRanges ranges = SegmentRanges.getDefaultInstance();
@@ -51,13 +54,14 @@ final class SegmentProcedures {
                         "getControllerServerList",
                         ServerRequest.getDefaultInstance(),
                         ServerResponse.getDefaultInstance(),
-                        request -> list(controllers.get())),
+                        request -> toServerResponse(controllers.get())),
                 new Procedure<>(
                         "getURI",
                         segment,
                         NodeUri.getDefaultInstance(),
-                        (request, by, answer) -> find(directory, request, answer)),
-                new Procedure<>("getDelegationToken", info, DelegationToken.getDefaultInstance(), access::token),
+                        (request, caller, responder) -> locateStore(directory, request, responder)),
+                new Procedure<>(
+                        "getDelegationToken", info, DelegationToken.getDefaultInstance(), tokenIssuer::issueToken),
                 command(
                         target,
                         "getCurrentSegments",
@@ -80,7 +84,7 @@ final class SegmentProcedures {
                         "getSegments",
                         GetSegmentsRequest.getDefaultInstance(),
                         SegmentsAtTime.getDefaultInstance(),
-                        SegmentProcedures::placesAt,
+                        SegmentProcedures::toCutCommand,
                         StreamReply.Cut.class,
                         (request, reply) -> ToProto.head(request.getStreamInfo(), reply.cut())),
                 command(
@@ -118,7 +122,7 @@ final class SegmentProcedures {
                                 io.headrace.engine.streams.api.StreamCut.of(request.getFromMap()),
                                 io.headrace.engine.streams.api.StreamCut.of(request.getToMap())),
                         StreamReply.Segments.class,
-                        SegmentProcedures::between),
+                        SegmentProcedures::toRangeResponse),
                 command(
                         target,
                         "isSegmentValid",
@@ -143,7 +147,7 @@ final class SegmentProcedures {
                                 .build()));
     }
 
-    private static StreamCommand placesAt(GetSegmentsRequest request) {
+    private static StreamCommand toCutCommand(GetSegmentsRequest request) {
         StreamName stream = FromProto.stream(request.getStreamInfo());
         return request.getTimestamp() > 0
                 ? new StreamCommand.GetCutAtTime(stream, request.getTimestamp())
@@ -162,14 +166,14 @@ final class SegmentProcedures {
                 (request, reply) -> ToProto.successors(request.getStreamInfo(), reply));
     }
 
-    private static StreamCutRangeResponse between(StreamCutRange request, StreamReply.Segments reply) {
+    private static StreamCutRangeResponse toRangeResponse(StreamCutRange request, StreamReply.Segments reply) {
         StreamCutRangeResponse.Builder response = StreamCutRangeResponse.newBuilder();
         reply.segments()
                 .forEach(segment -> response.addSegments(ToProto.segmentId(request.getStreamInfo(), segment.id())));
         return response.build();
     }
 
-    private static void find(Directory directory, SegmentId request, Answer<NodeUri> answer) {
+    private static void locateStore(EndpointDirectory directory, SegmentId request, CallResponder<NodeUri> responder) {
         StreamInfo stream = request.getStreamInfo();
         String scope = stream.getScope().isEmpty() ? "" : stream.getScope() + "/";
         // The segment need not exist, and its epoch does not affect its location.
@@ -177,20 +181,21 @@ final class SegmentProcedures {
         directory
                 .storeOf(segment)
                 .thenAccept(found -> found.ifPresentOrElse(
-                        store -> answer.ok(() -> node(store)),
-                        () -> answer.fail(
+                        store -> responder.succeed(() -> toNodeUri(store)),
+                        () -> responder.fail(
                                 GrpcStatus.UNAVAILABLE,
                                 "no segment store currently owns " + segment + "; retry later")));
     }
 
     /** Builds the controller list response. */
-    static ServerResponse list(List<Endpoint> controllers) {
+    static ServerResponse toServerResponse(List<Endpoint> controllers) {
         return ServerResponse.newBuilder()
-                .addAllNodeURI(controllers.stream().map(SegmentProcedures::node).toList())
+                .addAllNodeURI(
+                        controllers.stream().map(SegmentProcedures::toNodeUri).toList())
                 .build();
     }
 
-    private static NodeUri node(Endpoint endpoint) {
+    private static NodeUri toNodeUri(Endpoint endpoint) {
         return NodeUri.newBuilder()
                 .setEndpoint(endpoint.host())
                 .setPort(endpoint.port())

@@ -52,7 +52,7 @@ final class StreamProcedures {
                         request -> new StreamCommand.UpdateStream(
                                 FromProto.stream(request.getStreamInfo()), FromProto.configuration(request)),
                         StreamReply.UpdateStreamStatus.class,
-                        (request, status) -> updated(status)),
+                        (request, status) -> toUpdateStatus(status)),
                 command(
                         target,
                         "truncateStream",
@@ -61,7 +61,7 @@ final class StreamProcedures {
                         request -> new StreamCommand.TruncateStream(
                                 FromProto.stream(request.getStreamInfo()), FromProto.cut(request)),
                         StreamReply.UpdateStreamStatus.class,
-                        (request, status) -> updated(status)),
+                        (request, status) -> toUpdateStatus(status)),
                 command(
                         target,
                         "sealStream",
@@ -69,7 +69,7 @@ final class StreamProcedures {
                         updated,
                         request -> new StreamCommand.SealStream(FromProto.stream(request)),
                         StreamReply.UpdateStreamStatus.class,
-                        (request, status) -> updated(status)),
+                        (request, status) -> toUpdateStatus(status)),
                 command(
                         target,
                         "deleteStream",
@@ -105,7 +105,7 @@ final class StreamProcedures {
                         ScaleResponse.getDefaultInstance(),
                         StreamProcedures::scale,
                         StreamReply.ScaleStarted.class,
-                        StreamProcedures::scaleStarted),
+                        StreamProcedures::toScaleResponse),
                 command(
                         target,
                         "checkScale",
@@ -144,7 +144,7 @@ final class StreamProcedures {
                                 .build()));
     }
 
-    private static UpdateStreamStatus updated(StreamReply.UpdateStreamStatus status) {
+    private static UpdateStreamStatus toUpdateStatus(StreamReply.UpdateStreamStatus status) {
         return UpdateStreamStatus.newBuilder()
                 .setStatus(UpdateStreamStatus.Status.valueOf(status.name()))
                 .build();
@@ -159,7 +159,7 @@ final class StreamProcedures {
                         .toList());
     }
 
-    private static ScaleResponse scaleStarted(ScaleRequest request, StreamReply.ScaleStarted reply) {
+    private static ScaleResponse toScaleResponse(ScaleRequest request, StreamReply.ScaleStarted reply) {
         ScaleResponse.Builder response = ScaleResponse.newBuilder()
                 .setStatus(
                         ScaleResponse.ScaleStreamStatus.valueOf(reply.status().name()))

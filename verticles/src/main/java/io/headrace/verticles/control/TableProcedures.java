@@ -56,9 +56,9 @@ final class TableProcedures {
                         KVTablesInScopeResponse.getDefaultInstance(),
                         request -> FromProto.token(request.getContinuationToken()),
                         (request, token) -> new StreamCommand.ListTables(
-                                request.getScope().getScope(), token, StreamCommand.MAX_PAGE),
+                                request.getScope().getScope(), token, StreamCommand.MAX_PAGE_SIZE),
                         (request, name) -> Resource.table(request.getScope().getScope(), name),
-                        TableProcedures::page),
+                        TableProcedures::toListResponse),
                 command(
                         target,
                         "getKeyValueTableConfiguration",
@@ -84,7 +84,7 @@ final class TableProcedures {
                                 .build()));
     }
 
-    private static KVTablesInScopeResponse page(KVTablesInScopeRequest request, StreamReply.NamePage page) {
+    private static KVTablesInScopeResponse toListResponse(KVTablesInScopeRequest request, StreamReply.NamePage page) {
         KVTablesInScopeResponse.Builder response = KVTablesInScopeResponse.newBuilder()
                 .setStatus(KVTablesInScopeResponse.Status.valueOf(page.status().name()))
                 .setContinuationToken(ToProto.token(page.token()));

@@ -43,7 +43,7 @@ final class TransactionProcedures {
                         request -> new StreamCommand.CreateTransaction(
                                 FromProto.stream(request.getStreamInfo()), request.getLease()),
                         StreamReply.TransactionCreated.class,
-                        TransactionProcedures::created),
+                        TransactionProcedures::toCreateResponse),
                 command(
                         target,
                         "commitTransaction",
@@ -55,7 +55,7 @@ final class TransactionProcedures {
                                 request.getWriterId(),
                                 request.getTimestamp()),
                         StreamReply.TransactionStatus.class,
-                        (request, status) -> outcome(status)),
+                        (request, status) -> toStatus(status)),
                 command(
                         target,
                         "abortTransaction",
@@ -64,7 +64,7 @@ final class TransactionProcedures {
                         request -> new StreamCommand.AbortTransaction(
                                 FromProto.stream(request.getStreamInfo()), FromProto.transaction(request.getTxnId())),
                         StreamReply.TransactionStatus.class,
-                        (request, status) -> outcome(status)),
+                        (request, status) -> toStatus(status)),
                 command(
                         target,
                         "pingTransaction",
@@ -97,7 +97,7 @@ final class TransactionProcedures {
                         request ->
                                 new StreamCommand.ListCompletedTransactions(FromProto.stream(request.getStreamInfo())),
                         StreamReply.CompletedTransactions.class,
-                        (request, reply) -> completed(reply)),
+                        (request, reply) -> toListCompletedResponse(reply)),
                 command(
                         target,
                         "listOpenTransactions",
@@ -106,7 +106,7 @@ final class TransactionProcedures {
                         request -> new StreamCommand.ListOpenTransactions(
                                 FromProto.stream(request.getStreamInfo()), request.getAfter()),
                         StreamReply.OpenTransactions.class,
-                        (request, reply) -> open(reply)),
+                        (request, reply) -> toListOpenResponse(reply)),
                 command(
                         target,
                         "prepareTransaction",
@@ -144,17 +144,17 @@ final class TransactionProcedures {
                                 FromProto.stream(request.getStreamInfo()), request.getOwner()),
                         StreamReply.TransactionsAborted.class,
                         (request, reply) -> AbortTxnsResponse.newBuilder()
-                                .setLeft(reply.left())
+                                .setLeft(reply.remaining())
                                 .build()));
     }
 
-    private static TxnStatus outcome(StreamReply.TransactionStatus status) {
+    private static TxnStatus toStatus(StreamReply.TransactionStatus status) {
         return TxnStatus.newBuilder()
                 .setStatus(TxnStatus.Status.valueOf(status.name()))
                 .build();
     }
 
-    private static CreateTxnResponse created(CreateTxnRequest request, StreamReply.TransactionCreated reply) {
+    private static CreateTxnResponse toCreateResponse(CreateTxnRequest request, StreamReply.TransactionCreated reply) {
         CreateTxnResponse.Builder response =
                 CreateTxnResponse.newBuilder().setTxnId(ToProto.transaction(reply.transaction()));
         reply.segments()
@@ -162,14 +162,14 @@ final class TransactionProcedures {
         return response.build();
     }
 
-    private static ListOpenTxnResponse open(StreamReply.OpenTransactions reply) {
+    private static ListOpenTxnResponse toListOpenResponse(StreamReply.OpenTransactions reply) {
         ListOpenTxnResponse.Builder response = ListOpenTxnResponse.newBuilder();
         for (StreamReply.OpenTransaction transaction : reply.transactions()) {
             OpenTxn.Builder open = response.addTxnBuilder()
                     .setTxnId(ToProto.transaction(transaction.id()))
                     .setState(TxnState.State.valueOf(transaction.state().name()))
                     .setAgeMillis(reply.nowMillis() - transaction.createdMillis())
-                    .setLeaseMillis(Math.max(0, transaction.untilMillis() - reply.nowMillis()));
+                    .setLeaseMillis(Math.max(0, transaction.leaseExpiryMillis() - reply.nowMillis()));
             Preparation preparation = transaction.preparation();
             if (preparation != null) {
                 open.setOwner(preparation.owner()).setNumber(preparation.number());
@@ -178,7 +178,7 @@ final class TransactionProcedures {
         return response.build();
     }
 
-    private static ListCompletedTxnResponse completed(StreamReply.CompletedTransactions reply) {
+    private static ListCompletedTxnResponse toListCompletedResponse(StreamReply.CompletedTransactions reply) {
         ListCompletedTxnResponse.Builder response = ListCompletedTxnResponse.newBuilder();
         reply.transactions().forEach((id, committed) -> response.addResponseBuilder()
                 .setTxnId(ToProto.transaction(id))

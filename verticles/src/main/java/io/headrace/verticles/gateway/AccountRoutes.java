@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
-import io.headrace.security.Access;
+import io.headrace.security.AccessService;
 import io.headrace.security.AccountFile;
 import io.headrace.security.Level;
-import io.headrace.security.RefusedException;
+import io.headrace.security.LoginFailedException;
 import io.headrace.security.Resource;
-import io.headrace.verticles.gateway.AdminApi.Answer;
+import io.headrace.verticles.gateway.AdminApi.ApiResponse;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -42,44 +42,45 @@ final class AccountRoutes {
         api.route(router, HttpMethod.DELETE, PERMISSIONS, AccountRoutes::revoke);
     }
 
-    private static Future<Answer> list(RoutingContext context) {
-        Access access = Login.access(context);
+    private static Future<ApiResponse> list(RoutingContext context) {
+        AccessService access = HttpAuthHandler.access(context);
         JsonArray accounts = new JsonArray();
         access.accounts()
                 .forEach((user, grants) ->
                         accounts.add(new JsonObject().put(USER, user).put("permissions", new JsonArray(grants))));
         return Future.succeededFuture(
-                Answer.ok(new JsonObject().put("accounts", accounts).put("file", access.accountsFile())));
+                ApiResponse.ok(new JsonObject().put("accounts", accounts).put("file", access.accountsFile())));
     }
 
-    private static Future<Answer> add(RoutingContext context) {
-        Body body = AdminApi.body(context).only(Set.of(USER, PASSWORD));
+    private static Future<ApiResponse> add(RoutingContext context) {
+        JsonBody body = AdminApi.body(context).allowOnly(Set.of(USER, PASSWORD));
         String user = body.text(USER);
         String password = body.text(PASSWORD);
         return change(context, "addUser", user, accounts -> accounts.add(user, password))
-                .map(done -> Answer.created(new JsonObject().put(USER, user).put("permissions", new JsonArray())));
+                .map(done ->
+                        ApiResponse.created(new JsonObject().put(USER, user).put("permissions", new JsonArray())));
     }
 
-    private static Future<Answer> remove(RoutingContext context) {
+    private static Future<ApiResponse> remove(RoutingContext context) {
         String user = user(context);
         return change(context, "removeUser", user, accounts -> accounts.remove(user));
     }
 
-    private static Future<Answer> changePassword(RoutingContext context) {
+    private static Future<ApiResponse> changePassword(RoutingContext context) {
         String user = user(context);
-        String password = AdminApi.body(context).only(Set.of(PASSWORD)).text(PASSWORD);
+        String password = AdminApi.body(context).allowOnly(Set.of(PASSWORD)).text(PASSWORD);
         return change(context, "changePassword", user, accounts -> accounts.changePassword(user, password));
     }
 
-    private static Future<Answer> grant(RoutingContext context) {
+    private static Future<ApiResponse> grant(RoutingContext context) {
         String user = user(context);
-        Body body = AdminApi.body(context).only(Set.of(RESOURCE, LEVEL));
+        JsonBody body = AdminApi.body(context).allowOnly(Set.of(RESOURCE, LEVEL));
         String resource = body.text(RESOURCE);
-        Level level = body.constant(LEVEL, Level.class);
+        Level level = body.enumValue(LEVEL, Level.class);
         return change(context, "changePermissions", user, accounts -> accounts.grant(user, resource, level));
     }
 
-    private static Future<Answer> revoke(RoutingContext context) {
+    private static Future<ApiResponse> revoke(RoutingContext context) {
         String user = user(context);
         String resource = AdminApi.parameter(context, RESOURCE);
         return change(context, "changePermissions", user, accounts -> accounts.revoke(user, resource));
@@ -89,27 +90,27 @@ final class AccountRoutes {
         return context.pathParam(USER);
     }
 
-    private static Future<Answer> change(
+    private static Future<ApiResponse> change(
             RoutingContext context, String operation, String user, AccountFile.Change change) {
         Context loop = context.vertx().getOrCreateContext();
-        Promise<Answer> done = Promise.promise();
-        var unused = Login.access(context)
+        Promise<ApiResponse> done = Promise.promise();
+        var unused = HttpAuthHandler.access(context)
                 .changeAccounts(change)
                 .whenComplete((nothing, failure) -> loop.runOnContext(next -> {
                     if (failure == null) {
-                        done.complete(Answer.nothing());
+                        done.complete(ApiResponse.noContent());
                     } else {
-                        done.fail(problem(failure));
+                        done.fail(toProblem(failure));
                     }
                 }));
-        return Login.changes(context, operation, Resource.account(user), done.future());
+        return HttpAuthHandler.auditChange(context, operation, Resource.account(user), done.future());
     }
 
-    private static ProblemException problem(Throwable cause) {
+    private static ProblemException toProblem(Throwable cause) {
         String message = String.valueOf(cause.getMessage());
         if (cause instanceof IllegalArgumentException) {
             return ProblemException.badRequest(message);
-        } else if (cause instanceof RefusedException) {
+        } else if (cause instanceof LoginFailedException) {
             return new ProblemException(503, "too many concurrent account updates; retry later");
         }
         LOG.error("Failed to update the accounts file", cause);

@@ -4,7 +4,7 @@ package io.headrace.verticles.gateway;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.host.PartitionRouter;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -34,44 +34,45 @@ public final class AdminApi {
     private static final Logger LOG = LoggerFactory.getLogger(AdminApi.class);
     private static final int MAX_BODY_BYTES = 64 << 10;
 
-    private final StreamPartitions partitions;
+    private final GatewayCommandSender partitions;
 
-    private AdminApi(StreamPartitions partitions) {
+    private AdminApi(GatewayCommandSender partitions) {
         this.partitions = partitions;
     }
 
     /** Registers the routes under {@code /v1}. */
-    public static void mount(Router router, Vertx vertx, Partitions<StreamCommand, StreamReply> streams, Login login) {
-        new AdminApi(new StreamPartitions(vertx, streams)).mount(router, login);
+    public static void mount(
+            Router router, Vertx vertx, PartitionRouter<StreamCommand, StreamReply> streams, HttpAuthHandler login) {
+        new AdminApi(new GatewayCommandSender(vertx, streams)).mount(router, login);
     }
 
-    private void mount(Router router, Login login) {
-        router.route("/v1/*").failureHandler(AdminApi::failed);
-        router.route("/v1/*").handler(AdminApi::checkType);
+    private void mount(Router router, HttpAuthHandler login) {
+        router.route("/v1/*").failureHandler(AdminApi::handleFailure);
+        router.route("/v1/*").handler(AdminApi::checkContentType);
         router.route("/v1/*").handler(BodyHandler.create(false).setBodyLimit(MAX_BODY_BYTES));
-        NameLists lists = new NameLists(partitions, StreamCommand.MAX_PAGE);
+        NamePaginator lists = new NamePaginator(partitions, StreamCommand.MAX_PAGE_SIZE);
         new ScopeRoutes(partitions, lists).mount(this, router);
         new StreamRoutes(partitions, lists).mount(this, router);
         new SearchRoutes(partitions).mount(this, router);
         new TransactionRoutes(partitions).mount(this, router);
         new LoginRoutes(login).mount(this, router);
         new AccountRoutes().mount(this, router);
-        refuseOtherMethods(router);
+        rejectUnsupportedMethods(router);
     }
 
     /** Responds with 405 to unsupported methods on all paths registered so far, including those of other classes. */
-    private static void refuseOtherMethods(Router router) {
+    private static void rejectUnsupportedMethods(Router router) {
         SortedMap<String, SortedSet<String>> methods = new TreeMap<>();
         for (Route route : router.getRoutes()) {
-            Set<HttpMethod> known = route.methods();
+            Set<HttpMethod> supported = route.methods();
             String path = route.getPath();
-            if (known != null && path != null && path.startsWith("/v1/")) {
-                known.forEach(method ->
+            if (supported != null && path != null && path.startsWith("/v1/")) {
+                supported.forEach(method ->
                         methods.computeIfAbsent(path, p -> new TreeSet<>()).add(method.name()));
             }
         }
-        methods.forEach((path, known) -> router.route(path).handler(context -> {
-            String allowed = String.join(", ", known);
+        methods.forEach((path, supported) -> router.route(path).handler(context -> {
+            String allowed = String.join(", ", supported);
             context.response().putHeader("Allow", allowed);
             throw new ProblemException(
                     405, "method " + context.request().method() + " is not allowed on this path; use " + allowed);
@@ -81,7 +82,7 @@ public final class AdminApi {
     /**
      * Rejects non-JSON content types. The form content type is also accepted because {@code curl} sends it by default.
      */
-    private static void checkType(RoutingContext context) {
+    private static void checkContentType(RoutingContext context) {
         String type = context.request().getHeader("Content-Type");
         if (type != null
                 && !type.startsWith("application/json")
@@ -96,58 +97,58 @@ public final class AdminApi {
      *
      * @param json the body, or an empty string if there is none
      */
-    record Answer(int status, String json) {
-        static Answer ok(JsonObject body) {
-            return new Answer(200, body.encodePrettily());
+    record ApiResponse(int status, String json) {
+        static ApiResponse ok(JsonObject body) {
+            return new ApiResponse(200, body.encodePrettily());
         }
 
-        static Answer ok(JsonArray body) {
-            return new Answer(200, body.encodePrettily());
+        static ApiResponse ok(JsonArray body) {
+            return new ApiResponse(200, body.encodePrettily());
         }
 
-        static Answer created(JsonObject body) {
-            return new Answer(201, body.encodePrettily());
+        static ApiResponse created(JsonObject body) {
+            return new ApiResponse(201, body.encodePrettily());
         }
 
-        static Answer nothing() {
-            return new Answer(204, "");
+        static ApiResponse noContent() {
+            return new ApiResponse(204, "");
         }
     }
 
     /** Registers a route with an asynchronous handler. */
-    void route(Router router, HttpMethod method, String path, Function<RoutingContext, Future<Answer>> handler) {
+    void route(Router router, HttpMethod method, String path, Function<RoutingContext, Future<ApiResponse>> handler) {
         router.route(method, path).handler(context -> handler.apply(context)
-                .onSuccess(answer -> end(context, answer))
+                .onSuccess(response -> respond(context, response))
                 .onFailure(context::fail));
     }
 
-    private static void end(RoutingContext context, Answer answer) {
+    private static void respond(RoutingContext context, ApiResponse response) {
         if (context.response().ended() || context.response().closed()) {
             return;
         }
-        if (answer.status == 204) {
+        if (response.status == 204) {
             context.response().setStatusCode(204).end();
         } else {
-            HttpAnswers.json(context.request(), answer.status, answer.json);
+            HttpResponses.json(context.request(), response.status, response.json);
         }
     }
 
-    private static void failed(RoutingContext context) {
+    private static void handleFailure(RoutingContext context) {
         if (context.response().ended() || context.response().closed()) {
             return;
         }
         if (context.failure() instanceof ProblemException problem) {
-            HttpAnswers.problem(context.request(), problem.status(), String.valueOf(problem.getMessage()));
+            HttpResponses.problem(context.request(), problem.status(), String.valueOf(problem.getMessage()));
         } else if (context.statusCode() == 413) {
-            HttpAnswers.problem(context.request(), 413, "request body must be at most " + MAX_BODY_BYTES + " bytes");
+            HttpResponses.problem(context.request(), 413, "request body must be at most " + MAX_BODY_BYTES + " bytes");
         } else {
             LOG.error("{} {}", context.request().method(), context.request().path(), context.failure());
-            HttpAnswers.problem(context.request(), 500, "internal error");
+            HttpResponses.problem(context.request(), 500, "internal error");
         }
     }
 
-    static Body body(RoutingContext context) {
-        return Body.parse(context.body().asString());
+    static JsonBody body(RoutingContext context) {
+        return JsonBody.parse(context.body().asString());
     }
 
     static String scope(RoutingContext context) {
@@ -160,16 +161,16 @@ public final class AdminApi {
 
     /** Returns a query parameter, or an empty string if it is absent. */
     static String parameter(RoutingContext context, String name) {
-        return Query.parameter(context, name, "");
+        return QueryParameters.get(context, name, "");
     }
 
-    static String token(RoutingContext context) {
+    static String continuationToken(RoutingContext context) {
         return parameter(context, "continuationToken");
     }
 
     /** Creates a response with a page of name-only objects. */
-    static Answer page(String list, String field, NameLists.Page page) {
-        return Answer.ok(page(
+    static ApiResponse page(String list, String field, NamePaginator.Page page) {
+        return ApiResponse.ok(page(
                 list,
                 page.names().stream()
                         .map(name -> new JsonObject().put(field, name))

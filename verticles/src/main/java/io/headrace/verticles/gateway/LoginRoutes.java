@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
-import io.headrace.security.Access;
+import io.headrace.security.AccessService;
 import io.headrace.security.Level;
 import io.headrace.security.Permission;
 import io.headrace.security.Principal;
 import io.headrace.security.Resource;
-import io.headrace.verticles.gateway.AdminApi.Answer;
+import io.headrace.verticles.gateway.AdminApi.ApiResponse;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
@@ -18,36 +18,37 @@ import java.util.Set;
 final class LoginRoutes {
     private static final String LOGIN = "/v1/login";
 
-    private final Login login;
+    private final HttpAuthHandler auth;
 
-    LoginRoutes(Login login) {
-        this.login = login;
+    LoginRoutes(HttpAuthHandler auth) {
+        this.auth = auth;
     }
 
     void mount(AdminApi api, Router router) {
-        api.route(
-                router, HttpMethod.GET, LOGIN, context -> login.who(context).map(principal -> who(context, principal)));
-        api.route(router, HttpMethod.POST, LOGIN, this::begin);
-        api.route(router, HttpMethod.DELETE, LOGIN, this::end);
+        api.route(router, HttpMethod.GET, LOGIN, context -> auth.identify(context)
+                .map(principal -> describePrincipal(context, principal)));
+        api.route(router, HttpMethod.POST, LOGIN, this::logIn);
+        api.route(router, HttpMethod.DELETE, LOGIN, this::logOut);
     }
 
-    private static Answer who(RoutingContext context, Principal principal) {
+    private static ApiResponse describePrincipal(RoutingContext context, Principal principal) {
         Level level = principal.levelOf(Resource.ROOT);
-        return Answer.ok(new JsonObject()
+        return ApiResponse.ok(new JsonObject()
                 .put("principal", principal.id())
-                .put("isAsked", Login.access(context) != Access.OPEN)
+                .put("isAsked", HttpAuthHandler.access(context) != AccessService.OPEN)
                 .put("seesServer", level.allows(Level.READ))
                 .put("administers", level.allows(Level.READ_UPDATE))
-                .put("changesAccounts", Permission.update(Resource.ACCOUNTS).isOf(principal)));
+                .put("changesAccounts", Permission.update(Resource.ACCOUNTS).isGrantedTo(principal)));
     }
 
-    private Future<Answer> begin(RoutingContext context) {
-        Body body = AdminApi.body(context).only(Set.of("user", "password"));
-        return login.begin(context, body.text("user"), body.text("password")).map(principal -> who(context, principal));
+    private Future<ApiResponse> logIn(RoutingContext context) {
+        JsonBody body = AdminApi.body(context).allowOnly(Set.of("user", "password"));
+        return auth.startSession(context, body.text("user"), body.text("password"))
+                .map(principal -> describePrincipal(context, principal));
     }
 
-    private Future<Answer> end(RoutingContext context) {
-        login.end(context);
-        return Future.succeededFuture(Answer.nothing());
+    private Future<ApiResponse> logOut(RoutingContext context) {
+        auth.endSession(context);
+        return Future.succeededFuture(ApiResponse.noContent());
     }
 }

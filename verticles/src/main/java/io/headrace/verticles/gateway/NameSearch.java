@@ -32,19 +32,19 @@ final class NameSearch {
     }
 
     private static final String TAG = "tag:";
-    private static final int SCOPES_AT_A_TIME = 16;
+    private static final int MAX_CONCURRENT_SCOPES = 16;
 
-    /** Maximum number of pages to scan, each with up to {@link StreamCommand#MAX_PAGE} names. */
+    /** Maximum number of pages to scan, each with up to {@link StreamCommand#MAX_PAGE_SIZE} names. */
     private static final int MAX_PAGES = 4_000;
 
-    private final StreamPartitions partitions;
+    private final GatewayCommandSender partitions;
     private final Principal principal;
     private final List<String> words;
     private final String tag;
     private final List<Kind> kinds;
     private final int limit;
 
-    private final List<JsonObject> found = new ArrayList<>();
+    private final List<JsonObject> results = new ArrayList<>();
     private int pages;
     private boolean isComplete = true;
 
@@ -54,7 +54,7 @@ final class NameSearch {
      * @param text words that {@code scope/name} must contain, ignoring case; {@code tag:WORD} selects streams by tag
      * @param limit the maximum number of results
      */
-    NameSearch(StreamPartitions partitions, Principal principal, String text, List<Kind> kinds, int limit) {
+    NameSearch(GatewayCommandSender partitions, Principal principal, String text, List<Kind> kinds, int limit) {
         this.partitions = partitions;
         this.principal = principal;
         List<String> all = Arrays.stream(text.strip().split("\\s+", -1))
@@ -74,85 +74,89 @@ final class NameSearch {
     }
 
     Future<JsonObject> run() {
-        return partition(0, "").map(done -> new JsonObject()
-                .put("found", new JsonArray(found.subList(0, Math.min(limit, found.size()))))
-                .put("isComplete", isComplete && found.size() <= limit));
+        return searchPartition(0, "").map(done -> new JsonObject()
+                .put("found", new JsonArray(results.subList(0, Math.min(limit, results.size()))))
+                .put("isComplete", isComplete && results.size() <= limit));
     }
 
-    private boolean isOver() {
+    private boolean isDone() {
         if (pages >= MAX_PAGES) {
             isComplete = false;
         }
-        return found.size() > limit || !isComplete;
+        return results.size() > limit || !isComplete;
     }
 
-    private Future<Void> partition(int partition, String after) {
-        if (partition == partitions.count() || isOver()) {
+    private Future<Void> searchPartition(int partition, String after) {
+        if (partition == partitions.count() || isDone()) {
             return Future.succeededFuture();
         }
         pages++;
-        return partitions.scopes(partition, after, StreamCommand.MAX_PAGE).compose(page -> scopes(page.names(), 0)
-                .compose(done -> page.names().size() < StreamCommand.MAX_PAGE
-                        ? partition(partition + 1, "")
-                        : partition(partition, page.token())));
+        return partitions
+                .listScopes(partition, after, StreamCommand.MAX_PAGE_SIZE)
+                .compose(page -> searchScopes(page.names(), 0)
+                        .compose(done -> page.names().size() < StreamCommand.MAX_PAGE_SIZE
+                                ? searchPartition(partition + 1, "")
+                                : searchPartition(partition, page.token())));
     }
 
-    private Future<Void> scopes(List<String> scopes, int from) {
-        if (from >= scopes.size() || isOver()) {
+    private Future<Void> searchScopes(List<String> scopes, int from) {
+        if (from >= scopes.size() || isDone()) {
             return Future.succeededFuture();
         }
-        int to = Math.min(scopes.size(), from + SCOPES_AT_A_TIME);
-        List<Future<List<JsonObject>>> some =
-                scopes.subList(from, to).stream().map(this::scope).toList();
-        return Future.all(some).compose(all -> {
-            all.<List<JsonObject>>list().forEach(found::addAll);
-            return scopes(scopes, to);
+        int to = Math.min(scopes.size(), from + MAX_CONCURRENT_SCOPES);
+        List<Future<List<JsonObject>>> searches =
+                scopes.subList(from, to).stream().map(this::searchScope).toList();
+        return Future.all(searches).compose(all -> {
+            all.<List<JsonObject>>list().forEach(results::addAll);
+            return searchScopes(scopes, to);
         });
     }
 
-    private Future<List<JsonObject>> scope(String scope) {
-        List<JsonObject> here = new ArrayList<>();
+    private Future<List<JsonObject>> searchScope(String scope) {
+        List<JsonObject> matches = new ArrayList<>();
         Future<Void> streams = kinds.contains(Kind.STREAM) || kinds.contains(Kind.GROUP)
-                ? names(scope, "", false, here)
+                ? scanNames(scope, "", false, matches)
                 : Future.succeededFuture();
-        return streams.compose(done -> kinds.contains(Kind.TABLE) ? names(scope, "", true, here) : streams)
-                .map(here);
+        return streams.compose(done -> kinds.contains(Kind.TABLE) ? scanNames(scope, "", true, matches) : streams)
+                .map(matches);
     }
 
-    private Future<Void> names(String scope, String after, boolean areTables, List<JsonObject> here) {
-        if (here.size() > limit || isOver()) {
+    private Future<Void> scanNames(String scope, String after, boolean areTables, List<JsonObject> matches) {
+        if (matches.size() > limit || isDone()) {
             return Future.succeededFuture();
         }
         pages++;
-        int size = StreamCommand.MAX_PAGE;
-        StreamCommand question = areTables
+        int size = StreamCommand.MAX_PAGE_SIZE;
+        StreamCommand command = areTables
                 ? new StreamCommand.ListTables(scope, after, size)
                 : tag.isEmpty()
                         ? new StreamCommand.ListStreams(scope, after, size)
                         : new StreamCommand.ListStreamsForTag(scope, tag, after, size);
-        return partitions.ask(question, StreamReply.NamePage.class).compose(page -> {
-            page.names().forEach(name -> look(scope, name, areTables, here));
-            return page.names().size() < size ? Future.succeededFuture() : names(scope, page.token(), areTables, here);
+        return partitions.submit(command, StreamReply.NamePage.class).compose(page -> {
+            page.names().forEach(name -> visit(scope, name, areTables, matches));
+            return page.names().size() < size
+                    ? Future.succeededFuture()
+                    : scanNames(scope, page.token(), areTables, matches);
         });
     }
 
-    private void look(String scope, String name, boolean isTable, List<JsonObject> here) {
+    private void visit(String scope, String name, boolean isTable, List<JsonObject> matches) {
         if (isTable) {
-            add(Kind.TABLE, scope, name, Resource.table(scope, name), here);
+            addIfMatches(Kind.TABLE, scope, name, Resource.table(scope, name), matches);
         } else if (Names.isReaderGroupStream(name)) {
             String group = name.substring(Names.readerGroupStream("").length());
-            add(Kind.GROUP, scope, group, Resource.readerGroup(scope, group), here);
+            addIfMatches(Kind.GROUP, scope, group, Resource.readerGroup(scope, group), matches);
         } else if (!name.startsWith("_")) {
-            add(Kind.STREAM, scope, name, Resource.stream(scope, name), here);
+            addIfMatches(Kind.STREAM, scope, name, Resource.stream(scope, name), matches);
         }
     }
 
-    private void add(Kind kind, String scope, String name, Resource resource, List<JsonObject> here) {
+    private void addIfMatches(Kind kind, String scope, String name, Resource resource, List<JsonObject> matches) {
         String full = (scope + "/" + name).toLowerCase(Locale.ROOT);
         if (kinds.contains(kind)
                 && words.stream().allMatch(full::contains)
                 && principal.levelOf(resource).allows(Level.READ)) {
-            here.add(new JsonObject()
+            matches.add(new JsonObject()
                     .put("kind", kind.text())
                     .put("scope", scope)
                     .put("name", name));

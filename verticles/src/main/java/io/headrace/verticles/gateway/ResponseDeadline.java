@@ -15,24 +15,24 @@ public final class ResponseDeadline {
     private static final int UNAVAILABLE = 503;
 
     /** Timeout for read-only requests. */
-    private static final Duration READING = Duration.ofSeconds(30);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
     /** Timeout for all other requests. Longer, because a timeout leaves the outcome of a change unknown. */
-    private static final Duration CHANGING = Duration.ofSeconds(55);
+    private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(55);
 
     /**
      * Deadline for calls made on behalf of a request. Shorter than the write timeout, so that the call's own error is
      * reported.
      */
-    public static final Duration CALLS = Duration.ofSeconds(50);
+    public static final Duration CALL_TIMEOUT = Duration.ofSeconds(50);
 
-    private final long readingMillis;
-    private final long changingMillis;
+    private final long readTimeoutMillis;
+    private final long writeTimeoutMillis;
     private final Supplier<String> problem;
 
-    ResponseDeadline(Duration reading, Duration changing, Supplier<String> problem) {
-        this.readingMillis = reading.toMillis();
-        this.changingMillis = changing.toMillis();
+    ResponseDeadline(Duration readTimeout, Duration writeTimeout, Supplier<String> problem) {
+        this.readTimeoutMillis = readTimeout.toMillis();
+        this.writeTimeoutMillis = writeTimeout.toMillis();
         this.problem = problem;
     }
 
@@ -43,19 +43,19 @@ public final class ResponseDeadline {
      *     loop
      */
     public static void mount(Router router, Supplier<String> problem) {
-        new ResponseDeadline(READING, CHANGING, problem).mount(router);
+        new ResponseDeadline(READ_TIMEOUT, WRITE_TIMEOUT, problem).mount(router);
     }
 
     void mount(Router router) {
-        router.route("/v1/*").handler(this::watch).failureHandler(this::explain);
+        router.route("/v1/*").handler(this::startTimer).failureHandler(this::appendCause);
     }
 
-    private void watch(RoutingContext context) {
+    private void startTimer(RoutingContext context) {
         HttpMethod method = context.request().method();
-        boolean changes = !method.equals(HttpMethod.GET) && !method.equals(HttpMethod.HEAD);
-        long timer = context.vertx().setTimer(changes ? changingMillis : readingMillis, id -> {
+        boolean isWrite = !method.equals(HttpMethod.GET) && !method.equals(HttpMethod.HEAD);
+        long timer = context.vertx().setTimer(isWrite ? writeTimeoutMillis : readTimeoutMillis, id -> {
             if (!context.response().headWritten() && !context.response().closed()) {
-                String outcome = changes ? ", but may still be applied" : "";
+                String outcome = isWrite ? ", but may still be applied" : "";
                 context.fail(new ProblemException(UNAVAILABLE, "request timed out" + outcome));
             }
         });
@@ -63,13 +63,13 @@ public final class ResponseDeadline {
         context.next();
     }
 
-    private void explain(RoutingContext context) {
+    private void appendCause(RoutingContext context) {
         String reason = problem.get();
         if (context.failure() instanceof ProblemException failure
                 && failure.status() == UNAVAILABLE
                 && !reason.isEmpty()
                 && !context.response().ended()) {
-            HttpAnswers.problem(context.request(), UNAVAILABLE, failure.getMessage() + ": " + reason);
+            HttpResponses.problem(context.request(), UNAVAILABLE, failure.getMessage() + ": " + reason);
         } else {
             context.next();
         }

@@ -2,16 +2,16 @@
 package io.headrace.verticles.gateway;
 
 import io.headrace.codecs.name.SegmentName;
-import io.headrace.engine.segments.Load;
 import io.headrace.engine.segments.LoadOptions;
+import io.headrace.engine.segments.SegmentLoad;
 import io.headrace.engine.streams.api.Decision;
 import io.headrace.engine.streams.api.ScaleLimits;
 import io.headrace.engine.streams.api.ScalingPolicy;
+import io.headrace.engine.streams.api.ScalingVerdict;
 import io.headrace.engine.streams.api.StreamReply.PastEpoch;
 import io.headrace.engine.streams.api.StreamReply.PastSegment;
 import io.headrace.engine.streams.api.StreamReply.Scaling;
 import io.headrace.engine.streams.api.StreamReply.SegmentScaling;
-import io.headrace.engine.streams.api.Verdict;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
@@ -26,7 +26,7 @@ import java.util.function.Function;
  * because not all JSON parsers support 64-bit integers.
  */
 final class ScalingJson {
-    private static final double MILLIS = 1000;
+    private static final double MILLIS_PER_SECOND = 1000;
 
     private ScalingJson() {}
 
@@ -50,14 +50,14 @@ final class ScalingJson {
      */
     static JsonArray events(List<PastEpoch> epochs) {
         JsonArray events = new JsonArray();
-        PastEpoch before = null;
+        PastEpoch previous = null;
         for (PastEpoch epoch : epochs) {
             events.add(new JsonObject()
                     .put("timestamp", epoch.createdMillis())
                     .put("segments", array(epoch.segments(), ScalingJson::pastSegment))
-                    .put("splits", before == null ? 0 : divided(before, epoch))
-                    .put("merges", before == null ? 0 : divided(epoch, before)));
-            before = epoch;
+                    .put("splits", previous == null ? 0 : countSplits(previous, epoch))
+                    .put("merges", previous == null ? 0 : countSplits(epoch, previous)));
+            previous = epoch;
         }
         return events;
     }
@@ -73,7 +73,7 @@ final class ScalingJson {
     }
 
     /** Counts the segments of one epoch whose key range overlaps several segments of the other. */
-    private static long divided(PastEpoch one, PastEpoch other) {
+    private static long countSplits(PastEpoch one, PastEpoch other) {
         NavigableSet<Double> bounds = new TreeSet<>();
         other.segments().forEach(past -> bounds.add(past.segment().low()));
         return one.segments().stream()
@@ -100,7 +100,7 @@ final class ScalingJson {
     }
 
     private static JsonObject limits(ScaleLimits limits, int target) {
-        LoadOptions measured = limits.measured();
+        LoadOptions measured = limits.windows();
         return new JsonObject()
                 .put(
                         "short",
@@ -112,7 +112,7 @@ final class ScalingJson {
                 .put("longest", limit(measured.longestMillis(), target * ScaleLimits.LOW_FACTOR))
                 .put("coolDownSeconds", seconds(limits.coolDownMillis()))
                 .put("coldSeconds", seconds(limits.coldMillis()))
-                .put("reportValidSeconds", seconds(limits.validMillis()));
+                .put("reportValidSeconds", seconds(limits.maxReportAgeMillis()));
     }
 
     private static JsonObject limit(long windowMillis, double coldBelow) {
@@ -127,24 +127,24 @@ final class ScalingJson {
         if (scaling.coldUntilMillis() > 0) {
             json.put("coldUntil", until(scaling.coldUntilMillis()));
         }
-        Verdict latest = scaling.latest();
+        ScalingVerdict latest = scaling.latest();
         if (latest != null) {
             json.put("latest", verdict(latest, limits));
         }
         return json.put("now", decision(scaling.next()));
     }
 
-    private static JsonObject verdict(Verdict verdict, ScaleLimits limits) {
+    private static JsonObject verdict(ScalingVerdict verdict, ScaleLimits limits) {
         return decision(verdict.decision())
                 .put("at", time(verdict.atMillis()))
                 .put("epoch", verdict.epoch())
                 .put("segment", SegmentName.shortName(verdict.segmentId()))
                 .put("targetRate", verdict.targetRate())
                 .put("load", load(verdict.load()))
-                .put("coolDownLeftSeconds", seconds(limits.coolDownLeft(verdict.load())));
+                .put("coolDownLeftSeconds", seconds(limits.remainingCoolDownMillis(verdict.load())));
     }
 
-    private static JsonObject load(Load load) {
+    private static JsonObject load(SegmentLoad load) {
         return new JsonObject()
                 .put("unit", unit(load.scaleType()))
                 .put("short", load.shortRate())
@@ -182,7 +182,7 @@ final class ScalingJson {
     }
 
     private static double seconds(long millis) {
-        return millis / MILLIS;
+        return millis / MILLIS_PER_SECOND;
     }
 
     private static <T> JsonArray array(Collection<T> values, Function<T, Object> toJson) {

@@ -5,7 +5,7 @@ import io.headrace.codecs.name.Names;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.Resource;
-import io.headrace.verticles.gateway.AdminApi.Answer;
+import io.headrace.verticles.gateway.AdminApi.ApiResponse;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
@@ -17,12 +17,12 @@ import java.util.Set;
 final class ScopeRoutes {
     private static final String NAME = "scopeName";
 
-    private final StreamPartitions partitions;
-    private final NameLists lists;
+    private final GatewayCommandSender partitions;
+    private final NamePaginator paginator;
 
-    ScopeRoutes(StreamPartitions partitions, NameLists lists) {
+    ScopeRoutes(GatewayCommandSender partitions, NamePaginator paginator) {
         this.partitions = partitions;
-        this.lists = lists;
+        this.paginator = paginator;
     }
 
     void mount(AdminApi api, Router router) {
@@ -30,70 +30,73 @@ final class ScopeRoutes {
         api.route(router, HttpMethod.POST, "/v1/scopes", this::create);
         api.route(router, HttpMethod.GET, "/v1/scopes/:scope", this::get);
         api.route(router, HttpMethod.DELETE, "/v1/scopes/:scope", this::delete);
-        api.route(router, HttpMethod.GET, "/v1/scopes/:scope/readergroups", this::groups);
-        api.route(router, HttpMethod.GET, "/v1/scopes/:scope/kvtables", this::tables);
+        api.route(router, HttpMethod.GET, "/v1/scopes/:scope/readergroups", this::listGroups);
+        api.route(router, HttpMethod.GET, "/v1/scopes/:scope/kvtables", this::listTables);
     }
 
-    private Future<Answer> list(RoutingContext context) {
-        return lists.seenBy(Login.of(context))
-                .scopes(AdminApi.token(context))
+    private Future<ApiResponse> list(RoutingContext context) {
+        return paginator
+                .visibleTo(HttpAuthHandler.principalOf(context))
+                .scopes(AdminApi.continuationToken(context))
                 .map(page -> AdminApi.page("scopes", NAME, page));
     }
 
-    private Future<Answer> groups(RoutingContext context) {
-        return lists.seenBy(Login.of(context))
-                .groups(AdminApi.scope(context), AdminApi.token(context))
+    private Future<ApiResponse> listGroups(RoutingContext context) {
+        return paginator
+                .visibleTo(HttpAuthHandler.principalOf(context))
+                .groups(AdminApi.scope(context), AdminApi.continuationToken(context))
                 .map(page -> AdminApi.page("readerGroups", "readerGroupName", page));
     }
 
-    private Future<Answer> tables(RoutingContext context) {
-        return lists.seenBy(Login.of(context))
-                .tables(AdminApi.scope(context), AdminApi.token(context))
+    private Future<ApiResponse> listTables(RoutingContext context) {
+        return paginator
+                .visibleTo(HttpAuthHandler.principalOf(context))
+                .tables(AdminApi.scope(context), AdminApi.continuationToken(context))
                 .map(page -> AdminApi.page("keyValueTables", "keyValueTableName", page));
     }
 
-    private Future<Answer> create(RoutingContext context) {
-        String scope = AdminApi.body(context).only(Set.of(NAME)).text(NAME);
-        Future<Answer> done = partitions
-                .ask(new StreamCommand.CreateScope(scope), StreamReply.CreateScopeStatus.class)
+    private Future<ApiResponse> create(RoutingContext context) {
+        String scope = AdminApi.body(context).allowOnly(Set.of(NAME)).text(NAME);
+        Future<ApiResponse> done = partitions
+                .submit(new StreamCommand.CreateScope(scope), StreamReply.CreateScopeStatus.class)
                 .map(status -> switch (status) {
-                    case SUCCESS -> Answer.created(json(scope));
+                    case SUCCESS -> ApiResponse.created(json(scope));
                     case SCOPE_EXISTS -> throw new ProblemException(409, "scope " + scope + " already exists");
                     case INVALID_SCOPE_NAME ->
                         throw ProblemException.badRequest(
-                                "invalid scope name \"" + scope + "\": " + Names.rule(Names.MAX_NAME));
+                                "invalid scope name \"" + scope + "\": " + Names.describeRule(Names.MAX_NAME));
                     case FAILURE -> throw new ProblemException(500, "failed to create scope " + scope);
                 });
-        return Login.changes(context, "createScope", Resource.scope(scope), done);
+        return HttpAuthHandler.auditChange(context, "createScope", Resource.scope(scope), done);
     }
 
-    private Future<Answer> get(RoutingContext context) {
+    private Future<ApiResponse> get(RoutingContext context) {
         String scope = AdminApi.scope(context);
         return partitions
-                .ask(new StreamCommand.CheckScopeExists(scope), StreamReply.Exists.class)
+                .submit(new StreamCommand.CheckScopeExists(scope), StreamReply.Exists.class)
                 .map(reply -> {
                     if (!reply.exists()) {
-                        throw missing(scope);
+                        throw notFound(scope);
                     }
-                    return Answer.ok(json(scope));
+                    return ApiResponse.ok(json(scope));
                 });
     }
 
-    private Future<Answer> delete(RoutingContext context) {
+    private Future<ApiResponse> delete(RoutingContext context) {
         String scope = AdminApi.scope(context);
-        Future<Answer> done = partitions
-                .ask(new StreamCommand.DeleteScope(scope), StreamReply.DeleteScopeStatus.class)
+        Future<ApiResponse> done = partitions
+                .submit(new StreamCommand.DeleteScope(scope), StreamReply.DeleteScopeStatus.class)
                 .map(status -> switch (status) {
-                    case SUCCESS -> Answer.nothing();
-                    case SCOPE_NOT_FOUND -> throw missing(scope);
+                    case SUCCESS -> ApiResponse.noContent();
+                    case SCOPE_NOT_FOUND -> throw notFound(scope);
                     case SCOPE_NOT_EMPTY ->
                         throw new ProblemException(412, "scope " + scope + " is not empty; delete its contents first");
                     case FAILURE -> throw new ProblemException(500, "failed to delete scope " + scope);
                 });
-        return Login.changes(context, "deleteScope", Resource.scope(scope), done);
+        return HttpAuthHandler.auditChange(context, "deleteScope", Resource.scope(scope), done);
     }
 
-    static ProblemException missing(String scope) {
+    static ProblemException notFound(String scope) {
         return new ProblemException(404, "scope " + scope + " does not exist");
     }
 

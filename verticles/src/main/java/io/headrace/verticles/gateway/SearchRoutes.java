@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
-import io.headrace.verticles.gateway.AdminApi.Answer;
+import io.headrace.verticles.gateway.AdminApi.ApiResponse;
 import io.headrace.verticles.gateway.NameSearch.Kind;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
@@ -15,9 +15,9 @@ final class SearchRoutes {
     private static final int MAX_RESULTS = 1_000;
     private static final int DEFAULT_RESULTS = 100;
 
-    private final StreamPartitions partitions;
+    private final GatewayCommandSender partitions;
 
-    SearchRoutes(StreamPartitions partitions) {
+    SearchRoutes(GatewayCommandSender partitions) {
         this.partitions = partitions;
     }
 
@@ -25,17 +25,17 @@ final class SearchRoutes {
         api.route(router, HttpMethod.GET, "/v1/search", this::search);
     }
 
-    private Future<Answer> search(RoutingContext context) {
+    private Future<ApiResponse> search(RoutingContext context) {
         NameSearch search = new NameSearch(
                 partitions,
-                Login.of(context),
+                HttpAuthHandler.principalOf(context),
                 AdminApi.parameter(context, "text"),
-                kinds(AdminApi.parameter(context, "kind")),
-                limit(AdminApi.parameter(context, "limit")));
-        return search.run().map(Answer::ok);
+                parseKinds(AdminApi.parameter(context, "kind")),
+                parseLimit(AdminApi.parameter(context, "limit")));
+        return search.run().map(ApiResponse::ok);
     }
 
-    private static List<Kind> kinds(String text) {
+    private static List<Kind> parseKinds(String text) {
         List<Kind> all = List.of(Kind.values());
         List<Kind> kinds = text.isEmpty()
                 ? all
@@ -51,7 +51,7 @@ final class SearchRoutes {
         return kinds;
     }
 
-    private static int limit(String text) {
+    private static int parseLimit(String text) {
         try {
             int limit = text.isEmpty() ? DEFAULT_RESULTS : Integer.parseInt(text);
             if (limit >= 1 && limit <= MAX_RESULTS) {

@@ -11,7 +11,7 @@ public final class StaticFiles {
     private StaticFiles() {}
 
     /** Returns the contents of a resource, which must exist. */
-    public static String text(String name) {
+    public static String readText(String name) {
         try (InputStream in = StaticFiles.class.getResourceAsStream(name)) {
             if (in == null) {
                 throw new IllegalStateException("resource " + name + " not found");

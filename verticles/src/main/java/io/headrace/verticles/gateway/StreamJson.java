@@ -63,8 +63,8 @@ final class StreamJson {
         if (policy.type() == RetentionPolicy.Type.SIZE) {
             JsonObject json = new JsonObject()
                     .put("type", Retention.LIMITED_SIZE_MB.name())
-                    .put("value", roundedUp(policy.min(), MIB));
-            return limited ? json.put("maxValue", roundedUp(policy.max(), MIB)) : json;
+                    .put("value", ceilDiv(policy.min(), MIB));
+            return limited ? json.put("maxValue", ceilDiv(policy.max(), MIB)) : json;
         }
         Duration min = minutes(policy.min());
         JsonObject json = new JsonObject()
@@ -78,13 +78,13 @@ final class StreamJson {
     }
 
     private static Duration minutes(long millis) {
-        return Duration.ofMinutes(roundedUp(millis, MINUTE_MILLIS));
+        return Duration.ofMinutes(ceilDiv(millis, MINUTE_MILLIS));
     }
 
     /**
      * Rounds up so that retention does not shrink when a client sends this value back while updating another setting.
      */
-    private static long roundedUp(long amount, long unit) {
+    private static long ceilDiv(long amount, long unit) {
         return amount / unit + (amount % unit == 0 ? 0 : 1);
     }
 
@@ -96,8 +96,8 @@ final class StreamJson {
     }
 
     /** @throws ProblemException with status 400 if a field is invalid */
-    static StreamConfiguration read(Body body) {
-        Body scaling = body.object("scalingPolicy");
+    static StreamConfiguration read(JsonBody body) {
+        JsonBody scaling = body.object("scalingPolicy");
         if (scaling == null) {
             throw ProblemException.badRequest(
                     "scalingPolicy is required, for example {\"type\": \"FIXED_NUM_SEGMENTS\","
@@ -118,9 +118,9 @@ final class StreamJson {
         return configuration;
     }
 
-    private static ScalingPolicy readScaling(Body body) {
-        body.only(Set.of("type", "targetRate", "scaleFactor", "minSegments"));
-        ScalingPolicy.Type type = body.constant("type", ScalingPolicy.Type.class);
+    private static ScalingPolicy readScaling(JsonBody body) {
+        body.allowOnly(Set.of("type", "targetRate", "scaleFactor", "minSegments"));
+        ScalingPolicy.Type type = body.enumValue("type", ScalingPolicy.Type.class);
         int minSegments = (int) body.number("minSegments", 1, ScalingPolicy.MAX_SEGMENTS);
         return type == ScalingPolicy.Type.FIXED_NUM_SEGMENTS
                 ? ScalingPolicy.fixed(minSegments)
@@ -131,29 +131,29 @@ final class StreamJson {
                         minSegments);
     }
 
-    private static @Nullable RetentionPolicy readRetention(@Nullable Body body) {
+    private static @Nullable RetentionPolicy readRetention(@Nullable JsonBody body) {
         if (body == null) {
             return null;
         }
-        body.only(Set.of("type", "value", "timeBasedRetention", "maxValue", "maxTimeBasedRetention"));
-        if (body.constant("type", Retention.class) == Retention.LIMITED_SIZE_MB) {
+        body.allowOnly(Set.of("type", "value", "timeBasedRetention", "maxValue", "maxTimeBasedRetention"));
+        if (body.enumValue("type", Retention.class) == Retention.LIMITED_SIZE_MB) {
             long max = body.number("maxValue", 0, Long.MAX_VALUE / MIB) * MIB;
             return new RetentionPolicy(
                     RetentionPolicy.Type.SIZE, body.number("value", 0, Long.MAX_VALUE / MIB) * MIB, limit(max));
         }
         return new RetentionPolicy(
                 RetentionPolicy.Type.TIME,
-                millis(body, "value", "timeBasedRetention"),
-                limit(millis(body, "maxValue", "maxTimeBasedRetention")));
+                readMillis(body, "value", "timeBasedRetention"),
+                limit(readMillis(body, "maxValue", "maxTimeBasedRetention")));
     }
 
     /**
      * Parses a duration given in whole days, as an exact period, or both. Zero means unset, because generated clients
      * send all fields. Conflicting values are rejected, since it is unknown which one the client edited.
      */
-    private static long millis(Body body, String days, String exact) {
+    private static long readMillis(JsonBody body, String days, String exact) {
         Duration whole = Duration.ofDays(body.number(days, 0, MAX_DAYS));
-        Body period = body.object(exact);
+        JsonBody period = body.object(exact);
         Duration given = period == null ? Duration.ZERO : duration(period);
         if (given.isZero()) {
             return whole.toMillis();
@@ -165,8 +165,8 @@ final class StreamJson {
         return given.toMillis();
     }
 
-    private static Duration duration(Body period) {
-        period.only(PERIOD);
+    private static Duration duration(JsonBody period) {
+        period.allowOnly(PERIOD);
         return Duration.ofDays(period.number("days", 0, MAX_DAYS))
                 .plusHours(period.number("hours", 0, MAX_DAYS))
                 .plusMinutes(period.number("minutes", 0, MAX_DAYS));

@@ -7,7 +7,7 @@ import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.OpenTransaction;
 import io.headrace.security.Resource;
-import io.headrace.verticles.gateway.AdminApi.Answer;
+import io.headrace.verticles.gateway.AdminApi.ApiResponse;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonArray;
@@ -22,9 +22,9 @@ import java.util.UUID;
 final class TransactionRoutes {
     private static final String TRANSACTIONS = "/v1/scopes/:scope/streams/:stream/transactions";
 
-    private final StreamPartitions partitions;
+    private final GatewayCommandSender partitions;
 
-    TransactionRoutes(StreamPartitions partitions) {
+    TransactionRoutes(GatewayCommandSender partitions) {
         this.partitions = partitions;
     }
 
@@ -33,23 +33,23 @@ final class TransactionRoutes {
         api.route(router, HttpMethod.DELETE, TRANSACTIONS + "/:transaction", this::abort);
     }
 
-    private Future<Answer> list(StreamName stream) {
-        Future<StreamReply.OpenTransactions> open =
-                partitions.ask(new StreamCommand.ListOpenTransactions(stream, 0), StreamReply.OpenTransactions.class);
-        return open.compose(left -> partitions
-                .ask(new StreamCommand.ListCompletedTransactions(stream), StreamReply.CompletedTransactions.class)
-                .map(ended -> Answer.ok(json(left, ended))));
+    private Future<ApiResponse> list(StreamName stream) {
+        Future<StreamReply.OpenTransactions> open = partitions.submit(
+                new StreamCommand.ListOpenTransactions(stream, 0), StreamReply.OpenTransactions.class);
+        return open.compose(active -> partitions
+                .submit(new StreamCommand.ListCompletedTransactions(stream), StreamReply.CompletedTransactions.class)
+                .map(ended -> ApiResponse.ok(json(active, ended))));
     }
 
     private static JsonObject json(StreamReply.OpenTransactions open, StreamReply.CompletedTransactions ended) {
-        JsonArray left = new JsonArray();
-        open.transactions().forEach(transaction -> left.add(json(transaction)));
+        JsonArray active = new JsonArray();
+        open.transactions().forEach(transaction -> active.add(json(transaction)));
         JsonArray completed = new JsonArray();
         ended.transactions()
                 .forEach((id, isCommitted) -> completed.add(new JsonObject()
                         .put("transaction", id.toString())
                         .put("state", isCommitted ? "committed" : "aborted")));
-        return new JsonObject().put("open", left).put("count", open.count()).put("ended", completed);
+        return new JsonObject().put("open", active).put("count", open.count()).put("ended", completed);
     }
 
     private static JsonObject json(OpenTransaction transaction) {
@@ -61,15 +61,17 @@ final class TransactionRoutes {
         if (preparation != null) {
             return json.put("owner", preparation.owner()).put("number", preparation.number());
         }
-        json.put("endsAtLatest", Instant.ofEpochMilli(transaction.lastMillis()).toString());
-        return transaction.untilMillis() == 0
+        json.put(
+                "endsAtLatest",
+                Instant.ofEpochMilli(transaction.deadlineMillis()).toString());
+        return transaction.leaseExpiryMillis() == 0
                 ? json
                 : json.put(
                         "leaseEnds",
-                        Instant.ofEpochMilli(transaction.untilMillis()).toString());
+                        Instant.ofEpochMilli(transaction.leaseExpiryMillis()).toString());
     }
 
-    private Future<Answer> abort(RoutingContext context) {
+    private Future<ApiResponse> abort(RoutingContext context) {
         StreamName stream = AdminApi.stream(context);
         String id = context.pathParam("transaction");
         UUID transaction;
@@ -78,16 +80,17 @@ final class TransactionRoutes {
         } catch (IllegalArgumentException e) {
             throw ProblemException.badRequest("invalid transaction ID \"" + id + "\"");
         }
-        Future<Answer> done = partitions
-                .ask(new StreamCommand.AbortTransaction(stream, transaction), StreamReply.TransactionStatus.class)
+        Future<ApiResponse> done = partitions
+                .submit(new StreamCommand.AbortTransaction(stream, transaction), StreamReply.TransactionStatus.class)
                 .map(status -> switch (status) {
-                    case SUCCESS -> Answer.nothing();
+                    case SUCCESS -> ApiResponse.noContent();
                     case STREAM_NOT_FOUND, TRANSACTION_NOT_FOUND ->
                         throw new ProblemException(404, "transaction " + id + " does not exist in stream " + stream);
                     case FAILURE ->
                         throw new ProblemException(
                                 409, "transaction " + id + " has already completed or is being committed");
                 });
-        return Login.changes(context, "abortTransaction", Resource.stream(stream.scope(), stream.stream()), done);
+        return HttpAuthHandler.auditChange(
+                context, "abortTransaction", Resource.stream(stream.scope(), stream.stream()), done);
     }
 }

@@ -40,7 +40,7 @@ public final class HostedPartition<C, R> {
      * @param committedFrame the latest frame whose effects may be visible
      * @param heldOutputs the number of replies and other outputs waiting for the log
      * @param cacheBytes the memory held by the frame caches
-     * @param heapTaken the used fraction of the heap allowed for the partition's state; 0 if not measured
+     * @param heapUsage the used fraction of the heap allowed for the partition's state; 0 if not measured
      * @param attempts the number of attempts to open the partition
      * @param recoveryNanos the duration of the last recovery; 0 before the first one completes
      * @param checkpointProblem a human-readable reason why checkpoints are failing; empty unless the last attempt
@@ -50,7 +50,7 @@ public final class HostedPartition<C, R> {
             long committedFrame,
             int heldOutputs,
             long cacheBytes,
-            double heapTaken,
+            double heapUsage,
             int attempts,
             long recoveryNanos,
             String checkpointProblem) {
@@ -60,8 +60,8 @@ public final class HostedPartition<C, R> {
     private final String name;
     private final VertxLoop loop;
     private final PartitionFactory<C, R> factory;
-    private final BiConsumer<String, Throwable> fenced;
-    private final WaitingCommands<C, R> waiting;
+    private final BiConsumer<String, Throwable> onFenced;
+    private final PendingCommandQueue<C, R> waiting;
 
     private volatile State state = State.OPENING;
     private volatile Sample sample = Sample.NONE;
@@ -80,16 +80,16 @@ public final class HostedPartition<C, R> {
             String name,
             VertxLoop loop,
             PartitionFactory<C, R> factory,
-            ToLongFunction<? super C> bytesOf,
+            ToLongFunction<? super C> sizeEstimator,
             HostOptions options,
-            BiConsumer<String, Throwable> fenced) {
+            BiConsumer<String, Throwable> onFenced) {
         this.name = name;
         this.loop = loop;
         this.factory = factory;
-        this.backoff = new Backoff(options.firstBackOffMillis(), options.maxBackOffMillis());
-        this.stableNanos = TimeUnit.MILLISECONDS.toNanos(options.maxBackOffMillis());
-        this.fenced = fenced;
-        this.waiting = new WaitingCommands<>(options.waitingCommands(), options.waitingBytes(), bytesOf);
+        this.backoff = new Backoff(options.initialBackoffMillis(), options.maxBackoffMillis());
+        this.stableNanos = TimeUnit.MILLISECONDS.toNanos(options.maxBackoffMillis());
+        this.onFenced = onFenced;
+        this.waiting = new PendingCommandQueue<>(options.maxQueuedCommands(), options.maxQueuedBytes(), sizeEstimator);
     }
 
     public String name() {
@@ -110,7 +110,7 @@ public final class HostedPartition<C, R> {
      * Returns whether the last attempt to open the partition failed because of the local disk, in which case another
      * node may succeed. Thread-safe.
      */
-    public boolean isDiskInTheWay() {
+    public boolean hasLocalDiskFailure() {
         return diskFailed && state == State.OPENING;
     }
 
@@ -128,9 +128,9 @@ public final class HostedPartition<C, R> {
     }
 
     /** Returns whether this process executes commands for the partition, immediately or after recovery. Thread-safe. */
-    public boolean isHere() {
-        State now = state;
-        return now == State.OPENING || now == State.SERVING;
+    public boolean isActive() {
+        State current = state;
+        return current == State.OPENING || current == State.SERVING;
     }
 
     /**
@@ -169,15 +169,15 @@ public final class HostedPartition<C, R> {
         attempts++;
         Attempt attempt = new Attempt();
         try {
-            Partition<C, R> fresh = factory.create(name, loop, attempt);
-            attempt.partition = fresh;
-            partition = fresh;
-            fresh.start();
+            Partition<C, R> created = factory.create(name, loop, attempt);
+            attempt.partition = created;
+            partition = created;
+            created.start();
         } catch (RuntimeException e) {
             LOG.error("Failed to start partition {}", name, e);
             failure = e;
             partition = null;
-            retryLater();
+            scheduleReopen();
         }
     }
 
@@ -192,34 +192,34 @@ public final class HostedPartition<C, R> {
                         current.committedFrame(),
                         current.heldOutputs(),
                         current.cacheBytes(),
-                        current.heapTaken(),
+                        current.heapUsage(),
                         attempts,
                         recoveryNanos,
                         current.checkpointProblem());
     }
 
     /** See {@link Partition#drain}. */
-    void drain(boolean mayStay, Consumer<Boolean> drained) {
+    void drain(boolean mayStayOpen, Consumer<Boolean> drained) {
         Partition<C, R> current = partition;
         if (current == null) {
             drained.accept(true);
         } else {
-            current.drain(mayStay, drained);
+            current.drain(mayStayOpen, drained);
         }
     }
 
-    void close(Runnable whenClosed) {
+    void close(Runnable onClosed) {
         Partition<C, R> current = partition;
         if (state != State.FENCED) {
             state = State.CLOSED;
         }
         waiting.drain((command, replyTo) -> replyTo.notExecuted("partition " + name + " is closed"));
         if (current == null) {
-            whenClosed.run();
+            onClosed.run();
         } else {
             current.close(() -> {
                 partition = null;
-                whenClosed.run();
+                onClosed.run();
             });
         }
     }
@@ -252,7 +252,7 @@ public final class HostedPartition<C, R> {
      * Executes a queued command unless its client has disconnected. A full queue may have dropped the disconnect
      * notification, so no new state may be bound to that connection.
      */
-    private void acceptLate(C command, ReplyTo<? super R> replyTo) {
+    private void acceptQueued(C command, ReplyTo<? super R> replyTo) {
         if (replyTo.isAbandoned()) {
             replyTo.notExecuted("client disconnected");
         } else {
@@ -260,10 +260,10 @@ public final class HostedPartition<C, R> {
         }
     }
 
-    private void retryLater() {
-        long wait = backoff.nextWithJitter().toMillis();
-        LOG.info("Reopening partition {} in {} ms", name, wait);
-        loop.executeLater(wait, this::open);
+    private void scheduleReopen() {
+        long delayMillis = backoff.nextWithJitter().toMillis();
+        LOG.info("Reopening partition {} in {} ms", name, delayMillis);
+        loop.schedule(delayMillis, this::open);
     }
 
     /** Listens to one {@link Partition} instance. Events are ignored once that instance has been replaced. */
@@ -277,7 +277,7 @@ public final class HostedPartition<C, R> {
                 state = State.SERVING;
                 recoveryNanos = System.nanoTime() - openedNanos;
 
-                waiting.drain(HostedPartition.this::acceptLate);
+                waiting.drain(HostedPartition.this::acceptQueued);
             }
         }
 
@@ -294,17 +294,17 @@ public final class HostedPartition<C, R> {
                 state = State.FENCED;
                 waiting.drain((command, replyTo) ->
                         replyTo.notExecuted("partition " + name + " was fenced by another owner"));
-                fenced.accept(name, cause);
+                onFenced.accept(name, cause);
             } else {
                 failure = cause;
                 if (state == State.SERVING && System.nanoTime() - openedNanos - recoveryNanos >= stableNanos) {
-                    backoff.succeeded();
+                    backoff.reset();
                 }
                 diskFailed = state == State.OPENING
                         && cause instanceof LogException failure
                         && failure.kind() == LogException.Kind.LOCAL;
                 state = State.OPENING;
-                retryLater();
+                scheduleReopen();
             }
         }
 

@@ -20,31 +20,31 @@ import java.util.function.ToLongFunction;
 /** Hosts local partitions and distributes them across event loops. Thread-safe. */
 public final class PartitionHost {
     /** Number of ticks over which the maximum event loop lag is measured. */
-    private static final int LAG_TICKS = 100;
+    private static final int LAG_WINDOW_TICKS = 100;
 
     private final Vertx vertx;
     private final HostOptions options;
-    private final BiConsumer<String, Throwable> fenced;
+    private final BiConsumer<String, Throwable> onFenced;
     private final List<OwnedLoop> loops = new CopyOnWriteArrayList<>();
-    private final Map<String, Placed> hosted = new ConcurrentHashMap<>();
+    private final Map<String, Assignment> hosted = new ConcurrentHashMap<>();
     private final AtomicInteger nextLoop = new AtomicInteger();
     private volatile String deployment = "";
 
-    private PartitionHost(Vertx vertx, HostOptions options, BiConsumer<String, Throwable> fenced) {
+    private PartitionHost(Vertx vertx, HostOptions options, BiConsumer<String, Throwable> onFenced) {
         this.vertx = vertx;
         this.options = options;
-        this.fenced = fenced;
+        this.onFenced = onFenced;
     }
 
     /**
      * Starts a host with no partitions.
      *
      * @param loops the number of event loops to use; should not exceed the event loop count of {@code vertx}
-     * @param fenced called on the partition's event loop when another process fences a partition
+     * @param onFenced called on the partition's event loop when another process fences a partition
      */
     public static Future<PartitionHost> start(
-            Vertx vertx, int loops, HostOptions options, BiConsumer<String, Throwable> fenced) {
-        PartitionHost host = new PartitionHost(vertx, options, fenced);
+            Vertx vertx, int loops, HostOptions options, BiConsumer<String, Throwable> onFenced) {
+        PartitionHost host = new PartitionHost(vertx, options, onFenced);
         return vertx.deployVerticle(() -> host.new LoopVerticle(), new DeploymentOptions().setInstances(loops))
                 .map(id -> {
                     host.deployment = id;
@@ -55,13 +55,14 @@ public final class PartitionHost {
     /**
      * Starts opening a partition and keeps it open until {@link #close(String)}. Commands may be submitted immediately.
      *
-     * @param bytesOf estimates the memory that a queued command holds, in bytes
+     * @param sizeEstimator estimates the memory that a queued command holds, in bytes
      */
     public <C, R> HostedPartition<C, R> open(
-            String name, PartitionFactory<C, R> factory, ToLongFunction<? super C> bytesOf) {
+            String name, PartitionFactory<C, R> factory, ToLongFunction<? super C> sizeEstimator) {
         OwnedLoop owned = loops.get(Math.floorMod(nextLoop.getAndIncrement(), loops.size()));
-        HostedPartition<C, R> partition = new HostedPartition<>(name, owned.loop, factory, bytesOf, options, fenced);
-        if (hosted.putIfAbsent(name, new Placed(owned, partition)) != null) {
+        HostedPartition<C, R> partition =
+                new HostedPartition<>(name, owned.loop, factory, sizeEstimator, options, onFenced);
+        if (hosted.putIfAbsent(name, new Assignment(owned, partition)) != null) {
             throw new IllegalStateException("partition " + name + " is already open");
         }
         owned.loop.execute(() -> owned.open(partition));
@@ -72,15 +73,15 @@ public final class PartitionHost {
      * Prepares a partition for {@link #close(String)} while it keeps serving, so that closing and reopening are fast.
      * The future always succeeds; its result is false if the next owner would be unable to open the partition.
      *
-     * @param mayStay whether the partition is closed only if the result is {@code true}
+     * @param mayStayOpen whether the partition is closed only if the result is {@code true}
      */
-    public Future<Boolean> drain(String name, boolean mayStay) {
-        Placed placed = hosted.get(name);
-        if (placed == null) {
+    public Future<Boolean> drain(String name, boolean mayStayOpen) {
+        Assignment assignment = hosted.get(name);
+        if (assignment == null) {
             return Future.succeededFuture(true);
         }
         Promise<Boolean> drained = Promise.promise();
-        placed.loop.loop.execute(() -> placed.partition.drain(mayStay, drained::tryComplete));
+        assignment.loop.loop.execute(() -> assignment.partition.drain(mayStayOpen, drained::tryComplete));
         return drained.future();
     }
 
@@ -89,30 +90,30 @@ public final class PartitionHost {
      * partition is not open.
      */
     public Future<Void> close(String name) {
-        Placed placed = hosted.remove(name);
-        if (placed == null) {
+        Assignment assignment = hosted.remove(name);
+        if (assignment == null) {
             return Future.succeededFuture();
         }
         Promise<Void> closed = Promise.promise();
-        OwnedLoop owned = placed.loop;
-        owned.loop.execute(() -> owned.close(placed.partition, () -> closed.tryComplete()));
+        OwnedLoop owned = assignment.loop;
+        owned.loop.execute(() -> owned.close(assignment.partition, () -> closed.tryComplete()));
         return closed.future();
     }
 
     /** Drops a partition immediately, as in a crash. Also succeeds if the partition is not open. */
     public Future<Void> abandon(String name, String reason) {
-        Placed placed = hosted.remove(name);
-        if (placed == null) {
+        Assignment assignment = hosted.remove(name);
+        if (assignment == null) {
             return Future.succeededFuture();
         }
-        Promise<Void> gone = Promise.promise();
-        OwnedLoop owned = placed.loop;
+        Promise<Void> abandoned = Promise.promise();
+        OwnedLoop owned = assignment.loop;
         owned.loop.execute(() -> {
-            owned.partitions.remove(placed.partition);
-            placed.partition.abandon(reason);
-            gone.complete();
+            owned.partitions.remove(assignment.partition);
+            assignment.partition.abandon(reason);
+            abandoned.complete();
         });
-        return gone.future();
+        return abandoned.future();
     }
 
     /** Closes all partitions and releases the event loops. */
@@ -127,13 +128,13 @@ public final class PartitionHost {
      * equally. Thread-safe.
      */
     public List<Long> lagMillis() {
-        return loops.stream().map(owned -> owned.worstLag).toList();
+        return loops.stream().map(owned -> owned.maxLag).toList();
     }
 
     /** Returns all hosted partitions, regardless of state. */
     public Collection<HostedPartition<?, ?>> partitions() {
         return hosted.values().stream()
-                .<HostedPartition<?, ?>>map(Placed::partition)
+                .<HostedPartition<?, ?>>map(Assignment::partition)
                 .toList();
     }
 
@@ -141,7 +142,7 @@ public final class PartitionHost {
     private static final class OwnedLoop {
         final VertxLoop loop;
         private final List<HostedPartition<?, ?>> partitions = new ArrayList<>();
-        private volatile long worstLag;
+        private volatile long maxLag;
         private long lastTickNanos;
         private long lag;
         private int ticks;
@@ -167,29 +168,29 @@ public final class PartitionHost {
             long now = System.nanoTime();
             if (lastTickNanos != 0) {
                 lag = Math.max(lag, TimeUnit.NANOSECONDS.toMillis(now - lastTickNanos) - expectedMillis);
-                worstLag = Math.max(worstLag, lag);
+                maxLag = Math.max(maxLag, lag);
             }
             lastTickNanos = now;
-            if (++ticks % LAG_TICKS == 0) {
-                worstLag = lag;
+            if (++ticks % LAG_WINDOW_TICKS == 0) {
+                maxLag = lag;
                 lag = 0;
             }
         }
 
-        void close(HostedPartition<?, ?> partition, Runnable whenClosed) {
+        void close(HostedPartition<?, ?> partition, Runnable onClosed) {
             partitions.remove(partition);
-            partition.close(whenClosed);
+            partition.close(onClosed);
         }
     }
 
-    private record Placed(OwnedLoop loop, HostedPartition<?, ?> partition) {}
+    private record Assignment(OwnedLoop loop, HostedPartition<?, ?> partition) {}
 
     /** Acquires one event loop for the host. */
     private final class LoopVerticle extends VerticleBase {
         @Override
         public Future<?> start() {
             OwnedLoop owned = new OwnedLoop(new VertxLoop(context));
-            owned.loop.executeEvery(options.tickMillis(), () -> owned.tick(options.tickMillis()));
+            owned.loop.schedulePeriodic(options.tickMillis(), () -> owned.tick(options.tickMillis()));
             loops.add(owned);
             return Future.succeededFuture();
         }

@@ -27,7 +27,7 @@ public final class VertxLoop implements Loop {
 
     @Override
     public void execute(Runnable task) {
-        context.runOnContext(nothing -> task.run());
+        context.runOnContext(v -> task.run());
     }
 
     @Override
@@ -36,7 +36,7 @@ public final class VertxLoop implements Loop {
     }
 
     /** Runs {@code task} on this loop after {@code millis}, which must be at least 1. Must be called on this loop. */
-    void executeLater(long millis, Runnable task) {
+    void schedule(long millis, Runnable task) {
         context.owner().setTimer(millis, id -> task.run());
     }
 
@@ -44,7 +44,7 @@ public final class VertxLoop implements Loop {
      * Runs {@code task} on this loop every {@code millis} until the context is undeployed. Must be called on that
      * context.
      */
-    void executeEvery(long millis, Runnable task) {
+    void schedulePeriodic(long millis, Runnable task) {
         context.owner().setPeriodic(millis, id -> task.run());
     }
 }

@@ -27,7 +27,7 @@ public final class Channels {
     /** The pipeline name of the Vert.x handler, which is last in the pipeline. */
     private static final String HANDLER = "handler";
 
-    private static final int SILENT_SECONDS = 1;
+    private static final int LINGER_IDLE_SECONDS = 1;
 
     private Channels() {}
 
@@ -52,7 +52,7 @@ public final class Channels {
      * Limits a connection to one read (up to about 64 KiB) per event loop iteration instead of 16. Vert.x applies
      * back-pressure only between iterations. Must be called before any data arrives.
      */
-    public static void readLittleAtATime(HttpConnection connection) {
+    public static void limitReadBatch(HttpConnection connection) {
         MaxMessagesRecvByteBufAllocator buffers = of(connection).config().getRecvByteBufAllocator();
         buffers.maxMessagesPerRead(1);
     }
@@ -65,14 +65,14 @@ public final class Channels {
     public static void copyInput(HttpConnection connection) {
         of(connection).pipeline().addBefore(HANDLER, null, new ChannelInboundHandlerAdapter() {
             @Override
-            public void channelRead(ChannelHandlerContext here, Object received) {
+            public void channelRead(ChannelHandlerContext ctx, Object received) {
                 if (received instanceof ByteBufHolder message
                         && message.content().isReadable()) {
                     ByteBufHolder copy = message.replace(Unpooled.copiedBuffer(message.content()));
                     message.release();
-                    here.fireChannelRead(copy);
+                    ctx.fireChannelRead(copy);
                 } else {
-                    here.fireChannelRead(received);
+                    ctx.fireChannelRead(received);
                 }
             }
         });
@@ -88,16 +88,16 @@ public final class Channels {
         channel.pipeline().addFirst(new ChannelDuplexHandler() {
             /** Decoders request the rest of a message even when auto-read is off. */
             @Override
-            public void read(ChannelHandlerContext here) {
-                if (here.channel().config().isAutoRead()) {
-                    here.read();
+            public void read(ChannelHandlerContext ctx) {
+                if (ctx.channel().config().isAutoRead()) {
+                    ctx.read();
                 }
             }
 
             @Override
-            public void channelRead(ChannelHandlerContext here, Object received) {
+            public void channelRead(ChannelHandlerContext ctx, Object received) {
                 int bytes = ((ByteBuf) received).readableBytes();
-                here.fireChannelRead(received);
+                ctx.fireChannelRead(received);
                 loop.emit(bytes, receiver);
             }
         });
@@ -108,16 +108,16 @@ public final class Channels {
      * connection immediately, so a peer that is still sending would never receive the reason. Must be called on the
      * connection's context, which also runs the receiver.
      */
-    public static void onBadFrame(Channel channel, Handler<DecoderException> receiver) {
+    public static void onInvalidFrame(Channel channel, Handler<DecoderException> receiver) {
         ContextInternal loop = ContextInternal.current();
         channel.pipeline().addBefore(HANDLER, null, new Utf8FrameValidator(false));
         channel.pipeline().addBefore(HANDLER, null, new ChannelInboundHandlerAdapter() {
             @Override
-            public void exceptionCaught(ChannelHandlerContext here, Throwable cause) {
-                if (cause instanceof DecoderException bad) {
-                    loop.emit(bad, receiver);
+            public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+                if (cause instanceof DecoderException error) {
+                    loop.emit(error, receiver);
                 } else {
-                    here.fireExceptionCaught(cause);
+                    ctx.fireExceptionCaught(cause);
                 }
             }
         });
@@ -127,17 +127,17 @@ public final class Channels {
      * Discards all further input, so that the peer's writes do not block. Must be called on the connection's event
      * loop.
      */
-    public static void ignoreInput(Channel channel) {
+    public static void discardInput(Channel channel) {
         channel.pipeline().addFirst(new ChannelInboundHandlerAdapter() {
             @Override
-            public void channelRead(ChannelHandlerContext here, Object received) {
+            public void channelRead(ChannelHandlerContext ctx, Object received) {
                 ReferenceCountUtil.release(received);
             }
 
             @Override
-            public void userEventTriggered(ChannelHandlerContext here, Object event) {
+            public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
                 if (event instanceof IdleStateEvent) {
-                    abort(here.channel());
+                    abort(ctx.channel());
                 }
             }
         });
@@ -148,8 +148,8 @@ public final class Channels {
      * Closes a connection whose input is being discarded once the peer has been idle for one second. Closing earlier
      * could make the peer lose the last data sent to it.
      */
-    public static void closeWhenSilent(Channel channel) {
-        channel.pipeline().addFirst(new IdleStateHandler(SILENT_SECONDS, 0, 0));
+    public static void closeWhenIdle(Channel channel) {
+        channel.pipeline().addFirst(new IdleStateHandler(LINGER_IDLE_SECONDS, 0, 0));
     }
 
     /**

@@ -35,11 +35,11 @@ public final class LogLimiter {
             }
         }
         if (lines.incrementAndGet() <= linesPerInterval) {
-            log.warn(format, Arrays.stream(arguments).map(LogLimiter::inOneLine).toArray());
+            log.warn(format, Arrays.stream(arguments).map(LogLimiter::sanitize).toArray());
         }
     }
 
-    private static String inOneLine(Object argument) {
+    private static String sanitize(Object argument) {
         return CONTROL_CHARACTERS.matcher(String.valueOf(argument)).replaceAll(" ");
     }
 }

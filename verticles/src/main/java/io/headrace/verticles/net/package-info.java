@@ -18,17 +18,17 @@
  *       stalled peers are disconnected</td></tr>
  *   <tr><td>{@code WireNode}</td><td>unsent segment store replies</td> <td>reads return less data, encoding is
  *       deferred; stalled peers are disconnected</td></tr>
- *   <tr><td>{@code CallsInFlight}</td><td>controller calls</td> <td>connections that exceed their share are
+ *   <tr><td>{@code InFlightCallLimiter}</td><td>controller calls</td> <td>connections that exceed their share are
  *       closed</td></tr>
- *   <tr><td>{@code Peers}</td><td>unsent controller responses</td> <td>the slowest peer is disconnected</td></tr>
+ *   <tr><td>{@code ControlConnectionManager}</td><td>unsent controller responses</td> <td>the slowest peer is disconnected</td></tr>
  *   <tr><td>{@code HealthServer}</td><td>all unsent data on the HTTP port</td> <td>the slowest peer is
  *       disconnected</td></tr>
  *   <tr><td>{@code DataApi}</td><td>events published over HTTP</td> <td>sockets are paused</td></tr>
- *   <tr><td>{@code RequestBody}, {@code DataApi}</td><td>incoming request bodies and large messages</td> <td>sockets
+ *   <tr><td>{@code RequestBodyReader}, {@code DataApi}</td><td>incoming request bodies and large messages</td> <td>sockets
  *       are paused</td></tr>
  *   <tr><td>{@code DataApi}, {@code TableRoutes}</td><td>large events, table entries, and pages of either</td>
  *       <td>fetching is deferred; the slowest peer is disconnected</td></tr>
- *   <tr><td>{@code WaitingCommands}</td><td>commands for one partition that is opening</td> <td>commands are
+ *   <tr><td>{@code PendingCommandQueue}</td><td>commands for one partition that is opening</td> <td>commands are
  *       rejected</td></tr>
  *   <tr><td>{@code AuditLog}</td><td>unwritten audit events</td> <td>events are dropped</td></tr>
  * </table>
@@ -38,7 +38,7 @@
  *
  * <p>Small items are limited only by count and per connection: segment store requests, pending reads and writers;
  * WebSocket producers, transactions and subscriptions; and admin request bodies. These can add up across connections,
- * whose number is bounded by {@link io.headrace.verticles.net.ConnectionLimit}.
+ * whose number is bounded by {@link io.headrace.verticles.net.ConnectionLimiter}.
  */
 @NullMarked
 package io.headrace.verticles.net;

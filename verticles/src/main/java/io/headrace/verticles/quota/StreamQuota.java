@@ -6,9 +6,9 @@ import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
-import io.headrace.security.Access;
+import io.headrace.security.AccessService;
 import io.headrace.security.Principal;
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.host.PartitionRouter;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 
@@ -24,53 +24,61 @@ public final class StreamQuota {
      *     partition does not reply
      */
     public static Future<String> check(
-            Partitions<StreamCommand, StreamReply> partitions, Access access, Principal by, StreamName stream) {
-        long most = access.quotaOf(by.id()).streams();
-        if (most == Long.MAX_VALUE) {
+            PartitionRouter<StreamCommand, StreamReply> partitions,
+            AccessService access,
+            Principal caller,
+            StreamName stream) {
+        long maxStreams = access.quotaOf(caller.id()).streams();
+        if (maxStreams == Long.MAX_VALUE) {
             return Future.succeededFuture("");
         }
-        String refusal =
-                "stream quota exceeded for " + by.id() + " in scope " + stream.scope() + " (limit: " + most + ")";
-        return count(partitions, stream.scope(), "", 0, most)
-                .compose(count -> count < most ? Future.succeededFuture(true) : exists(partitions, stream))
-                .map(isAllowed -> isAllowed ? "" : refusal);
+        String rejection = "stream quota exceeded for " + caller.id() + " in scope " + stream.scope() + " (limit: "
+                + maxStreams + ")";
+        return count(partitions, stream.scope(), "", 0, maxStreams)
+                .compose(count -> count < maxStreams ? Future.succeededFuture(true) : exists(partitions, stream))
+                .map(isAllowed -> isAllowed ? "" : rejection);
     }
 
-    private static Future<Boolean> exists(Partitions<StreamCommand, StreamReply> partitions, StreamName stream) {
-        return ask(partitions, new StreamCommand.CheckStreamExists(stream))
+    private static Future<Boolean> exists(PartitionRouter<StreamCommand, StreamReply> partitions, StreamName stream) {
+        return submit(partitions, new StreamCommand.CheckStreamExists(stream))
                 .map(reply -> reply instanceof StreamReply.Exists found && found.exists());
     }
 
-    private static Future<StreamReply> ask(Partitions<StreamCommand, StreamReply> partitions, StreamCommand command) {
-        Promise<StreamReply> answered = Promise.promise();
+    private static Future<StreamReply> submit(
+            PartitionRouter<StreamCommand, StreamReply> partitions, StreamCommand command) {
+        Promise<StreamReply> promise = Promise.promise();
         partitions.submit(command.scope(), command, new ReplyTo<>() {
             @Override
             public void reply(StreamReply reply) {
-                answered.complete(reply);
+                promise.complete(reply);
             }
 
             @Override
             public void lost(String reason) {
-                answered.fail(reason);
+                promise.fail(reason);
             }
         });
-        return answered.future();
+        return promise.future();
     }
 
     /** Counts user streams only, excluding the internal streams for reader groups and watermarks. */
     private static Future<Long> count(
-            Partitions<StreamCommand, StreamReply> partitions, String scope, String token, long before, long most) {
-        return ask(partitions, new StreamCommand.ListStreams(scope, token, StreamCommand.MAX_PAGE))
+            PartitionRouter<StreamCommand, StreamReply> partitions,
+            String scope,
+            String token,
+            long countSoFar,
+            long maxStreams) {
+        return submit(partitions, new StreamCommand.ListStreams(scope, token, StreamCommand.MAX_PAGE_SIZE))
                 .compose(reply -> {
                     if (!(reply instanceof StreamReply.NamePage page)
                             || page.names().isEmpty()) {
-                        return Future.succeededFuture(before);
+                        return Future.succeededFuture(countSoFar);
                     }
-                    long sum = before
+                    long sum = countSoFar
                             + page.names().stream().filter(Names::isUserName).count();
-                    return sum >= most
+                    return sum >= maxStreams
                             ? Future.succeededFuture(sum)
-                            : count(partitions, scope, page.token(), sum, most);
+                            : count(partitions, scope, page.token(), sum, maxStreams);
                 });
     }
 }

@@ -2,8 +2,8 @@
 package io.headrace.verticles.wire;
 
 import io.headrace.codecs.flow.ByteBudget;
-import io.headrace.verticles.quota.Share;
-import io.headrace.verticles.quota.Share.Permit;
+import io.headrace.verticles.quota.PrincipalUsage;
+import io.headrace.verticles.quota.PrincipalUsage.Permit;
 import io.vertx.core.Context;
 import io.vertx.core.net.NetSocket;
 import java.util.concurrent.TimeUnit;
@@ -25,7 +25,7 @@ final class FlowControl {
 
     private final ByteBudget requestBytes;
     private final ByteBudget unsent;
-    private final PartialFrame partialFrame;
+    private final PartialFrameTracker partialFrame;
     private int requests;
     private int reads;
 
@@ -33,7 +33,7 @@ final class FlowControl {
     private boolean isWriteNext;
 
     /** The principal's quota usage; null until the principal is identified. */
-    private @Nullable Share share;
+    private @Nullable PrincipalUsage usage;
 
     /** The quota permit that the next command is waiting for, if any. */
     private @Nullable Permit permit;
@@ -43,9 +43,9 @@ final class FlowControl {
     private boolean isClosed;
 
     /** The {@link System#nanoTime} at which the socket was paused or the last keep-alive was due. */
-    private long silentSince;
+    private long idleSinceNanos;
 
-    /** @param parse executes the received commands and then calls {@link #parsed} */
+    /** @param parse executes the received commands and then calls {@link #onParsed} */
     FlowControl(WireNode node, Context context, NetSocket socket, Runnable parse) {
         this.node = node;
         this.options = node.options();
@@ -54,7 +54,7 @@ final class FlowControl {
         this.parse = parse;
         this.requestBytes = node.requestBytes().confinedChild(options.requestBytes());
         this.unsent = node.unsent().child(options.unsentBytes());
-        this.partialFrame = new PartialFrame(node, System.nanoTime());
+        this.partialFrame = new PartialFrameTracker(node, System.nanoTime());
     }
 
     /** Returns the budget for appends and requests, which count from submission until the partition replies. */
@@ -68,18 +68,18 @@ final class FlowControl {
     }
 
     /** Counts a request other than an append. Reads count only while they are deferred. */
-    void requestSubmitted(int bytes) {
+    void onRequestSubmitted(int bytes) {
         requests++;
         requestBytes.reserve(bytes);
     }
 
-    void requestAnswered(int bytes) {
+    void onRequestCompleted(int bytes) {
         requests--;
         requestBytes.release(bytes);
     }
 
     /** Counts a read, which may wait for data. Returns false if too many reads are pending. */
-    boolean readSubmitted() {
+    boolean tryStartRead() {
         if (reads >= options.waitingReads()) {
             return false;
         }
@@ -87,15 +87,15 @@ final class FlowControl {
         return true;
     }
 
-    void readAnswered() {
+    void onReadCompleted() {
         reads--;
     }
 
-    PartialFrame partialFrame() {
+    PartialFrameTracker partialFrame() {
         return partialFrame;
     }
 
-    /** Records whether the next command is a write that may have to wait; see {@link WireNode#holdAppends}. */
+    /** Records whether the next command is a write that may have to wait; see {@link WireNode#setWritesPaused}. */
     void setWriteNext(boolean isWrite) {
         isWriteNext = isWrite;
     }
@@ -104,17 +104,17 @@ final class FlowControl {
         return isWriteNext;
     }
 
-    private boolean isHeld() {
-        return isWriteNext && node.holdsAppends();
+    private boolean isWriteBlocked() {
+        return isWriteNext && node.writesPaused();
     }
 
     /** Charges this connection to a principal's quota. */
-    void isPartOf(Share ofPrincipal) {
-        share = ofPrincipal;
+    void attachQuota(PrincipalUsage principalUsage) {
+        usage = principalUsage;
     }
 
-    boolean isPartOfShare() {
-        return share != null;
+    boolean isQuotaAttached() {
+        return usage != null;
     }
 
     /**
@@ -122,43 +122,45 @@ final class FlowControl {
      *
      * @param type the command type code
      */
-    boolean isPermitted(int type, int bytes) {
-        Share of = share;
-        if (of == null || (permit == null && !of.isLimited())) {
+    boolean tryAcquirePermit(int type, int bytes) {
+        PrincipalUsage current = usage;
+        if (current == null || (permit == null && !current.isLimited())) {
             return true;
         }
         if (permit == null) {
-            permit = Guard.isRead(type) ? of.out(() -> {}) : of.in(bytes, () -> {});
+            permit = StoreAuthorizer.isRead(type)
+                    ? current.acquireOutbound(() -> {})
+                    : current.acquireInbound(bytes, () -> {});
         }
-        if (awaitsPermit()) {
+        if (isAwaitingPermit()) {
             return false;
         }
         permit = null;
         return true;
     }
 
-    boolean awaitsPermit() {
+    boolean isAwaitingPermit() {
         return permit != null && !permit.isGranted();
     }
 
     /** Records inbound bytes that do not require a permit. */
-    void received(int bytes) {
-        if (share != null) {
-            share.countIn(bytes);
+    void recordInbound(int bytes) {
+        if (usage != null) {
+            usage.recordInbound(bytes);
         }
     }
 
     /** Records outbound bytes. */
-    void sent(int bytes) {
-        if (share != null) {
-            share.countOut(bytes);
+    void recordOutbound(int bytes) {
+        if (usage != null) {
+            usage.recordOutbound(bytes);
         }
     }
 
     /** Returns whether command execution must pause. */
     boolean isFull() {
-        return isHeld()
-                || awaitsPermit()
+        return isWriteBlocked()
+                || isAwaitingPermit()
                 || requestBytes.isFull()
                 || requests >= options.requests()
                 || unsent.isFull()
@@ -166,9 +168,9 @@ final class FlowControl {
     }
 
     /** Returns whether usage is well below the limits. This hysteresis avoids pausing and resuming on every reply. */
-    private boolean hasRoom() {
-        return !isHeld()
-                && !awaitsPermit()
+    private boolean hasCapacity() {
+        return !isWriteBlocked()
+                && !isAwaitingPermit()
                 && requestBytes.isBelowLowWaterMark()
                 && requests <= options.requests() / 2
                 && unsent.isBelowLowWaterMark()
@@ -181,7 +183,7 @@ final class FlowControl {
      *
      * @param pending the number of unsent bytes for this peer
      */
-    boolean mayReply(int pending) {
+    boolean canReply(int pending) {
         return pending == 0
                 || (pending < options.unsentBytes() && !node.unsent().isFull());
     }
@@ -193,17 +195,17 @@ final class FlowControl {
      * @param isStopped whether parsing stopped at a limit; commands may then still be buffered, even if capacity is
      *     available again
      */
-    void parsed(int partialBytes, boolean isStopped) {
+    void onParsed(int partialBytes, boolean isStopped) {
         boolean isFull = isStopped || isFull();
         long now = System.nanoTime();
         partialFrame.update(partialBytes, isFull, now);
-        boolean isOver = isFull || !partialFrame.mayGrow();
-        if (isOver && !isPaused) {
+        boolean shouldPause = isFull || !partialFrame.canGrow();
+        if (shouldPause && !isPaused) {
             isPaused = true;
             node.counters().pauses.increment();
-            silentSince = now;
+            idleSinceNanos = now;
             socket.pause();
-        } else if (!isOver && isPaused) {
+        } else if (!shouldPause && isPaused) {
             isPaused = false;
             socket.resume();
         }
@@ -211,19 +213,19 @@ final class FlowControl {
     }
 
     /** Must be called after replies have been delivered. */
-    void answered() {
+    void onRepliesDelivered() {
         if (isPaused) {
             resumeIfPossible();
         } else if (!isClosed && isFull()) {
             // The peer is not reading its replies.
-            parsed(partialFrame.bytes(), true);
+            onParsed(partialFrame.bytes(), true);
         }
     }
 
     /** Must be called whenever capacity is released. */
     void resumeIfPossible() {
         if (isPaused && !isClosed) {
-            if (hasRoom()) {
+            if (hasCapacity()) {
                 parse.run();
             }
             waitForNode();
@@ -236,7 +238,7 @@ final class FlowControl {
             node.requestBytes()
                     .reserve(
                             0,
-                            () -> context.runOnContext(nothing -> {
+                            () -> context.runOnContext(v -> {
                                 isWaitingForNode = false;
                                 resumeIfPossible();
                             }));
@@ -249,7 +251,7 @@ final class FlowControl {
      *
      * @param idleNanos the time since the peer last read any data
      */
-    boolean isTooSlow(long idleNanos) {
+    boolean shouldEvict(long idleNanos) {
         return TimeUnit.NANOSECONDS.toMillis(idleNanos) > options.limits().stalledMillis()
                 && (!node.unsent().isBelowLowWaterMark() || node.requestBytes().isFull());
     }
@@ -259,10 +261,10 @@ final class FlowControl {
      * respond to the peer's. They also detect dead peers.
      */
     boolean isKeepAliveDue(long now) {
-        if (!isPaused || now - silentSince <= TimeUnit.MILLISECONDS.toNanos(KEEP_ALIVE_MILLIS)) {
+        if (!isPaused || now - idleSinceNanos <= TimeUnit.MILLISECONDS.toNanos(KEEP_ALIVE_MILLIS)) {
             return false;
         }
-        silentSince = now;
+        idleSinceNanos = now;
         return true;
     }
 
@@ -270,7 +272,7 @@ final class FlowControl {
      * Releases the bytes of an append or request whose reply is discarded because the connection has closed.
      * Thread-safe.
      */
-    void discarded(int bytes) {
+    void onRequestDiscarded(int bytes) {
         node.requestBytes().release(bytes);
     }
 
@@ -283,8 +285,8 @@ final class FlowControl {
         if (permit != null) {
             permit.cancel();
         }
-        if (share != null) {
-            share.disconnected();
+        if (usage != null) {
+            usage.removeConnection();
         }
         partialFrame.close();
     }

@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
  * a connection fails. Confined to the connection's event loop.
  */
 final class Outbox {
-    private static final int FIRST_BYTES = 512;
+    private static final int INITIAL_CAPACITY = 512;
 
-    private static final long NOT_SEEN = -1;
+    private static final long UNKNOWN_PROGRESS = -1;
 
     private final NetSocket socket;
     private final WireCounters counters;
     private final ByteBudget unsent;
-    private final Runnable written;
+    private final Runnable onWritten;
 
     /** Small replies are appended to this buffer. */
     private @Nullable ByteBuf tail;
@@ -37,27 +37,27 @@ final class Outbox {
     private int reserved;
 
     /** Progress of the current write at the last check, in bytes. */
-    private long lastTaken = NOT_SEEN;
+    private long lastProgress = UNKNOWN_PROGRESS;
 
-    /** The {@link System#nanoTime} at which {@link #lastTaken} last changed. */
-    private long lastTakenAt;
+    /** The {@link System#nanoTime} at which {@link #lastProgress} last changed. */
+    private long lastProgressNanos;
 
     /**
      * @param unsent the budget charged for buffered bytes
-     * @param written called after each write, whether or not it succeeded
+     * @param onWritten called after each write, whether or not it succeeded
      */
-    Outbox(NetSocket socket, WireCounters counters, ByteBudget unsent, Runnable written) {
+    Outbox(NetSocket socket, WireCounters counters, ByteBudget unsent, Runnable onWritten) {
         this.socket = socket;
         this.counters = counters;
         this.unsent = unsent;
-        this.written = written;
+        this.onWritten = onWritten;
     }
 
     /** Returns the buffer into which the next small reply is encoded. */
     ByteBuf tail() {
         ByteBuf current = tail;
         if (current == null) {
-            current = PooledByteBufAllocator.DEFAULT.directBuffer(FIRST_BYTES);
+            current = PooledByteBufAllocator.DEFAULT.directBuffer(INITIAL_CAPACITY);
             tail = current;
         }
         return current;
@@ -76,7 +76,7 @@ final class Outbox {
             current.addComponent(true, before);
         }
         current.addFlattenedComponents(true, bytes);
-        count();
+        updateReservation();
     }
 
     /** Returns the number of bytes that are buffered or being written. */
@@ -86,13 +86,13 @@ final class Outbox {
 
     /** Writes all buffered replies. If a write is in progress, they are written when it completes. */
     void flush() {
-        count();
+        updateReservation();
         if (closed || bytesInFlight > 0 || unsentBytes() == 0) {
             return;
         }
         ByteBuf bytes = takeAll();
         bytesInFlight = bytes.readableBytes();
-        lastTaken = NOT_SEEN;
+        lastProgress = UNKNOWN_PROGRESS;
         counters.bytesSent.add(bytesInFlight);
         Sockets.write(socket, bytes).onComplete(result -> {
             bytesInFlight = 0;
@@ -101,7 +101,7 @@ final class Outbox {
             } else {
                 close();
             }
-            written.run();
+            onWritten.run();
         });
     }
 
@@ -109,7 +109,7 @@ final class Outbox {
     void close() {
         closed = true;
         takeAll().release();
-        count();
+        updateReservation();
     }
 
     /** Returns how long the current write has been stalled, as observed by successive calls. */
@@ -117,15 +117,15 @@ final class Outbox {
         if (bytesInFlight == 0) {
             return 0;
         }
-        long taken = Sockets.progress(socket);
-        if (taken != lastTaken) {
-            lastTaken = taken;
-            lastTakenAt = now;
+        long progress = Sockets.progress(socket);
+        if (progress != lastProgress) {
+            lastProgress = progress;
+            lastProgressNanos = now;
         }
-        return now - lastTakenAt;
+        return now - lastProgressNanos;
     }
 
-    private void count() {
+    private void updateReservation() {
         int bytes = closed ? 0 : pendingBytes();
         unsent.resize(reserved, bytes);
         reserved = bytes;

@@ -6,19 +6,19 @@ import io.headrace.codecs.wire.FailureReply.WrongHost;
 import io.headrace.codecs.wire.SegmentReply.SegmentRead;
 import io.headrace.codecs.wire.SegmentRequest.ReadSegment;
 import io.headrace.engine.partition.ReplyTo;
-import io.headrace.engine.segments.ReplyRoom;
+import io.headrace.engine.segments.ReplyCapacity;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.security.Level;
 import io.headrace.security.StoreToken;
 import io.headrace.security.StoreToken.Verdict;
-import io.headrace.verticles.wire.AnswerQueue.Answer;
+import io.headrace.verticles.wire.WireReplyQueue.QueuedReply;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An in-flight read. The reply echoes the segment and offset, which readers use to match it to the request. Other
  * request fields are dropped, because many reads may be pending for a long time.
  */
-final class PendingRead extends Answer implements ReplyTo<SegmentReply>, ReplyRoom {
+final class PendingRead extends QueuedReply implements ReplyTo<SegmentReply>, ReplyCapacity {
     /** Minimum read size when the budget is full; roughly the size of an empty reply. */
     private static final int MIN_BYTES = 256;
 
@@ -29,7 +29,7 @@ final class PendingRead extends Answer implements ReplyTo<SegmentReply>, ReplyRo
     private final StoreToken token;
 
     private @Nullable SegmentReply reply;
-    private String lost = "";
+    private String lostReason = "";
     private int reserved;
 
     /**
@@ -49,53 +49,53 @@ final class PendingRead extends Answer implements ReplyTo<SegmentReply>, ReplyRo
      * slightly.
      */
     @Override
-    public int bytes() {
+    public int availableBytes() {
         long half = connection.flow().unsent().available() / 2;
         return (int) Math.max(MIN_BYTES, Math.min(half, Integer.MAX_VALUE));
     }
 
     @Override
-    public void taken(int bytes) {
+    public void reserve(int bytes) {
         reserved = bytes;
         connection.flow().unsent().reserve(bytes);
     }
 
     @Override
-    public void reply(SegmentReply answer) {
-        reply = answer;
-        connection.answered(this);
+    public void reply(SegmentReply result) {
+        reply = result;
+        connection.enqueueReply(this);
     }
 
     @Override
     public void lost(String reason) {
-        lost = reason;
-        connection.answered(this);
+        lostReason = reason;
+        connection.enqueueReply(this);
     }
 
     @Override
     public boolean isAbandoned() {
-        return connection.hasEnded();
+        return connection.isClosed();
     }
 
     @Override
     void deliver() {
-        connection.flow().readAnswered();
+        connection.flow().onReadCompleted();
         connection.flow().unsent().release(reserved); // the outbox reserves these bytes again
-        SegmentReply answer = reply;
-        if (answer instanceof SegmentReply.Data data
+        SegmentReply result = reply;
+        if (result instanceof SegmentReply.Data data
                 && token.check(segment, Level.READ, System.currentTimeMillis()) != Verdict.ALLOWED) {
             data.data().release();
             connection.send(new AuthTokenCheckFailed(requestId, AuthTokenCheckFailed.EXPIRED));
-        } else if (answer instanceof SegmentReply.Data data) {
+        } else if (result instanceof SegmentReply.Data data) {
             connection.send(
                     new SegmentRead(segment, offset, data.atTail(), data.endOfSegment(), data.data(), requestId));
-        } else if (answer instanceof SegmentReply.Refusal refusal) {
-            connection.send(PendingRequest.refusal(refusal, requestId, segment, offset));
-        } else if (answer == null) {
+        } else if (result instanceof SegmentReply.Rejection rejection) {
+            connection.send(PendingRequest.toErrorReply(rejection, requestId, segment, offset));
+        } else if (result == null) {
             // The client can safely retry the read on the segment's current owner.
-            connection.send(new WrongHost(requestId, segment, "", lost));
+            connection.send(new WrongHost(requestId, segment, "", lostReason));
         } else {
-            throw new IllegalStateException("unexpected reply to a read: " + answer);
+            throw new IllegalStateException("unexpected reply to a read: " + result);
         }
     }
 

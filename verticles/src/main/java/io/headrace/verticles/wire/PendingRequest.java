@@ -12,12 +12,12 @@ import io.headrace.codecs.wire.Reply;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.DamagedRange;
 import io.headrace.engine.segments.SegmentReply;
-import io.headrace.verticles.wire.AnswerQueue.Answer;
+import io.headrace.verticles.wire.WireReplyQueue.QueuedReply;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** An in-flight request other than an append or a segment read. Translates the partition's reply into a wire reply. */
-class PendingRequest extends Answer implements ReplyTo<SegmentReply> {
+class PendingRequest extends QueuedReply implements ReplyTo<SegmentReply> {
     private final WireConnection connection;
     private final long requestId;
     private final String segment;
@@ -26,7 +26,7 @@ class PendingRequest extends Answer implements ReplyTo<SegmentReply> {
     private final Function<SegmentReply, ? extends Reply> success;
 
     private @Nullable SegmentReply reply;
-    private String lost = "";
+    private String lostReason = "";
     private boolean notExecuted;
 
     /**
@@ -60,15 +60,15 @@ class PendingRequest extends Answer implements ReplyTo<SegmentReply> {
     }
 
     @Override
-    public void reply(SegmentReply answer) {
-        reply = answer;
-        connection.answered(this);
+    public void reply(SegmentReply result) {
+        reply = result;
+        connection.enqueueReply(this);
     }
 
     @Override
     public void lost(String reason) {
-        lost = reason;
-        connection.answered(this);
+        lostReason = reason;
+        connection.enqueueReply(this);
     }
 
     @Override
@@ -79,45 +79,45 @@ class PendingRequest extends Answer implements ReplyTo<SegmentReply> {
 
     @Override
     public boolean isAbandoned() {
-        return connection.hasEnded();
+        return connection.isClosed();
     }
 
     @Override
     void deliver() {
-        if (connection.holdBack(this)) {
+        if (connection.deferIfBacklogged(this)) {
             return;
         }
-        connection.flow().requestAnswered(cost);
-        SegmentReply answer = reply;
+        connection.flow().onRequestCompleted(cost);
+        SegmentReply result = reply;
         if (notExecuted) {
             connection.send(wrongHost());
-        } else if (answer == null) {
-            connection.fail(lost);
-        } else if (answer instanceof SegmentReply.Refusal refusal) {
-            sendRefusal(refusal);
+        } else if (result == null) {
+            connection.fail(lostReason);
+        } else if (result instanceof SegmentReply.Rejection rejection) {
+            sendRejection(rejection);
         } else {
-            connection.send(success.apply(answer));
+            connection.send(success.apply(result));
         }
     }
 
     @Override
     void discard() {
-        connection.flow().discarded(cost);
+        connection.flow().onRequestDiscarded(cost);
     }
 
-    void sendRefusal(SegmentReply.Refusal refusal) {
-        connection.send(refusal(refusal, requestId, segment, offset));
+    void sendRejection(SegmentReply.Rejection rejection) {
+        connection.send(toErrorReply(rejection, requestId, segment, offset));
     }
 
     /** Translates the rejection of any request other than an append. */
-    static Reply refusal(SegmentReply.Refusal refusal, long requestId, String segment, long offset) {
-        if (refusal instanceof SegmentReply.NoSuchSegment) {
+    static Reply toErrorReply(SegmentReply.Rejection rejection, long requestId, String segment, long offset) {
+        if (rejection instanceof SegmentReply.NoSuchSegment) {
             return new NoSuchSegment(requestId, segment, offset);
-        } else if (refusal instanceof SegmentReply.Sealed) {
+        } else if (rejection instanceof SegmentReply.Sealed) {
             return new SegmentIsSealed(requestId, segment, offset);
-        } else if (refusal instanceof SegmentReply.Truncated truncated) {
+        } else if (rejection instanceof SegmentReply.Truncated truncated) {
             return new SegmentIsTruncated(requestId, segment, truncated.startOffset(), offset);
-        } else if (refusal instanceof SegmentReply.Damaged damaged) {
+        } else if (rejection instanceof SegmentReply.Damaged damaged) {
             DamagedRange range = damaged.range();
             return new DamageNotice(
                             segment,
@@ -126,15 +126,15 @@ class PendingRequest extends Answer implements ReplyTo<SegmentReply> {
                             range.skipped() ? range.resumeOffset() : -1,
                             range.cause())
                     .toReply(requestId);
-        } else if (refusal instanceof SegmentReply.AlreadyExists) {
+        } else if (rejection instanceof SegmentReply.AlreadyExists) {
             return new SegmentAlreadyExists(requestId, segment);
-        } else if (refusal instanceof SegmentReply.BadArgument bad) {
+        } else if (rejection instanceof SegmentReply.BadArgument bad) {
             return new ErrorMessage(requestId, segment, bad.message(), ErrorMessage.ILLEGAL_ARGUMENT);
-        } else if (refusal instanceof SegmentReply.Mirrored) {
+        } else if (rejection instanceof SegmentReply.Mirrored) {
             // Clients retry after WrongHost, and can succeed once the segment is released.
             return new WrongHost(
                     requestId, segment, "", "segment is mirrored: only its mirror can modify it until it is released");
         }
-        throw new IllegalStateException("unexpected rejection for a non-append request: " + refusal);
+        throw new IllegalStateException("unexpected rejection for a non-append request: " + rejection);
     }
 }

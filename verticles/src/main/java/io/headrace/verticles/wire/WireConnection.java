@@ -13,7 +13,7 @@ import io.headrace.codecs.wire.WireFormatException;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.verticles.host.HostedPartition;
-import io.headrace.verticles.wire.AnswerQueue.Answer;
+import io.headrace.verticles.wire.WireReplyQueue.QueuedReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.vertx.core.Context;
@@ -34,7 +34,7 @@ final class WireConnection {
     private static final Logger LOG = LoggerFactory.getLogger(WireConnection.class);
 
     /** Time allowed for the peer to read the final replies before the connection is aborted. */
-    private static final long CLOSE_MILLIS = 5_000;
+    private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
     /** Sentinel for an unset timer. Vert.x timer IDs start at 0. */
     private static final long NO_TIMER = -1;
@@ -47,7 +47,7 @@ final class WireConnection {
     private enum State {
         OPEN,
         /** Input is ignored, and the final replies are being flushed. */
-        ENDING,
+        CLOSING,
         CLOSED
     }
 
@@ -55,44 +55,44 @@ final class WireConnection {
     private final Context context;
     private final NetSocket socket;
     private final long id;
-    private final Handler<Void> deliver = nothing -> deliverAnswers();
+    private final Handler<Void> deliver = v -> deliverReplies();
 
-    private final ReceivedBytes received = new ReceivedBytes();
-    private final Guard guard;
-    private final Submissions submissions;
-    private final DeferredRequests deferred;
-    private final Writers writers;
-    private final AnswerQueue answers = new AnswerQueue();
-    private final Deque<Answer> held = new ArrayDeque<>(0);
+    private final WireReceiveBuffer received = new WireReceiveBuffer();
+    private final StoreAuthorizer authorizer;
+    private final CommandBatcher batcher;
+    private final DeferredRequestQueue deferred;
+    private final WireWriterManager writers;
+    private final WireReplyQueue replies = new WireReplyQueue();
+    private final Deque<QueuedReply> deferredReplies = new ArrayDeque<>(0);
     private final FlowControl flow;
     private final Outbox outbox;
-    private final Consumer<WireConnection> whenClosed;
+    private final Consumer<WireConnection> closeHandler;
 
     private State state = State.OPEN;
     private boolean isParsing;
     private int frameBytes;
     private long closeTimer = NO_TIMER;
 
-    /** @param whenClosed called on the event loop after the connection closes */
-    WireConnection(WireNode node, Context context, NetSocket socket, Consumer<WireConnection> whenClosed) {
+    /** @param closeHandler called on the event loop after the connection closes */
+    WireConnection(WireNode node, Context context, NetSocket socket, Consumer<WireConnection> closeHandler) {
         this.node = node;
         this.context = context;
         this.socket = socket;
-        this.id = node.nextConnection();
-        this.guard = new Guard(this, node);
-        this.submissions = new Submissions(node.partitions());
+        this.id = node.nextConnectionId();
+        this.authorizer = new StoreAuthorizer(this, node);
+        this.batcher = new CommandBatcher(node.partitions());
         this.flow = new FlowControl(node, context, socket, this::parse);
-        this.deferred = new DeferredRequests(node, flow);
-        this.writers = new Writers(this, node, submissions, deferred);
-        this.outbox = new Outbox(socket, node.counters(), flow.unsent(), this::written);
-        this.whenClosed = whenClosed;
+        this.deferred = new DeferredRequestQueue(node, flow);
+        this.writers = new WireWriterManager(this, node, batcher, deferred);
+        this.outbox = new Outbox(socket, node.counters(), flow.unsent(), this::onWritten);
+        this.closeHandler = closeHandler;
     }
 
     void start() {
         node.counters().accepted.increment();
         Sockets.onRead(socket, this::receive);
         socket.exceptionHandler(cause -> LOG.debug("Error on connection from {}", socket.remoteAddress(), cause));
-        socket.closeHandler(nothing -> closed());
+        socket.closeHandler(v -> onClosed());
     }
 
     /** Returns the connection ID, which is unique within this process. */
@@ -109,11 +109,11 @@ final class WireConnection {
         return frameBytes;
     }
 
-    Guard guard() {
-        return guard;
+    StoreAuthorizer authorizer() {
+        return authorizer;
     }
 
-    Writers writers() {
+    WireWriterManager writers() {
         return writers;
     }
 
@@ -127,7 +127,7 @@ final class WireConnection {
     private void receive(ByteBuf bytes) {
         node.counters().bytesReceived.add(bytes.readableBytes());
         if (state == State.OPEN) {
-            received.add(bytes, node.mayKeepBuffers());
+            received.add(bytes, node.canRetainBuffers());
             parse();
         } else {
             bytes.release();
@@ -143,33 +143,33 @@ final class WireConnection {
         boolean more = true;
         while (more && state == State.OPEN && !flow.isFull()) {
             more = parseFrames();
-            submissions.handOver();
+            batcher.flush();
             outbox.flush();
         }
         isParsing = false;
         received.compact();
         if (state == State.OPEN) {
-            flow.parsed(received.readableBytes() + writers.blockBytes(), more);
+            flow.onParsed(received.readableBytes() + writers.blockBytes(), more);
         }
     }
 
     /** Returns true if parsing stopped at a limit, in which case more frames may be buffered. */
     private boolean parseFrames() {
-        String mistake;
+        String error;
         try {
             while (parseFrame()) {
                 if (flow.isFull()) {
                     return true;
                 }
             }
-            return flow.isWriteNext() || flow.awaitsPermit();
+            return flow.isWriteNext() || flow.isAwaitingPermit();
         } catch (WireFormatException e) {
-            mistake = String.valueOf(e.getMessage());
+            error = String.valueOf(e.getMessage());
         } catch (RuntimeException e) {
             LOG.error("Failed to process a command from {}", socket.remoteAddress(), e);
-            mistake = INTERNAL_ERROR;
+            error = INTERNAL_ERROR;
         }
-        fail(mistake);
+        fail(error);
         return false;
     }
 
@@ -182,23 +182,23 @@ final class WireConnection {
         int length = received.getInt(FrameHeader.LENGTH_OFFSET);
         if (type < Byte.MIN_VALUE || type > Byte.MAX_VALUE) {
             throw new WireFormatException(
-                    ForeignProtocol.describe(type, length, node.options().controllerPort()));
+                    ProtocolDetector.describe(type, length, node.options().controllerPort()));
         }
         FrameHeader.checkPayloadLength(length);
-        flow.setWriteNext(node.holdsAppends() && writers.isWrite(type, received));
+        flow.setWriteNext(node.writesPaused() && writers.isWrite(type, received));
         if (flow.isWriteNext() || received.readableBytes() - FrameHeader.BYTES < length) {
             return false;
         }
         if (writers.blockBytes() > 0) {
             // The end of an append block is covered by the block's permit.
-            flow.received(FrameHeader.BYTES + length);
-        } else if (!flow.isPermitted(type, FrameHeader.BYTES + length)) {
+            flow.recordInbound(FrameHeader.BYTES + length);
+        } else if (!flow.tryAcquirePermit(type, FrameHeader.BYTES + length)) {
             return false;
         }
         received.skip(FrameHeader.BYTES);
         frameBytes = length;
-        flow.partialFrame().completed();
-        Commands.execute(this, WireDecoder.decode(type, received.take(length, writers.buffersOf(type))));
+        flow.partialFrame().onFrameCompleted();
+        WireCommandDispatcher.execute(this, WireDecoder.decode(type, received.take(length, writers.buffersOf(type))));
         return true;
     }
 
@@ -210,23 +210,23 @@ final class WireConnection {
 
     void submit(SegmentCommand command, PendingRequest pending) {
         int partition = partitionOf(command.segment());
-        HostedPartition<SegmentCommand, SegmentReply> owner = submissions.owner(partition);
+        HostedPartition<SegmentCommand, SegmentReply> owner = batcher.owner(partition);
         if (owner == null) {
             send(pending.wrongHost());
         } else {
-            flow.requestSubmitted(pending.cost());
-            submissions.add(partition, owner, command, pending);
+            flow.onRequestSubmitted(pending.cost());
+            batcher.add(partition, owner, command, pending);
         }
     }
 
     /** @throws WireFormatException if too many reads are pending */
     void submitRead(ReadSegment read, int maxLength) {
-        if (!flow.readSubmitted()) {
+        if (!flow.tryStartRead()) {
             throw new WireFormatException(
                     "too many pending reads (limit: " + node.options().waitingReads() + ")");
         }
         int partition = partitionOf(read.segment());
-        PendingRead pending = new PendingRead(this, read, guard.token(read));
+        PendingRead pending = new PendingRead(this, read, authorizer.token(read));
         if (deferred.isInTransit(partition)) {
             deferred.add(pending, partition, frameBytes, () -> submitRead(partition, read, maxLength, pending));
         } else {
@@ -235,12 +235,12 @@ final class WireConnection {
     }
 
     private void submitRead(int partition, ReadSegment read, int maxLength, PendingRead pending) {
-        HostedPartition<SegmentCommand, SegmentReply> owner = submissions.owner(partition);
+        HostedPartition<SegmentCommand, SegmentReply> owner = batcher.owner(partition);
         if (owner == null) {
-            flow.readAnswered();
+            flow.onReadCompleted();
             send(new WrongHost(read.requestId(), read.segment()));
         } else {
-            submissions.add(
+            batcher.add(
                     partition, owner, new SegmentCommand.Read(read.segment(), read.offset(), maxLength, id), pending);
         }
     }
@@ -248,25 +248,25 @@ final class WireConnection {
     // ---- Partition replies
 
     /** Queues a reply for delivery to the peer. Called on a partition's event loop. */
-    void answered(Answer answer) {
-        if (answers.add(answer)) {
+    void enqueueReply(QueuedReply reply) {
+        if (replies.add(reply)) {
             context.runOnContext(deliver);
         }
     }
 
     /** Returns whether the connection has stopped delivering replies. Thread-safe. */
-    boolean hasEnded() {
-        return answers.isClosed();
+    boolean isClosed() {
+        return replies.isClosed();
     }
 
-    private void deliverAnswers() {
-        answers.deliverAll(e -> {
+    private void deliverReplies() {
+        replies.deliverAll(e -> {
             LOG.error("Failed to deliver a reply to {}", socket.remoteAddress(), e);
             fail(INTERNAL_ERROR);
         });
         writers.acknowledge();
         outbox.flush();
-        flow.answered();
+        flow.onRepliesDelivered();
     }
 
     // ---- Outbound replies
@@ -274,40 +274,40 @@ final class WireConnection {
     void send(WireCommand command) {
         if (state == State.OPEN) {
             if (command instanceof FailureReply failure) {
-                node.counters().refused(failure);
+                node.counters().recordRejection(failure);
             }
             ByteBuf tail = outbox.tail();
             int before = tail.writerIndex();
             WireEncoder.encode(command, tail);
-            flow.sent(tail.writerIndex() - before);
+            flow.recordOutbound(tail.writerIndex() - before);
         }
     }
 
     /** Sends a reply and takes ownership of its data. */
     void send(SegmentRead reply) {
-        boolean given = false;
+        boolean transferred = false;
         node.counters().reads.increment();
         node.counters().readBytes.add(reply.data().readableBytes());
         try {
             if (state == State.OPEN && reply.data().readableBytes() >= MIN_SHARED_BYTES) {
-                flow.sent(reply.data().readableBytes());
+                flow.recordOutbound(reply.data().readableBytes());
                 outbox.add(WireEncoder.encodeSharing(reply, PooledByteBufAllocator.DEFAULT));
-                given = true;
+                transferred = true;
             } else {
                 send((WireCommand) reply);
             }
         } finally {
-            if (!given) {
+            if (!transferred) {
                 reply.data().release();
             }
         }
     }
 
-    private void written() {
-        if (state == State.ENDING) {
-            closeIfWritten();
+    private void onWritten() {
+        if (state == State.CLOSING) {
+            closeIfFlushed();
         } else {
-            deliverHeld();
+            deliverDeferredReplies();
             flow.resumeIfPossible();
         }
     }
@@ -316,18 +316,18 @@ final class WireConnection {
      * Defers a reply if the peer has not read the earlier ones, and returns whether it was deferred. Deferred replies
      * are not yet encoded, and still count as in-flight requests.
      */
-    boolean holdBack(Answer answer) {
-        if (flow.mayReply(outbox.pendingBytes())) {
+    boolean deferIfBacklogged(QueuedReply reply) {
+        if (flow.canReply(outbox.pendingBytes())) {
             return false;
         }
-        held.addLast(answer);
+        deferredReplies.addLast(reply);
         return true;
     }
 
-    private void deliverHeld() {
+    private void deliverDeferredReplies() {
         try {
-            while (!held.isEmpty() && flow.mayReply(outbox.pendingBytes())) {
-                held.removeFirst().deliver();
+            while (!deferredReplies.isEmpty() && flow.canReply(outbox.pendingBytes())) {
+                deferredReplies.removeFirst().deliver();
             }
         } catch (RuntimeException e) {
             LOG.error("Failed to deliver a deferred reply to {}", socket.remoteAddress(), e);
@@ -341,20 +341,20 @@ final class WireConnection {
         if (state != State.OPEN) {
             return;
         }
-        guard.checkWriters(writers.all(), now);
-        String timeout = flow.partialFrame().timeout(now);
+        authorizer.checkWriters(writers.all(), now);
+        String timeout = flow.partialFrame().checkTimeout(now);
         if (timeout != null) {
             fail(timeout);
-        } else if (flow.isTooSlow(outbox.nanosWithoutProgress(now))) {
+        } else if (flow.shouldEvict(outbox.nanosWithoutProgress(now))) {
             fail("client has not read any replies for "
                     + node.options().limits().stalledMillis() + " ms while the node is low on buffer memory");
             Sockets.abort(socket);
         } else {
             flow.resumeIfPossible();
-            writers.tellMoved();
+            writers.notifyMoved();
             writers.retry(now);
             deferred.resumeDue(now);
-            submissions.handOver();
+            batcher.flush();
             outbox.flush();
             // No keep-alive is needed while replies are pending.
             if (outbox.pendingBytes() == 0 && flow.isKeepAliveDue(now)) {
@@ -371,45 +371,45 @@ final class WireConnection {
         if (state == State.OPEN) {
             node.counters().closedByError.increment();
             node.log().warn("Closing connection from {}: {}", socket.remoteAddress(), reason);
-            finish();
+            startClosing();
         }
     }
 
     /** Closes the connection as required by the protocol. This is not counted as an error. */
-    void end(String reason) {
+    void close(String reason) {
         if (state == State.OPEN) {
             LOG.debug("Closing connection from {}: {}", socket.remoteAddress(), reason);
-            finish();
+            startClosing();
         }
     }
 
     /** Notifies writers of moved partitions and resumes deferred requests before the node shuts down. */
-    void leave() {
+    void prepareForShutdown() {
         if (state == State.OPEN) {
-            writers.tellMoved();
+            writers.notifyMoved();
             deferred.resumeAll();
             outbox.flush();
         }
     }
 
-    private void finish() {
+    private void startClosing() {
         writers.acknowledge();
-        writers.tellMoved();
+        writers.notifyMoved();
         deferred.resumeAll();
-        state = State.ENDING;
+        state = State.CLOSING;
         releaseAll();
         outbox.flush();
-        closeTimer = context.owner().setTimer(CLOSE_MILLIS, timer -> Sockets.abort(socket));
-        closeIfWritten();
+        closeTimer = context.owner().setTimer(CLOSE_TIMEOUT_MILLIS, timer -> Sockets.abort(socket));
+        closeIfFlushed();
     }
 
-    private void closeIfWritten() {
+    private void closeIfFlushed() {
         if (outbox.pendingBytes() == 0) {
             var unused = socket.close();
         }
     }
 
-    private void closed() {
+    private void onClosed() {
         if (state == State.OPEN) {
             releaseAll();
         }
@@ -419,19 +419,19 @@ final class WireConnection {
         }
         outbox.close();
         node.counters().closed.increment();
-        whenClosed.accept(this);
+        closeHandler.accept(this);
         // Resume so that Vert.x emits the buffers queued while paused, which would otherwise leak.
         socket.resume();
     }
 
     private void releaseAll() {
         received.clear();
-        answers.close();
-        held.forEach(Answer::discard);
-        held.clear();
+        replies.close();
+        deferredReplies.forEach(QueuedReply::discard);
+        deferredReplies.clear();
         deferred.close();
         writers.close();
         flow.close();
-        submissions.disconnect(id);
+        batcher.disconnect(id);
     }
 }

@@ -20,11 +20,11 @@ public final class WireCounters {
     final LongAdder appendedBytes = new LongAdder();
     final LongAdder reads = new LongAdder();
     final LongAdder readBytes = new LongAdder();
-    private final Map<Class<?>, LongAdder> refusals = new ConcurrentHashMap<>();
+    private final Map<Class<?>, LongAdder> rejections = new ConcurrentHashMap<>();
 
     /** Records a failure reply. Failures are expected to be rare. */
-    void refused(FailureReply reply) {
-        refusals.computeIfAbsent(reply.getClass(), type -> new LongAdder()).increment();
+    void recordRejection(FailureReply reply) {
+        rejections.computeIfAbsent(reply.getClass(), type -> new LongAdder()).increment();
     }
 
     /** Returns the number of accepted connections. */
@@ -33,7 +33,7 @@ public final class WireCounters {
     }
 
     /** Returns the number of open connections. */
-    public long open() {
+    public long openConnections() {
         return accepted.sum() - closed.sum();
     }
 
@@ -76,9 +76,9 @@ public final class WireCounters {
     }
 
     /** Returns the number of failed requests, by failure reply name. */
-    public Map<String, Long> refusals() {
+    public Map<String, Long> rejections() {
         Map<String, Long> sums = new TreeMap<>();
-        refusals.forEach((type, count) -> sums.put(type.getSimpleName(), count.sum()));
+        rejections.forEach((type, count) -> sums.put(type.getSimpleName(), count.sum()));
         return sums;
     }
 

@@ -4,12 +4,12 @@ package io.headrace.verticles.wire;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
-import io.headrace.security.Access;
-import io.headrace.verticles.host.Partitions;
-import io.headrace.verticles.net.ConnectionLimit;
+import io.headrace.security.AccessService;
+import io.headrace.verticles.host.PartitionRouter;
+import io.headrace.verticles.net.ConnectionLimiter;
+import io.headrace.verticles.net.ListenerTls;
 import io.headrace.verticles.net.LogLimiter;
-import io.headrace.verticles.net.Tls;
-import io.headrace.verticles.quota.Shares;
+import io.headrace.verticles.quota.QuotaManager;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.LoggerFactory;
@@ -22,26 +22,26 @@ public final class WireNode {
      * In-flight size at which pooled buffers are no longer retained, because they use direct memory and may be half
      * empty.
      */
-    private static final long KEPT_BUFFER_BYTES = 32 << 20;
+    private static final long MAX_RETAINED_BYTES = 32 << 20;
 
     private static final AtomicInteger NODES = new AtomicInteger();
 
     private final int number = NODES.incrementAndGet();
-    private final Access access;
-    private final Shares shares;
-    private final Tls tls;
-    private final Partitions<SegmentCommand, SegmentReply> partitions;
+    private final AccessService access;
+    private final QuotaManager quotas;
+    private final ListenerTls tls;
+    private final PartitionRouter<SegmentCommand, SegmentReply> partitions;
     private final ByteBudget requestBytes;
     private final WireOptions options;
     private final WireCounters counters = new WireCounters();
     private final LogLimiter log = new LogLimiter(LoggerFactory.getLogger(WireNode.class), LOG_LINES_PER_INTERVAL);
     private final AtomicLong connections = new AtomicLong();
-    private final ConnectionLimit limit;
+    private final ConnectionLimiter limit;
     private final ByteBudget partialFrames;
     private final ByteBudget exemption = new ByteBudget(1);
     private final ByteBudget unsent;
-    private volatile boolean holdsAppends;
-    private volatile Transit transit = Transit.NONE;
+    private volatile boolean writesPaused;
+    private volatile TransitPolicy transit = TransitPolicy.NONE;
 
     /**
      * Creates the shared state.
@@ -51,18 +51,18 @@ public final class WireNode {
      * @param access verifies tokens
      */
     public WireNode(
-            Partitions<SegmentCommand, SegmentReply> partitions,
+            PartitionRouter<SegmentCommand, SegmentReply> partitions,
             long requestBytes,
             WireOptions options,
-            Access access,
-            Tls tls) {
+            AccessService access,
+            ListenerTls tls) {
         this.access = access;
-        this.shares = new Shares(access);
+        this.quotas = new QuotaManager(access);
         this.tls = tls;
         this.partitions = partitions;
         this.requestBytes = new ByteBudget(requestBytes, requestBytes - requestBytes / 4 - 1);
         this.options = options;
-        this.limit = new ConnectionLimit("store", options.connections());
+        this.limit = new ConnectionLimiter("store", options.connections());
         this.partialFrames = new ByteBudget(options.limits().partialFrameBytes());
         long unsentBytes = options.limits().unsentBytes();
         this.unsent = new ByteBudget(unsentBytes, unsentBytes / 2);
@@ -73,20 +73,20 @@ public final class WireNode {
      * entry update, and is then paused; no request is rejected. Appends to reader group state are still served, because
      * readers depend on them.
      */
-    public void holdAppends(boolean hold) {
-        holdsAppends = hold;
+    public void setWritesPaused(boolean paused) {
+        writesPaused = paused;
     }
 
-    boolean holdsAppends() {
-        return holdsAppends;
+    boolean writesPaused() {
+        return writesPaused;
     }
 
     /** Sets the policy for deferring writer setups and reads while partitions move between nodes. */
-    public void deferRequests(Transit during) {
-        transit = during;
+    public void setTransitPolicy(TransitPolicy policy) {
+        transit = policy;
     }
 
-    Transit transit() {
+    TransitPolicy transit() {
         return transit;
     }
 
@@ -106,20 +106,20 @@ public final class WireNode {
         return options.port() == 0 ? -number : options.port();
     }
 
-    Partitions<SegmentCommand, SegmentReply> partitions() {
+    PartitionRouter<SegmentCommand, SegmentReply> partitions() {
         return partitions;
     }
 
-    Access access() {
+    AccessService access() {
         return access;
     }
 
     /** Returns the quota manager for this listener. */
-    Shares shares() {
-        return shares;
+    QuotaManager quotas() {
+        return quotas;
     }
 
-    Tls tls() {
+    ListenerTls tls() {
         return tls;
     }
 
@@ -128,7 +128,7 @@ public final class WireNode {
         return requestBytes;
     }
 
-    ConnectionLimit limit() {
+    ConnectionLimiter limit() {
         return limit;
     }
 
@@ -138,8 +138,8 @@ public final class WireNode {
     }
 
     /** Returns whether connections may retain pooled read buffers instead of copying them to the heap. */
-    boolean mayKeepBuffers() {
-        return requestBytes.inFlight() + partialFrames.inFlight() < KEPT_BUFFER_BYTES;
+    boolean canRetainBuffers() {
+        return requestBytes.inFlight() + partialFrames.inFlight() < MAX_RETAINED_BYTES;
     }
 
     /** Returns the single permit that lets a connection complete its frame while {@link #partialFrames} is full. */
@@ -156,7 +156,7 @@ public final class WireNode {
         return log;
     }
 
-    long nextConnection() {
+    long nextConnectionId() {
         return connections.incrementAndGet();
     }
 }

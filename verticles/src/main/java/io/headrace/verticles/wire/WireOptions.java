@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
-import io.headrace.verticles.net.ConnectionLimit;
+import io.headrace.verticles.net.ConnectionLimiter;
 
 /**
  * The address and connection limits of the segment store listener.
@@ -31,7 +31,7 @@ public record WireOptions(
 
     /** The default options, which use the loopback address and the standard Pravega ports. */
     public static final WireOptions DEFAULT = new WireOptions(
-            "127.0.0.1", 12345, 9090, ConnectionLimit.DEFAULT, 16 << 20, 1024, 65_536, 8 << 20, WireLimits.DEFAULT);
+            "127.0.0.1", 12345, 9090, ConnectionLimiter.DEFAULT, 16 << 20, 1024, 65_536, 8 << 20, WireLimits.DEFAULT);
 
     public WireOptions {
         if (port < 0 || port > 65_535) {
@@ -45,22 +45,22 @@ public record WireOptions(
     }
 
     /** Returns a copy with the given bind address. */
-    public WireOptions listeningOn(String newHost, int newPort) {
+    public WireOptions withAddress(String newHost, int newPort) {
         return with(newHost, newPort, controllerPort, connections, limits);
     }
 
     /** Returns a copy with the given controller port. */
-    public WireOptions besideController(int newControllerPort) {
+    public WireOptions withControllerPort(int newControllerPort) {
         return with(host, port, newControllerPort, connections, limits);
     }
 
     /** Returns a copy with the given connection limit. */
-    public WireOptions accepting(int newConnections) {
+    public WireOptions withMaxConnections(int newConnections) {
         return with(host, port, controllerPort, newConnections, limits);
     }
 
     /** Returns a copy with the given limits. */
-    public WireOptions within(WireLimits newLimits) {
+    public WireOptions withLimits(WireLimits newLimits) {
         return with(host, port, controllerPort, connections, newLimits);
     }
 

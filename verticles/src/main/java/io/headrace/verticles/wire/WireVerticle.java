@@ -33,12 +33,12 @@ public final class WireVerticle extends VerticleBase {
         // Leave the receive buffer size unset: the kernel tunes it better, and Vert.x would allocate that size for
         // every read.
         NetServer server = vertx.createNetServer(node.tls()
-                .on(new NetServerOptions()
+                .configure(new NetServerOptions()
                         .setTcpNoDelay(true)
                         .setTcpKeepAlive(true)
                         .setSendBufferSize(SEND_BUFFER_BYTES)
                         .setAcceptBacklog(BACKLOG)));
-        node.tls().opened(server::updateSSLOptions);
+        node.tls().register(server::updateSSLOptions);
         vertx.setPeriodic(TICK_MILLIS, timer -> tick());
         return server.connectHandler(this::accept)
                 .listen(node.listeningPort(), node.options().host())
@@ -48,7 +48,7 @@ public final class WireVerticle extends VerticleBase {
     /** Prepares the connections for shutdown. Vert.x closes them afterwards. */
     @Override
     public Future<?> stop() {
-        connections.forEach(WireConnection::leave);
+        connections.forEach(WireConnection::prepareForShutdown);
         return Future.succeededFuture();
     }
 
@@ -57,18 +57,18 @@ public final class WireVerticle extends VerticleBase {
             Sockets.abort(socket);
             return;
         }
-        WireConnection connection = new WireConnection(node, context, socket, this::closed);
+        WireConnection connection = new WireConnection(node, context, socket, this::onClosed);
         connections.add(connection);
         connection.start();
     }
 
-    private void closed(WireConnection connection) {
+    private void onClosed(WireConnection connection) {
         connections.remove(connection);
         node.limit().release();
     }
 
     private void tick() {
-        node.shares().refill();
+        node.quotas().refill();
         long now = System.nanoTime();
         // Iterate over a copy, because closing a connection removes it from the set.
         List.copyOf(connections).forEach(connection -> connection.tick(now));

@@ -4,15 +4,15 @@
  * The segment store listener: serves the wire protocol over TCP. Each connection parses requests, sends replies and
  * applies back-pressure on its socket's event loop. It submits commands to partitions in batches and receives their
  * replies through one queue. Code in this package must not block, trust a length sent by a peer, or release an append's
- * buffers before the partition has replied ({@code ReceivedBytes}, {@code Writer}).
+ * buffers before the partition has replied ({@code WireReceiveBuffer}, {@code WireWriterSession}).
  *
- * <p>{@code WireConnection} parses frames and sends replies, {@code Commands} dispatches commands by type,
- * {@code Guard} checks tokens, and {@code FlowControl} pauses and resumes the socket. All memory held on behalf of a
+ * <p>{@code WireConnection} parses frames and sends replies, {@code WireCommandDispatcher} dispatches commands by type,
+ * {@code StoreAuthorizer} checks tokens, and {@code FlowControl} pauses and resumes the socket. All memory held on behalf of a
  * peer is counted per connection and per node, and peers are throttled rather than disconnected:
  *
  * <ul>
  *   <li><b>Requests</b> other than reads are in flight from submission until the partition replies. Sockets are paused
- *       at the limit. Deferred requests ({@code DeferredRequests}) also count, including reads.
+ *       at the limit. Deferred requests ({@code DeferredRequestQueue}) also count, including reads.
  *   <li><b>Partial frames</b> have a node-wide limit. Above it, connections with a partial frame are read one at a
  *       time, and a peer that does not complete its frame is disconnected. A malformed frame is logged and closes only
  *       its own connection.
@@ -23,10 +23,10 @@
  *   <li><b>Connections</b> are limited per listener; further ones are rejected.
  * </ul>
  *
- * <p>A writer setup for a mirrored segment receives no reply until the segment is released; {@code Writers} retries the
+ * <p>A writer setup for a mirrored segment receives no reply until the segment is released; {@code WireWriterManager} retries the
  * setup internally. The Pravega client waits for the reply as long as the connection is open. If the setup were
  * rejected, the client would give up after ten attempts and fail the events that it has accepted. Setups and reads also
- * wait a few seconds for a partition that is in transit ({@link io.headrace.verticles.wire.Transit}).
+ * wait a few seconds for a partition that is in transit ({@link io.headrace.verticles.wire.TransitPolicy}).
  *
  * <p>When the disk of a single server is nearly full, a connection is paused at its first append or table entry update.
  * Reads are still served, as are writes to reader group state, without which readers would stall.

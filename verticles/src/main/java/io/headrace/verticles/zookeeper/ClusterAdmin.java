@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.zookeeper;
 
-import io.headrace.verticles.cluster.ClusterFacts;
+import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
@@ -34,7 +34,7 @@ import org.apache.zookeeper.data.Stat;
  * responds, and throw {@link ClusterException} if it does not.
  */
 public final class ClusterAdmin implements AutoCloseable {
-    private static final byte[] NOTHING = {};
+    private static final byte[] NO_DATA = {};
 
     /** The parent znode of running bookies. */
     private static final String BOOKIES = "/ledgers/available";
@@ -56,13 +56,13 @@ public final class ClusterAdmin implements AutoCloseable {
      * Connects to ZooKeeper.
      *
      * @param servers the connect string, as {@code host:port,host:port}
-     * @param millis the connect timeout
+     * @param timeoutMillis the connect timeout
      */
-    public static ClusterAdmin connect(String servers, int millis) throws InterruptedException {
+    public static ClusterAdmin connect(String servers, int timeoutMillis) throws InterruptedException {
         CountDownLatch connected = new CountDownLatch(1);
         ZooKeeper client;
         try {
-            client = new ZooKeeper(servers, millis, event -> {
+            client = new ZooKeeper(servers, timeoutMillis, event -> {
                 if (event.getState() == KeeperState.SyncConnected) {
                     connected.countDown();
                 }
@@ -71,18 +71,18 @@ public final class ClusterAdmin implements AutoCloseable {
             throw new ClusterException("cannot connect to ZooKeeper at " + servers + ": " + e.getMessage(), e);
         }
         ClusterAdmin admin = new ClusterAdmin(servers, client);
-        if (!connected.await(millis, TimeUnit.MILLISECONDS)) {
+        if (!connected.await(timeoutMillis, TimeUnit.MILLISECONDS)) {
             admin.close();
             throw new ClusterException(
-                    "no response from ZooKeeper at " + servers + " within " + millis
-                            + " ms: check that it is running and that the address is correct; " + aboutCertificates(),
+                    "no response from ZooKeeper at " + servers + " within " + timeoutMillis
+                            + " ms: check that it is running and that the address is correct; " + tlsHint(),
                     null);
         }
         return admin;
     }
 
     /** Returns a troubleshooting hint, because a TLS mismatch closes the connection without an error message. */
-    private static String aboutCertificates() {
+    private static String tlsHint() {
         return Boolean.getBoolean(ZKClientConfig.SECURE_CLIENT)
                 ? "its certificate must be valid for that address and issued by the same CA as the"
                         + " certificate of this process"
@@ -90,27 +90,28 @@ public final class ClusterAdmin implements AutoCloseable {
     }
 
     /** Returns the cluster metadata, or empty if no node has started yet. */
-    public Optional<ClusterFacts> facts() throws InterruptedException {
-        return data(Paths.FACTS).map(text -> {
+    public Optional<ClusterMetadata> metadata() throws InterruptedException {
+        return data(RegistryPaths.METADATA).map(text -> {
             try {
-                return ClusterFacts.fromJson(new JsonObject(text));
+                return ClusterMetadata.fromJson(new JsonObject(text));
             } catch (IllegalArgumentException | DecodeException e) {
-                throw new ClusterException("cannot parse " + Paths.FACTS + " in ZooKeeper: " + e.getMessage(), e);
+                throw new ClusterException(
+                        "cannot parse " + RegistryPaths.METADATA + " in ZooKeeper: " + e.getMessage(), e);
             }
         });
     }
 
     /** Returns the cluster metadata, initializing it to {@code proposed} if it does not exist. */
-    public ClusterFacts factsOr(ClusterFacts proposed) throws InterruptedException {
-        create(Paths.ROOT, NOTHING);
-        create(Paths.FACTS, proposed.toJson().toBuffer().getBytes());
-        return facts().orElseThrow();
+    public ClusterMetadata getOrCreateMetadata(ClusterMetadata proposed) throws InterruptedException {
+        create(RegistryPaths.ROOT, NO_DATA);
+        create(RegistryPaths.METADATA, proposed.toJson().toBuffer().getBytes());
+        return metadata().orElseThrow();
     }
 
     /** Replaces the cluster metadata, which a node may have created on an empty ZooKeeper. Used only for a rebuild. */
-    public void replaceFacts(ClusterFacts facts) throws InterruptedException {
-        factsOr(facts);
-        set(Paths.FACTS, facts.toJson().toBuffer().getBytes());
+    public void replaceMetadata(ClusterMetadata metadata) throws InterruptedException {
+        getOrCreateMetadata(metadata);
+        set(RegistryPaths.METADATA, metadata.toJson().toBuffer().getBytes());
     }
 
     /**
@@ -120,13 +121,13 @@ public final class ClusterAdmin implements AutoCloseable {
      * @throws ClusterException if the storage differs
      */
     public void verifyStorage(String identity) throws InterruptedException {
-        create(Paths.ROOT, NOTHING);
-        create(Paths.STORAGE, identity.getBytes(StandardCharsets.UTF_8));
-        String shared = data(Paths.STORAGE).orElseThrow();
+        create(RegistryPaths.ROOT, NO_DATA);
+        create(RegistryPaths.STORAGE, identity.getBytes(StandardCharsets.UTF_8));
+        String shared = data(RegistryPaths.STORAGE).orElseThrow();
         if (!shared.equals(identity)) {
             throw new ClusterException(
                     "long-term storage mismatch: this node uses " + identity + ", but the cluster uses " + shared + " ("
-                            + Paths.STORAGE
+                            + RegistryPaths.STORAGE
                             + " in ZooKeeper); mount the shared directory, or configure the same storage address"
                             + " as the other nodes",
                     null);
@@ -136,11 +137,11 @@ public final class ClusterAdmin implements AutoCloseable {
     /** Returns the live nodes and partition owners. */
     public ClusterView view() throws InterruptedException {
         Map<String, NodeInfo> nodes = new TreeMap<>();
-        for (String text : children(Paths.NODES).values()) {
+        for (String text : children(RegistryPaths.NODES).values()) {
             NodeInfo node = NodeInfo.fromJson(new JsonObject(text));
             nodes.put(node.id(), node);
         }
-        return new ClusterView(0, nodes, children(Paths.OWNERS));
+        return new ClusterView(0, nodes, children(RegistryPaths.OWNERS));
     }
 
     /**
@@ -149,21 +150,21 @@ public final class ClusterAdmin implements AutoCloseable {
      * @param aheadMillis the offset of the node's clock from ZooKeeper's; negative if the node is behind
      * @param writtenMillis the time of the report according to ZooKeeper's clock
      */
-    public record Noticed(
+    public record ReportedStatus(
             long aheadMillis, Map<String, String> unreachable, List<ReportedProblem> problems, long writtenMillis) {}
 
     /** Returns the reports of the live nodes, by node ID. */
-    public Map<String, Noticed> reports() throws InterruptedException {
-        Map<String, Noticed> noticed = new TreeMap<>();
+    public Map<String, ReportedStatus> reports() throws InterruptedException {
+        Map<String, ReportedStatus> statuses = new TreeMap<>();
         try {
-            for (String id : names(Paths.REPORTS)) {
+            for (String id : childNames(RegistryPaths.REPORTS)) {
                 Stat stat = new Stat();
-                Optional<String> text = data(Paths.report(id), stat);
+                Optional<String> text = data(RegistryPaths.report(id), stat);
                 if (text.isPresent()) {
                     NodeReport report = NodeReport.fromJson(new JsonObject(text.get()));
-                    noticed.put(
+                    statuses.put(
                             id,
-                            new Noticed(
+                            new ReportedStatus(
                                     report.clockMillis() - stat.getMtime(),
                                     report.unreachable(),
                                     report.problems(),
@@ -171,9 +172,9 @@ public final class ClusterAdmin implements AutoCloseable {
                 }
             }
         } catch (IllegalArgumentException | DecodeException e) {
-            throw new ClusterException("cannot parse " + Paths.REPORTS + " in ZooKeeper: " + e.getMessage(), e);
+            throw new ClusterException("cannot parse " + RegistryPaths.REPORTS + " in ZooKeeper: " + e.getMessage(), e);
         }
-        return noticed;
+        return statuses;
     }
 
     /**
@@ -199,11 +200,11 @@ public final class ClusterAdmin implements AutoCloseable {
         return List.copyOf(missing);
     }
 
-    private void addBookies(String parent, boolean areReadOnly, List<Bookie> to) throws InterruptedException {
-        for (String name : names(parent)) {
+    private void addBookies(String parent, boolean areReadOnly, List<Bookie> result) throws InterruptedException {
+        for (String name : childNames(parent)) {
             if (!name.equals(READ_ONLY)) {
                 bytes(parent + "/" + name, new Stat())
-                        .ifPresent(data -> to.add(new Bookie(name, addressOf(name, data), areReadOnly)));
+                        .ifPresent(data -> result.add(new Bookie(name, addressOf(name, data), areReadOnly)));
             }
         }
     }
@@ -213,11 +214,11 @@ public final class ClusterAdmin implements AutoCloseable {
         try {
             BookieServiceInfoFormat info = new BookieServiceInfoFormat();
             info.parseFrom(data);
-            Optional<Endpoint> said = info.getEndpointsList().stream()
+            Optional<Endpoint> advertised = info.getEndpointsList().stream()
                     .filter(endpoint -> endpoint.getProtocol().equals("bookie-rpc"))
                     .map(endpoint -> new Endpoint(endpoint.getHost(), endpoint.getPort()))
                     .findFirst();
-            return said.isPresent() || !name.contains(":") ? said : Optional.of(Endpoint.parse(name));
+            return advertised.isPresent() || !name.contains(":") ? advertised : Optional.of(Endpoint.parse(name));
         } catch (RuntimeException e) {
             return Optional.empty(); // unknown format version
         }
@@ -229,18 +230,18 @@ public final class ClusterAdmin implements AutoCloseable {
      * @param weight the new weight; 0 moves all partitions to other nodes
      * @return false if the node does not exist
      */
-    public boolean weigh(String id, int weight) throws InterruptedException {
-        Optional<String> found = data(Paths.node(id));
+    public boolean setWeight(String id, int weight) throws InterruptedException {
+        Optional<String> found = data(RegistryPaths.node(id));
         if (found.isEmpty()) {
             return false;
         }
-        NodeInfo node = NodeInfo.fromJson(new JsonObject(found.get())).weighing(weight);
-        return set(Paths.node(id), node.toJson().toBuffer().getBytes());
+        NodeInfo node = NodeInfo.fromJson(new JsonObject(found.get())).withWeight(weight);
+        return set(RegistryPaths.node(id), node.toJson().toBuffer().getBytes());
     }
 
     private Map<String, String> children(String parent) throws InterruptedException {
         Map<String, String> texts = new TreeMap<>();
-        for (String child : names(parent)) {
+        for (String child : childNames(parent)) {
             data(parent + "/" + child).ifPresent(text -> texts.put(child, text));
         }
         return texts;
@@ -250,13 +251,13 @@ public final class ClusterAdmin implements AutoCloseable {
      * Returns the child names of a znode, or an empty list if it does not exist. Children may be deleted before they
      * are read.
      */
-    private List<String> names(String parent) throws InterruptedException {
+    private List<String> childNames(String parent) throws InterruptedException {
         try {
             return client.getChildren(parent, false).stream().sorted().toList();
         } catch (KeeperException.NoNodeException e) {
             return List.of();
         } catch (KeeperException e) {
-            throw failed(parent, e);
+            throw toClusterException(parent, e);
         }
     }
 
@@ -275,7 +276,7 @@ public final class ClusterAdmin implements AutoCloseable {
         } catch (KeeperException.NoNodeException e) {
             return Optional.empty();
         } catch (KeeperException e) {
-            throw failed(path, e);
+            throw toClusterException(path, e);
         }
     }
 
@@ -285,7 +286,7 @@ public final class ClusterAdmin implements AutoCloseable {
         } catch (KeeperException.NodeExistsException e) {
             return; // already created
         } catch (KeeperException e) {
-            throw failed(path, e);
+            throw toClusterException(path, e);
         }
     }
 
@@ -296,11 +297,11 @@ public final class ClusterAdmin implements AutoCloseable {
         } catch (KeeperException.NoNodeException e) {
             return false;
         } catch (KeeperException e) {
-            throw failed(path, e);
+            throw toClusterException(path, e);
         }
     }
 
-    private ClusterException failed(String path, KeeperException cause) {
+    private ClusterException toClusterException(String path, KeeperException cause) {
         return new ClusterException(
                 "ZooKeeper at " + servers + " returned " + cause.code() + " for " + path + "; retry the operation",
                 cause);

@@ -15,82 +15,82 @@ final class RegistrySession {
     private static final Logger LOG = LoggerFactory.getLogger(RegistrySession.class);
 
     private final ZooKeeperRegistry registry;
-    private final int millis;
+    private final int timeoutMillis;
     private final ZooKeeper client;
     private final ViewReader view;
-    private final Announcement announcement;
-    private final Claims claims;
+    private final NodeRegistrar registrar;
+    private final PartitionClaimer claimer;
 
-    private boolean over;
+    private boolean closed;
 
     /** Incremented on every connect and disconnect, so that stale timers can be detected. */
-    private int connections;
+    private int connectionGeneration;
 
-    RegistrySession(ZooKeeperRegistry registry, long number, String servers, int millis) throws IOException {
+    RegistrySession(ZooKeeperRegistry registry, long number, String servers, int timeoutMillis) throws IOException {
         this.registry = registry;
-        this.millis = millis;
-        client = new ZooKeeper(servers, millis, event -> registry.execute(() -> happened(event)));
-        view = new ViewReader(registry, this, client, number, this::loaded);
-        announcement = new Announcement(registry, this, client, view);
-        claims = new Claims(registry, this, client, view);
+        this.timeoutMillis = timeoutMillis;
+        client = new ZooKeeper(servers, timeoutMillis, event -> registry.execute(() -> onEvent(event)));
+        view = new ViewReader(registry, this, client, number, this::onViewLoaded);
+        registrar = new NodeRegistrar(registry, this, client, view);
+        claimer = new PartitionClaimer(registry, this, client, view);
     }
 
     ViewReader view() {
         return view;
     }
 
-    Announcement announcement() {
-        return announcement;
+    NodeRegistrar registrar() {
+        return registrar;
     }
 
-    Claims claims() {
-        return claims;
+    PartitionClaimer claimer() {
+        return claimer;
     }
 
-    private void loaded() {
-        announcement.announceOnce();
+    private void onViewLoaded() {
+        registrar.registerOnce();
     }
 
-    private void happened(WatchedEvent event) {
-        if (over) {
+    private void onEvent(WatchedEvent event) {
+        if (closed) {
             return;
         }
         if (event.getState() == KeeperState.SyncConnected) {
-            connections++;
-            registry.connected(this, client.getSessionId(), client.getSessionPasswd());
-            view.begin();
+            connectionGeneration++;
+            registry.onConnected(this, client.getSessionId(), client.getSessionPasswd());
+            view.reload();
         } else if (event.getState() == KeeperState.Disconnected) {
-            int lost = ++connections;
-            int limit = sessionMillis();
-            registry.later(limit, () -> {
-                if (!over && connections == lost) {
-                    LOG.warn("Disconnected from ZooKeeper for {} ms; abandoning the session", limit);
-                    lose();
+            int generation = ++connectionGeneration;
+            int timeout = sessionMillis();
+            registry.schedule(timeout, () -> {
+                if (!closed && connectionGeneration == generation) {
+                    LOG.warn("Disconnected from ZooKeeper for {} ms; abandoning the session", timeout);
+                    abandon();
                 }
             });
         } else if (event.getState() == KeeperState.Expired) {
-            lose();
+            abandon();
         }
     }
 
     /** Returns the negotiated session timeout, or the requested timeout before negotiation. */
     private int sessionMillis() {
         int granted = client.getSessionTimeout();
-        return granted > 0 ? granted : millis;
+        return granted > 0 ? granted : timeoutMillis;
     }
 
     /**
      * Abandons the session. The client is closed on another thread, because closing can block on an unresponsive server
      * and this node must release its partitions immediately.
      */
-    private void lose() {
-        if (!over) {
-            over = true;
+    private void abandon() {
+        if (!closed) {
+            closed = true;
             try {
                 // Notify the registry first, because creating the closing thread may fail.
-                registry.lost(this);
+                registry.onSessionLost(this);
             } finally {
-                closeElsewhere();
+                closeAsync();
             }
         }
     }
@@ -99,24 +99,24 @@ final class RegistrySession {
      * Closes the session on a separate thread. If left open, the session could reconnect and prevent other nodes from
      * claiming its partitions.
      */
-    private void closeElsewhere() {
-        Thread ending = new Thread(this::close, "session-end");
-        ending.setDaemon(true);
+    private void closeAsync() {
+        Thread closer = new Thread(this::closeClient, "session-end");
+        closer.setDaemon(true);
         try {
-            ending.start();
+            closer.start();
         } catch (OutOfMemoryError e) {
             LOG.debug("Failed to start a thread to close the ZooKeeper session; retrying", e);
-            registry.later(ZooKeeperRegistry.RETRY_MILLIS, this::closeElsewhere);
+            registry.schedule(ZooKeeperRegistry.RETRY_BACKOFF_MILLIS, this::closeAsync);
         }
     }
 
     /** Closes the session immediately. Outstanding requests still receive their callbacks. */
-    void end() {
-        over = true;
-        close();
+    void shutdown() {
+        closed = true;
+        closeClient();
     }
 
-    private void close() {
+    private void closeClient() {
         try {
             client.close(1);
         } catch (InterruptedException e) {
@@ -124,12 +124,12 @@ final class RegistrySession {
         }
     }
 
-    boolean isOver() {
-        return over;
+    boolean isClosed() {
+        return closed;
     }
 
     /** Returns whether this session owns an ephemeral znode. */
-    boolean isOurs(Stat stat) {
+    boolean owns(Stat stat) {
         return stat.getEphemeralOwner() == client.getSessionId();
     }
 
@@ -137,12 +137,12 @@ final class RegistrySession {
      * Abandons the session after an error other than a connection loss. After a connection loss, all state is reloaded
      * on reconnect.
      */
-    void giveUpUnlessDisconnected(String what, Code code) {
-        if (over || code == Code.CONNECTIONLOSS || code == Code.SESSIONEXPIRED) {
-            LOG.debug("Failed to {} in ZooKeeper: {}", what, code);
+    void abandonUnlessDisconnected(String operation, Code code) {
+        if (closed || code == Code.CONNECTIONLOSS || code == Code.SESSIONEXPIRED) {
+            LOG.debug("Failed to {} in ZooKeeper: {}", operation, code);
             return;
         }
-        LOG.error("Failed to {} in ZooKeeper: {}; abandoning the session", what, code);
-        lose();
+        LOG.error("Failed to {} in ZooKeeper: {}; abandoning the session", operation, code);
+        abandon();
     }
 }

@@ -44,11 +44,11 @@ public final class SessionFile {
         }
     }
 
-    void endFormer(String servers, int sessionMillis) throws InterruptedException {
+    void closePreviousSession(String servers, int sessionMillis) throws InterruptedException {
         try {
             String[] parts = Files.readString(path).strip().split(" ", -1);
             if (parts.length == 2) {
-                end(
+                closeSession(
                         servers,
                         sessionMillis,
                         Long.parseUnsignedLong(parts[0], 16),
@@ -62,22 +62,22 @@ public final class SessionFile {
         }
     }
 
-    private static void end(String servers, int sessionMillis, long id, byte[] password)
+    private static void closeSession(String servers, int sessionMillis, long id, byte[] password)
             throws IOException, InterruptedException {
-        CountDownLatch answered = new CountDownLatch(1);
-        ZooKeeper former = new ZooKeeper(
+        CountDownLatch responded = new CountDownLatch(1);
+        ZooKeeper previous = new ZooKeeper(
                 servers,
                 sessionMillis,
                 event -> {
                     if (event.getState() == KeeperState.SyncConnected || event.getState() == KeeperState.Expired) {
-                        answered.countDown();
+                        responded.countDown();
                     }
                 },
                 id,
                 password);
-        if (!answered.await(sessionMillis, TimeUnit.MILLISECONDS)) {
+        if (!responded.await(sessionMillis, TimeUnit.MILLISECONDS)) {
             LOG.debug("Timed out reconnecting to the previous ZooKeeper session");
         }
-        former.close();
+        previous.close();
     }
 }

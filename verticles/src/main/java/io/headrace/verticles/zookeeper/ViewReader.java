@@ -30,53 +30,57 @@ import org.slf4j.LoggerFactory;
  */
 final class ViewReader {
     private static final Logger LOG = LoggerFactory.getLogger(ViewReader.class);
-    private static final byte[] NOTHING = {};
+    private static final byte[] NO_DATA = {};
 
     private final ZooKeeperRegistry registry;
     private final RegistrySession session;
     private final ZooKeeper client;
-    private final long number;
-    private final Runnable whenLoaded;
+    private final long sessionNumber;
+    private final Runnable onLoaded;
 
     /**
      * Shared by all watches, because the client would otherwise accumulate one watcher per reconnect. Ignores
      * connection events.
      */
-    private final Watcher watcher = this::watched;
+    private final Watcher watcher = this::onWatchEvent;
 
     private final Map<String, NodeInfo> nodes = new TreeMap<>();
     private final Map<String, String> owners = new TreeMap<>();
 
     /** Number of outstanding reads. */
-    private int reading;
+    private int pendingReads;
 
     private boolean loaded;
 
     /**
      * Creates a reader with an empty view.
      *
-     * @param number the session number
-     * @param whenLoaded called after each {@link #begin}, once all znodes have been listed
+     * @param sessionNumber the session number
+     * @param onLoaded called after each {@link #reload}, once all znodes have been listed
      */
     ViewReader(
-            ZooKeeperRegistry registry, RegistrySession session, ZooKeeper client, long number, Runnable whenLoaded) {
+            ZooKeeperRegistry registry,
+            RegistrySession session,
+            ZooKeeper client,
+            long sessionNumber,
+            Runnable onLoaded) {
         this.registry = registry;
         this.session = session;
         this.client = client;
-        this.number = number;
-        this.whenLoaded = whenLoaded;
+        this.sessionNumber = sessionNumber;
+        this.onLoaded = onLoaded;
     }
 
-    private void watched(WatchedEvent event) {
+    private void onWatchEvent(WatchedEvent event) {
         String path = event.getPath();
         if (event.getType() != EventType.None && path != null) {
-            registry.execute(() -> changed(path, event.getType()));
+            registry.execute(() -> onChanged(path, event.getType()));
         }
     }
 
     /** Reloads the view. Must be called after every connect. */
-    void begin() {
-        prepare(List.of(Paths.ROOT, Paths.NODES, Paths.OWNERS, Paths.REPORTS));
+    void reload() {
+        createParents(List.of(RegistryPaths.ROOT, RegistryPaths.NODES, RegistryPaths.OWNERS, RegistryPaths.REPORTS));
     }
 
     /** Returns whether the view has been loaded. */
@@ -85,23 +89,23 @@ final class ViewReader {
     }
 
     /** Creates the missing parent znodes in order, then watches and reads them. */
-    private void prepare(List<String> missing) {
+    private void createParents(List<String> missing) {
         if (missing.isEmpty()) {
-            watch(Paths.NODES);
-            watch(Paths.OWNERS);
+            watch(RegistryPaths.NODES);
+            watch(RegistryPaths.OWNERS);
             return;
         }
         client.create(
                 missing.get(0),
-                NOTHING,
+                NO_DATA,
                 ZooDefs.Ids.OPEN_ACL_UNSAFE,
                 CreateMode.PERSISTENT,
                 (rc, path, context, name) -> registry.execute(() -> {
                     Code code = Code.get(rc);
                     if (code == Code.OK || code == Code.NODEEXISTS) {
-                        prepare(missing.subList(1, missing.size()));
+                        createParents(missing.subList(1, missing.size()));
                     } else {
-                        session.giveUpUnlessDisconnected("create " + path, code);
+                        session.abandonUnlessDisconnected("create " + path, code);
                     }
                 }),
                 null);
@@ -120,41 +124,43 @@ final class ViewReader {
                     if (Code.get(rc) == Code.OK) {
                         readAll(parent);
                     } else {
-                        session.giveUpUnlessDisconnected("watch " + path, Code.get(rc));
+                        session.abandonUnlessDisconnected("watch " + path, Code.get(rc));
                     }
                 }),
                 null);
     }
 
     private void readAll(String parent) {
-        reading++;
+        pendingReads++;
         client.getChildren(
                 parent,
                 false,
                 (rc, path, context, children) -> registry.execute(() -> {
-                    reading--;
+                    pendingReads--;
                     if (Code.get(rc) == Code.OK) {
-                        Set<String> present = new HashSet<>(children);
-                        (parent.equals(Paths.NODES) ? nodes : owners).keySet().retainAll(present);
-                        present.forEach(child -> read(parent + "/" + child));
-                        if (parent.equals(Paths.OWNERS)) { // OWNERS is listed last
+                        Set<String> current = new HashSet<>(children);
+                        (parent.equals(RegistryPaths.NODES) ? nodes : owners)
+                                .keySet()
+                                .retainAll(current);
+                        current.forEach(child -> read(parent + "/" + child));
+                        if (parent.equals(RegistryPaths.OWNERS)) { // OWNERS is listed last
                             loaded = true;
-                            whenLoaded.run();
+                            onLoaded.run();
                         }
                         publish();
                     } else {
-                        session.giveUpUnlessDisconnected("list " + path, Code.get(rc));
+                        session.abandonUnlessDisconnected("list " + path, Code.get(rc));
                     }
                 }),
                 null);
     }
 
-    private void changed(String path, EventType type) {
-        if (session.isOver() || path.equals(Paths.NODES) || path.equals(Paths.OWNERS)) {
+    private void onChanged(String path, EventType type) {
+        if (session.isClosed() || path.equals(RegistryPaths.NODES) || path.equals(RegistryPaths.OWNERS)) {
             return;
         }
         if (type == EventType.NodeDeleted) {
-            forget(path);
+            remove(path);
             publish();
         } else if (type == EventType.NodeCreated || type == EventType.NodeDataChanged) {
             read(path);
@@ -164,62 +170,62 @@ final class ViewReader {
     private void read(String path) {
         read(path, stat -> {}, code -> {
             if (code != Code.NONODE) {
-                session.giveUpUnlessDisconnected("read " + path, code);
+                session.abandonUnlessDisconnected("read " + path, code);
             }
         });
     }
 
-    /** Reads a znode into the view and publishes the view, then calls either {@code found} or {@code failed}. */
-    void read(String path, Consumer<Stat> found, Consumer<Code> failed) {
-        reading++;
+    /** Reads a znode into the view and publishes the view, then calls either {@code onSuccess} or {@code onFailure}. */
+    void read(String path, Consumer<Stat> onSuccess, Consumer<Code> onFailure) {
+        pendingReads++;
         client.getData(
                 path,
                 false,
-                (rc, where, context, data, stat) -> registry.execute(() -> {
-                    reading--;
+                (rc, resultPath, context, data, stat) -> registry.execute(() -> {
+                    pendingReads--;
                     Code code = Code.get(rc);
                     if (code == Code.OK) {
-                        remember(path, data, stat);
+                        put(path, data, stat);
                     } else if (code == Code.NONODE) {
-                        forget(path);
+                        remove(path);
                     }
                     publish();
                     if (code == Code.OK) {
-                        found.accept(stat);
+                        onSuccess.accept(stat);
                     } else {
-                        failed.accept(code);
+                        onFailure.accept(code);
                     }
                 }),
                 null);
     }
 
-    private void remember(String path, byte[] data, Stat stat) {
+    private void put(String path, byte[] data, Stat stat) {
         String text = new String(data, StandardCharsets.UTF_8);
-        if (path.startsWith(Paths.OWNERS)) {
-            owners.put(Paths.name(path), text);
+        if (path.startsWith(RegistryPaths.OWNERS)) {
+            owners.put(RegistryPaths.name(path), text);
             return;
         }
         try {
             NodeInfo node = NodeInfo.fromJson(new JsonObject(text));
             nodes.put(node.id(), node);
-            if (session.isOurs(stat)) {
-                registry.seen(node);
+            if (session.owns(stat)) {
+                registry.updateLocalNode(node);
             }
         } catch (IllegalArgumentException | DecodeException e) {
             LOG.error("Ignoring invalid znode {}: {}", path, e.getMessage());
-            nodes.remove(Paths.name(path));
+            nodes.remove(RegistryPaths.name(path));
         }
     }
 
     /** Removes a znode from the view. */
-    void forget(String path) {
-        (path.startsWith(Paths.OWNERS) ? owners : nodes).remove(Paths.name(path));
+    void remove(String path) {
+        (path.startsWith(RegistryPaths.OWNERS) ? owners : nodes).remove(RegistryPaths.name(path));
     }
 
     /** Publishes the view to the registry unless reads are outstanding. */
     void publish() {
-        if (loaded && reading == 0 && !session.isOver()) {
-            registry.changed(session, new ClusterView(number, nodes, owners));
+        if (loaded && pendingReads == 0 && !session.isClosed()) {
+            registry.onViewChanged(session, new ClusterView(sessionNumber, nodes, owners));
         }
     }
 }

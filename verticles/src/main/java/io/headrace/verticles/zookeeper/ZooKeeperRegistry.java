@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.zookeeper;
 
+import io.headrace.verticles.cluster.ClusterRegistry;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
-import io.headrace.verticles.cluster.Registry;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -19,33 +19,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link Registry} that stores live nodes and partition owners as ephemeral znodes. All state is confined to a
+ * A {@link ClusterRegistry} that stores live nodes and partition owners as ephemeral znodes. All state is confined to a
  * dedicated thread, to which ZooKeeper client callbacks are dispatched.
  *
  * <p>A disconnected ZooKeeper client detects session expiry only after it reconnects. This class instead abandons a
  * session that has been disconnected for the session timeout. Otherwise readers could wait indefinitely on a stale
  * owner.
  */
-public final class ZooKeeperRegistry implements Registry, AutoCloseable {
+public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperRegistry.class);
 
     /** Backoff between retries. */
-    static final long RETRY_MILLIS = 200;
+    static final long RETRY_BACKOFF_MILLIS = 200;
 
     private final String servers;
     private final int sessionMillis;
     private final SessionFile file;
-    private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1, task -> {
-        Thread made = new Thread(task, "cluster");
-        made.setDaemon(true);
-        return made;
+    private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, task -> {
+        Thread worker = new Thread(task, "cluster");
+        worker.setDaemon(true);
+        return worker;
     });
-    private final CompletableFuture<Void> announced = new CompletableFuture<>();
+    private final CompletableFuture<Void> registered = new CompletableFuture<>();
 
     private @Nullable Listener listener;
-    private @Nullable NodeInfo me;
+    private @Nullable NodeInfo localNode;
     private @Nullable RegistrySession session;
-    private long sessions;
+    private long sessionNumber;
     private boolean closed;
 
     private ZooKeeperRegistry(String servers, int sessionMillis, SessionFile file) {
@@ -53,7 +53,7 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
         this.sessionMillis = sessionMillis;
         this.file = file;
         // Delayed tasks must not block shutdown.
-        thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
     /**
@@ -65,9 +65,9 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
      */
     public static ZooKeeperRegistry start(String servers, int sessionMillis, SessionFile file)
             throws InterruptedException {
-        file.endFormer(servers, sessionMillis);
+        file.closePreviousSession(servers, sessionMillis);
         ZooKeeperRegistry registry = new ZooKeeperRegistry(servers, sessionMillis, file);
-        registry.execute(registry::begin);
+        registry.execute(registry::startSession);
         return registry;
     }
 
@@ -75,42 +75,42 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
      * Returns a stage that completes when this node is first registered. Registration waits while another live node has
      * the same ID.
      */
-    public CompletionStage<Void> announced() {
-        return announced;
+    public CompletionStage<Void> registered() {
+        return registered;
     }
 
     @Override
     public void listen(Listener newListener) {
         execute(() -> {
             listener = newListener;
-            inSession(current -> current.view().publish());
+            withCurrentSession(current -> current.view().publish());
         });
     }
 
     @Override
-    public void announce(NodeInfo node) {
+    public void register(NodeInfo node) {
         execute(() -> {
-            me = node;
-            inSession(current -> current.announcement().announce());
+            localNode = node;
+            withCurrentSession(current -> current.registrar().register());
         });
     }
 
     @Override
-    public void refuse(Set<String> partitions) {
-        execute(() -> inSession(current -> current.announcement().refuse(partitions)));
+    public void reject(Set<String> partitions) {
+        execute(() -> withCurrentSession(current -> current.registrar().reject(partitions)));
     }
 
     @Override
-    public void claim(long number, String partition, Claimed claimed) {
-        Runnable refused = () -> claimed.done(false);
-        if (!execute(() -> in(number, current -> current.claims().claim(partition, claimed), refused))) {
-            refused.run();
+    public void claim(long number, String partition, ClaimCallback callback) {
+        Runnable failClaim = () -> callback.onComplete(false);
+        if (!execute(() -> withSession(number, current -> current.claimer().claim(partition, callback), failClaim))) {
+            failClaim.run();
         }
     }
 
     @Override
     public void release(long number, String partition, Runnable released) {
-        if (!execute(() -> in(number, current -> current.claims().release(partition, released), released))) {
+        if (!execute(() -> withSession(number, current -> current.claimer().release(partition, released), released))) {
             released.run();
         }
     }
@@ -118,10 +118,10 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
     /**
      * Publishes a node report for the lifetime of the session. Delivery is best effort.
      *
-     * @param written called on any thread with the write time according to ZooKeeper's clock, in epoch milliseconds
+     * @param onWritten called on any thread with the write time according to ZooKeeper's clock, in epoch milliseconds
      */
-    public void report(NodeReport report, LongConsumer written) {
-        execute(() -> inSession(current -> current.announcement().report(report, written)));
+    public void report(NodeReport report, LongConsumer onWritten) {
+        execute(() -> withCurrentSession(current -> current.registrar().report(report, onWritten)));
     }
 
     /** Closes the session, which releases all partitions owned by this node. */
@@ -129,11 +129,11 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
     public void close() {
         execute(() -> {
             closed = true;
-            inSession(RegistrySession::end);
-            thread.shutdown();
+            withCurrentSession(RegistrySession::shutdown);
+            executor.shutdown();
         });
         try {
-            if (!thread.awaitTermination(sessionMillis, TimeUnit.MILLISECONDS)) {
+            if (!executor.awaitTermination(sessionMillis, TimeUnit.MILLISECONDS)) {
                 LOG.debug("Timed out closing the ZooKeeper session; leaving it to expire");
             }
         } catch (InterruptedException e) {
@@ -141,30 +141,30 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
         }
     }
 
-    private void inSession(Consumer<RegistrySession> action) {
-        in(sessions, action, () -> {});
+    private void withCurrentSession(Consumer<RegistrySession> action) {
+        withSession(sessionNumber, action, () -> {});
     }
 
-    /** Runs {@code action} if the given session is still current, and {@code otherwise} if not. */
-    private void in(long number, Consumer<RegistrySession> action, Runnable otherwise) {
+    /** Runs {@code action} if the given session is still current, and {@code fallback} if not. */
+    private void withSession(long number, Consumer<RegistrySession> action, Runnable fallback) {
         RegistrySession current = session;
-        if (current == null || number != sessions) {
-            otherwise.run();
+        if (current == null || number != sessionNumber) {
+            fallback.run();
         } else {
             action.accept(current);
         }
     }
 
-    private void begin() {
+    private void startSession() {
         if (closed) {
             return;
         }
         try {
-            session = new RegistrySession(this, ++sessions, servers, sessionMillis);
+            session = new RegistrySession(this, ++sessionNumber, servers, sessionMillis);
         } catch (IOException | RuntimeException | Error e) {
             // The process may be temporarily out of file descriptors or threads.
             LOG.error("Failed to connect to ZooKeeper at {}, retrying: {}", servers, e.toString());
-            later(RETRY_MILLIS, this::begin);
+            schedule(RETRY_BACKOFF_MILLIS, this::startSession);
         }
     }
 
@@ -173,7 +173,7 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
     /** Runs a task on the registry thread. Returns false if the thread has been shut down. */
     boolean execute(Runnable task) {
         try {
-            thread.execute(() -> {
+            executor.execute(() -> {
                 try {
                     task.run();
                 } catch (RuntimeException | Error e) {
@@ -186,53 +186,53 @@ public final class ZooKeeperRegistry implements Registry, AutoCloseable {
         }
     }
 
-    void later(long millis, Runnable task) {
+    void schedule(long millis, Runnable task) {
         try {
-            var unused = thread.schedule(() -> execute(task), millis, TimeUnit.MILLISECONDS);
+            var unused = executor.schedule(() -> execute(task), millis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("Dropped a delayed task because the registry is closed", e);
         }
     }
 
     @Nullable
-    NodeInfo me() {
-        return me;
+    NodeInfo localNode() {
+        return localNode;
     }
 
     /**
      * Stores this node's registration as read from ZooKeeper, so that operator changes such as a new weight carry over
      * to the next session.
      */
-    void seen(NodeInfo node) {
-        me = node;
+    void updateLocalNode(NodeInfo node) {
+        localNode = node;
     }
 
-    void announcedBy(RegistrySession by) {
-        if (by == session) {
-            announced.complete(null);
+    void onRegistered(RegistrySession source) {
+        if (source == session) {
+            registered.complete(null);
         }
     }
 
-    void connected(RegistrySession by, long id, byte[] password) {
-        if (by == session) {
+    void onConnected(RegistrySession source, long id, byte[] password) {
+        if (source == session) {
             file.write(id, password);
         }
     }
 
-    void changed(RegistrySession by, ClusterView view) {
-        Listener told = listener;
-        if (by == session && told != null) {
-            told.changed(view);
+    void onViewChanged(RegistrySession source, ClusterView view) {
+        Listener currentListener = listener;
+        if (source == session && currentListener != null) {
+            currentListener.onViewChanged(view);
         }
     }
 
-    void lost(RegistrySession by) {
-        if (by == session && !closed) {
-            Listener told = listener;
-            if (told != null) {
-                told.sessionLost();
+    void onSessionLost(RegistrySession source) {
+        if (source == session && !closed) {
+            Listener currentListener = listener;
+            if (currentListener != null) {
+                currentListener.onSessionLost();
             }
-            begin();
+            startSession();
         }
     }
 }

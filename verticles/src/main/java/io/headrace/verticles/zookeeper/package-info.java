@@ -6,8 +6,8 @@
  * package does not decide partition ownership: placement decides it, and the log enforces it.
  *
  * <p>{@code ZooKeeperRegistry} always has one {@code RegistrySession}, and starts a new one when it ends. A session
- * reads the cluster state ({@code ViewReader}), registers this node ({@code Announcement}) and claims partitions
- * ({@code Claims}).
+ * reads the cluster state ({@code ViewReader}), registers this node ({@code NodeRegistrar}) and claims partitions
+ * ({@code PartitionClaimer}).
  */
 @NullMarked
 package io.headrace.verticles.zookeeper;

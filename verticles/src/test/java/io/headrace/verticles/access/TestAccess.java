@@ -35,29 +35,29 @@ public final class TestAccess implements AutoCloseable {
     public static final String ADMIN = "admin";
 
     /** The recorded audit events. */
-    public final Queue<AuditEvent> noted = new ConcurrentLinkedQueue<>();
+    public final Queue<AuditEvent> auditEvents = new ConcurrentLinkedQueue<>();
 
     private final AccountFile accounts;
     private final Path quotas;
     private final Path keys;
     public final AccessControl control;
 
-    public TestAccess(Path folder) {
-        accounts = new AccountFile(folder.resolve("accounts"), 1);
-        quotas = folder.resolve("quotas");
-        keys = folder.resolve("keys");
+    public TestAccess(Path directory) {
+        accounts = new AccountFile(directory.resolve("accounts"), 1);
+        quotas = directory.resolve("quotas");
+        keys = directory.resolve("keys");
         try {
             accounts.add(ADMIN, ADMIN);
             accounts.grant(ADMIN, "prn::*", Level.READ_UPDATE);
             control = AccessControl.open(
                     new AccessOptions(
-                            folder.resolve("accounts"),
-                            folder.resolve("users.pem"),
+                            directory.resolve("accounts"),
+                            directory.resolve("users.pem"),
                             keys,
                             Duration.ofMinutes(10),
                             Level.READ,
                             Optional.empty()),
-                    noted::add);
+                    auditEvents::add);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -75,17 +75,17 @@ public final class TestAccess implements AutoCloseable {
     }
 
     /** Returns the resources that the audit trail records as changed. */
-    public List<String> changed() {
+    public List<String> changedResources() {
         return resources(AuditEvent.Kind.CHANGED);
     }
 
     /** Returns the resources that the audit trail records as possibly changed. */
-    public List<String> inDoubt() {
+    public List<String> inDoubtResources() {
         return resources(AuditEvent.Kind.IN_DOUBT);
     }
 
     private List<String> resources(AuditEvent.Kind kind) {
-        return noted.stream()
+        return auditEvents.stream()
                 .filter(event -> event.kind() == kind)
                 .map(AuditEvent::resource)
                 .toList();
@@ -96,22 +96,22 @@ public final class TestAccess implements AutoCloseable {
     }
 
     /** Replaces all quotas. */
-    public void limit(String lines) {
+    public void setQuotas(String lines) {
         change(() -> Files.writeString(quotas, lines));
     }
 
     private interface Change {
-        void make() throws IOException;
+        void apply() throws IOException;
     }
 
     private void change(Change change) {
         try {
-            change.make();
+            change.apply();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        control.look();
-        control.look();
+        control.reloadChangedFiles();
+        control.reloadChangedFiles();
     }
 
     /** Returns the {@code Authorization} header value for a user. */
@@ -122,15 +122,15 @@ public final class TestAccess implements AutoCloseable {
     /** Returns a segment store token. */
     public String token(String user, String scope, String stream, Level level) {
         Principal principal =
-                control.logIn(credentials(user)).toCompletableFuture().join();
-        return control.storeToken(principal, Map.of(Resource.stream(scope, stream), level));
+                control.authenticate(credentials(user)).toCompletableFuture().join();
+        return control.issueStoreToken(principal, Map.of(Resource.stream(scope, stream), level));
     }
 
     /**
      * Returns an expired token with all permissions. Use it directly for a segment store, or with the prefix
      * {@code "Node "} for a controller.
      */
-    public String expired(String subject, String audience) {
+    public String expiredToken(String subject, String audience) {
         try {
             return sign(
                     Files.readAllLines(keys).get(0),
@@ -142,18 +142,18 @@ public final class TestAccess implements AutoCloseable {
         }
     }
 
-    /** Like {@link #expired}, but returns an unexpired token signed by another cluster. */
-    public static String foreign(String subject, String audience) {
+    /** Like {@link #expiredToken}, but returns an unexpired token signed by another cluster. */
+    public static String foreignToken(String subject, String audience) {
         return sign("k".repeat(64), subject, audience, Instant.now().plusSeconds(600));
     }
 
-    private static String sign(String key, String subject, String audience, Instant end) {
+    private static String sign(String key, String subject, String audience, Instant expiry) {
         SignedJWT token = new SignedJWT(
                 new JWSHeader(JWSAlgorithm.HS512),
                 new JWTClaimsSet.Builder()
                         .subject(subject)
                         .audience(audience)
-                        .expirationTime(Date.from(end))
+                        .expirationTime(Date.from(expiry))
                         .claim("*", "READ_UPDATE")
                         .build());
         try {

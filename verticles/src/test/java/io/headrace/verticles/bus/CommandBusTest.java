@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
-import io.headrace.verticles.bus.CommandBus.Patience;
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.bus.CommandBus.RetryOptions;
+import io.headrace.verticles.host.PartitionRouter;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.Message;
@@ -28,9 +28,9 @@ final class CommandBusTest {
     private static final SegmentCommand COMMAND = new SegmentCommand.Seal("s/a/0.#epoch.0");
     private static final SegmentReply REPLY = new SegmentReply.Sealed("s/a/0.#epoch.0");
     /** Leaves half of the deadline for the reply to the last attempt. */
-    private static final Patience SHORT = new Patience(600, 600, 0);
+    private static final RetryOptions SHORT = new RetryOptions(600, 600, 0);
 
-    private static final Patience LONG = new Patience(40_000, 40_000, 0);
+    private static final RetryOptions LONG = new RetryOptions(40_000, 40_000, 0);
 
     private final Vertx vertx = Vertx.vertx();
     private volatile @Nullable String owner = "b";
@@ -40,168 +40,170 @@ final class CommandBusTest {
         vertx.close().toCompletionStage().toCompletableFuture().get(30, TimeUnit.SECONDS);
     }
 
-    private CommandBus<SegmentCommand, SegmentReply> bus(Patience patience) {
+    private CommandBus<SegmentCommand, SegmentReply> bus(RetryOptions retryOptions) {
         return new CommandBus<>(
-                vertx, "segments", SegmentCommand.class, SegmentReply.class, partition -> owner, patience);
+                vertx, "segments", SegmentCommand.class, SegmentReply.class, partition -> owner, retryOptions);
     }
 
     private static final class Outcome implements ReplyTo<SegmentReply> {
-        final CompletableFuture<String> told = new CompletableFuture<>();
+        final CompletableFuture<String> result = new CompletableFuture<>();
 
         @Override
         public void reply(SegmentReply reply) {
-            told.complete("reply: " + reply);
+            result.complete("reply: " + reply);
         }
 
         @Override
-        public void lost(String why) {
-            told.complete(why);
+        public void lost(String reason) {
+            result.complete(reason);
         }
     }
 
     private static String outcome(CommandBus<SegmentCommand, SegmentReply> bus) throws Exception {
         Outcome outcome = new Outcome();
         bus.submit(3, COMMAND, outcome);
-        String told = outcome.told.get();
-        assertThat(bus.bytesUnderWay()).isZero();
-        return told;
+        String result = outcome.result.get();
+        assertThat(bus.inFlightBytes()).isZero();
+        return result;
     }
 
-    private void node(String id, Consumer<Message<Buffer>> behaviour) {
+    private void stubNode(String id, Consumer<Message<Buffer>> behaviour) {
         vertx.eventBus().<Buffer>consumer("headrace.segments." + id, behaviour::accept);
     }
 
-    private static void answer(Message<Buffer> message) {
+    private static void sendReply(Message<Buffer> message) {
         message.reply(Buffer.buffer(new byte[] {0}).appendBytes(new CommandFormat<>(SegmentReply.class).write(REPLY)));
     }
 
     @Test
-    void withoutAnOwnerItIsLostInTheEnd() throws Exception {
+    void failsAtDeadlineWithoutOwner() throws Exception {
         owner = null;
         assertThat(outcome(bus(SHORT))).isEqualTo("partition segments-3 currently has no owner");
     }
 
     @Test
-    void itWaitsForAnOwner() throws Exception {
+    void waitsForOwner() throws Exception {
         owner = null;
-        node("c", CommandBusTest::answer);
+        stubNode("c", CommandBusTest::sendReply);
         Outcome outcome = new Outcome();
         bus(LONG).submit(3, COMMAND, outcome);
         owner = "c";
-        assertThat(outcome.told.get()).isEqualTo("reply: " + REPLY);
+        assertThat(outcome.result.get()).isEqualTo("reply: " + REPLY);
     }
 
     @Test
-    void aNodeThatIsNotThereIsNamed() throws Exception {
+    void namesUnreachableNodeInError() throws Exception {
         assertThat(outcome(bus(SHORT))).startsWith("node b: ");
     }
 
     @Test
-    void aNodeThatDoesNotHaveThePartitionSaysSo() throws Exception {
-        bus(SHORT).listen("b", Partitions.ofSegments(Partitions.evenTable(4)));
+    void reportsThatNodeIsNotOwner() throws Exception {
+        bus(SHORT).listen("b", PartitionRouter.ofSegments(PartitionRouter.evenTable(4)));
         assertThat(outcome(bus(SHORT))).isEqualTo("node b: not the owner of segments-3");
-        bus(SHORT).listen("c", Partitions.ofSegments(Partitions.evenTable(2)));
+        bus(SHORT).listen("c", PartitionRouter.ofSegments(PartitionRouter.evenTable(2)));
         owner = "c";
         assertThat(outcome(bus(SHORT))).isEqualTo("node c: not the owner of segments-3");
     }
 
     @Test
-    void itFollowsAPartitionThatMoves() throws Exception {
-        bus(SHORT).listen("b", Partitions.ofSegments(Partitions.evenTable(4)));
-        node("c", CommandBusTest::answer);
-        AtomicInteger asked = new AtomicInteger();
+    void followsMovedPartition() throws Exception {
+        bus(SHORT).listen("b", PartitionRouter.ofSegments(PartitionRouter.evenTable(4)));
+        stubNode("c", CommandBusTest::sendReply);
+        AtomicInteger lookups = new AtomicInteger();
         CommandBus<SegmentCommand, SegmentReply> bus = new CommandBus<>(
                 vertx,
                 "segments",
                 SegmentCommand.class,
                 SegmentReply.class,
-                partition -> asked.getAndIncrement() < 2 ? "b" : "c",
+                partition -> lookups.getAndIncrement() < 2 ? "b" : "c",
                 LONG);
         assertThat(outcome(bus)).isEqualTo("reply: " + REPLY);
-        assertThat(asked).hasValueGreaterThan(2);
+        assertThat(lookups).hasValueGreaterThan(2);
     }
 
     @Test
-    void whatThePartitionHereDoesNotExecuteGoesToWhoeverHasIt() throws Exception {
-        node("b", CommandBusTest::answer);
+    void forwardsUnexecutedLocalCommandToOwner() throws Exception {
+        stubNode("b", CommandBusTest::sendReply);
         Outcome outcome = new Outcome();
-        bus(LONG).following(3, COMMAND, outcome).notExecuted("segments-3 is closed");
-        assertThat(outcome.told.get()).isEqualTo("reply: " + REPLY);
+        bus(LONG).withForwarding(3, COMMAND, outcome).notExecuted("segments-3 is closed");
+        assertThat(outcome.result.get()).isEqualTo("reply: " + REPLY);
     }
 
     @Test
-    void whatMayHaveBeenExecutedIsSentAgainOnlyIfThatDoesNoHarm() throws Exception {
+    void retriesUnknownOutcomeOnlyIfAllowed() throws Exception {
         AtomicInteger received = new AtomicInteger();
-        node("b", message -> {
+        stubNode("b", message -> {
             if (received.incrementAndGet() < 3) {
                 message.reply(Buffer.buffer("\1it failed"));
             } else {
-                answer(message);
+                sendReply(message);
             }
         });
         assertThat(outcome(bus(LONG))).isEqualTo("node b: it failed");
         assertThat(received).hasValue(1);
         received.set(0);
-        assertThat(outcome(bus(new Patience(40_000, 40_000, 2)))).isEqualTo("reply: " + REPLY);
+        assertThat(outcome(bus(new RetryOptions(40_000, 40_000, 2)))).isEqualTo("reply: " + REPLY);
         received.set(0);
-        assertThat(outcome(bus(new Patience(40_000, 40_000, 1)))).isEqualTo("node b: it failed");
+        assertThat(outcome(bus(new RetryOptions(40_000, 40_000, 1)))).isEqualTo("node b: it failed");
 
         Outcome once = new Outcome();
-        bus(LONG).following(3, COMMAND, once).lost("the log failed");
-        assertThat(once.told.get()).isEqualTo("the log failed");
-        Outcome again = new Outcome();
-        bus(new Patience(40_000, 40_000, 2)).following(3, COMMAND, again).lost("the log failed");
-        assertThat(again.told.get()).isEqualTo("reply: " + REPLY);
+        bus(LONG).withForwarding(3, COMMAND, once).lost("the log failed");
+        assertThat(once.result.get()).isEqualTo("the log failed");
+        Outcome retried = new Outcome();
+        bus(new RetryOptions(40_000, 40_000, 2))
+                .withForwarding(3, COMMAND, retried)
+                .lost("the log failed");
+        assertThat(retried.result.get()).isEqualTo("reply: " + REPLY);
     }
 
     @Test
-    void aNodeThatDoesNotAnswerIsNotWaitedForToTheEnd() throws Exception {
+    void retriesAfterAttemptTimeout() throws Exception {
         AtomicInteger received = new AtomicInteger();
-        node("b", message -> {
+        stubNode("b", message -> {
             if (received.incrementAndGet() > 1) {
-                answer(message);
+                sendReply(message);
             }
         });
-        assertThat(outcome(bus(new Patience(40_000, 100, 3)))).isEqualTo("reply: " + REPLY);
+        assertThat(outcome(bus(new RetryOptions(40_000, 100, 3)))).isEqualTo("reply: " + REPLY);
     }
 
     /** The original reply matters, because a retried create would return "already exists". */
     @Test
-    void aLateReplyCounts() throws Exception {
+    void acceptsLateReply() throws Exception {
         List<Message<Buffer>> received = new ArrayList<>();
-        node("b", message -> {
+        stubNode("b", message -> {
             received.add(message);
             if (received.size() == 2) {
-                answer(received.get(0));
+                sendReply(received.get(0));
             }
         });
-        assertThat(outcome(bus(new Patience(40_000, 100, 1_000)))).isEqualTo("reply: " + REPLY);
+        assertThat(outcome(bus(new RetryOptions(40_000, 100, 1_000)))).isEqualTo("reply: " + REPLY);
     }
 
     @Test
-    void aNodeThatLosesThePartitionIsNotWaitedFor() throws Exception {
-        node("b", message -> owner = "c");
-        node("c", CommandBusTest::answer);
+    void abortsAttemptWhenOwnerChanges() throws Exception {
+        stubNode("b", message -> owner = "c");
+        stubNode("c", CommandBusTest::sendReply);
         assertThat(outcome(bus(LONG))).isEqualTo("node b lost ownership of segments-3 before replying");
         owner = "b";
-        assertThat(outcome(bus(new Patience(40_000, 40_000, 1)))).isEqualTo("reply: " + REPLY);
+        assertThat(outcome(bus(new RetryOptions(40_000, 40_000, 1)))).isEqualTo("reply: " + REPLY);
     }
 
     @Test
-    void aCommandOfAnotherVersionIsRefused() throws Exception {
-        bus(SHORT).listen("b", Partitions.ofSegments(Partitions.evenTable(4)));
-        Buffer answer = vertx.eventBus()
+    void rejectsUnsupportedCommandVersion() throws Exception {
+        bus(SHORT).listen("b", PartitionRouter.ofSegments(PartitionRouter.evenTable(4)));
+        Buffer response = vertx.eventBus()
                 .<Buffer>request("headrace.segments.b", Buffer.buffer(new byte[] {2, 0, 0, 0, 3}))
                 .toCompletionStage()
                 .toCompletableFuture()
                 .get()
                 .body();
-        assertThat(answer.toString()).contains("unsupported command format version");
+        assertThat(response.toString()).contains("unsupported command format version");
     }
 
     @Test
-    void whatANodeOfAnotherVersionAnswersIsRefused() throws Exception {
-        node("b", message -> message.reply(Buffer.buffer("\0what?")));
+    void rejectsUnknownReplyType() throws Exception {
+        stubNode("b", message -> message.reply(Buffer.buffer("\0what?")));
         assertThat(outcome(bus(SHORT))).contains("a reply of unknown type");
     }
 }

@@ -20,18 +20,18 @@ final class CommandFormatTest {
     private static final int ROUNDS = 5;
 
     @Test
-    void whateverIsWrittenIsReadAsItWas() {
-        thereAndBack(SegmentCommand.class);
-        thereAndBack(SegmentReply.class);
-        thereAndBack(StreamCommand.class);
-        thereAndBack(StreamReply.class);
+    void roundTripsAllCommandsAndReplies() {
+        assertRoundTrips(SegmentCommand.class);
+        assertRoundTrips(SegmentReply.class);
+        assertRoundTrips(StreamCommand.class);
+        assertRoundTrips(StreamReply.class);
     }
 
-    private static <T> void thereAndBack(Class<T> sealed) {
+    private static <T> void assertRoundTrips(Class<T> sealed) {
         CommandFormat<T> format = new CommandFormat<>(sealed);
-        for (Class<?> leaf : RandomRecords.leaves(sealed)) {
+        for (Class<?> leaf : RandomRecordGenerator.leaves(sealed)) {
             for (int seed = 0; seed < ROUNDS; seed++) {
-                T value = sealed.cast(new RandomRecords(seed).make(leaf));
+                T value = sealed.cast(new RandomRecordGenerator(seed).generate(leaf));
                 byte[] bytes = format.write(value);
                 assertThat(format.read(bytes, 0, bytes.length))
                         .as("seed %d", seed)
@@ -41,7 +41,7 @@ final class CommandFormatTest {
     }
 
     @Test
-    void theBytes() {
+    void matchesExpectedEncoding() {
         byte[] command =
                 new CommandFormat<>(SegmentCommand.class).write(new SegmentCommand.Truncate("s/a/0.#epoch.0", 7));
         assertThat(HexFormat.of().formatHex(command))
@@ -57,7 +57,7 @@ final class CommandFormatTest {
     }
 
     @Test
-    void whatALaterVersionAddsIsIgnored() throws Exception {
+    void ignoresUnknownComponents() throws Exception {
         byte[] bytes = new CBORMapper()
                 .writeValueAsBytes(Map.of("@", "SegmentCommand$Seal", "segment", "s/a/0.#epoch.0", "why", "new"));
         assertThat(new CommandFormat<>(SegmentCommand.class).read(bytes, 0, bytes.length))
@@ -65,14 +65,14 @@ final class CommandFormatTest {
     }
 
     @Test
-    void whatAPartitionSendsToItselfIsRefused() throws Exception {
+    void rejectsPartitionInternalCommands() throws Exception {
         byte[] bytes = new CBORMapper().writeValueAsBytes(Map.of("@", "SegmentCommand$LoadSegment", "number", 1));
         assertThatThrownBy(() -> new CommandFormat<>(SegmentCommand.class).read(bytes, 0, bytes.length))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void whatIsNoneIsRefused() {
+    void rejectsInvalidInput() {
         CommandFormat<SegmentCommand> format = new CommandFormat<>(SegmentCommand.class);
         byte[] good = format.write(new SegmentCommand.Truncate("s/a/0.#epoch.0", 7));
         Random random = new Random(1);

@@ -63,10 +63,10 @@ final class WireNamesTest {
 
     private <T> void collect(Class<T> type) throws IOException {
         CommandFormat<T> format = new CommandFormat<>(type);
-        RandomRecords random = new RandomRecords(1);
-        for (Class<?> leaf : RandomRecords.leaves(type)) {
+        RandomRecordGenerator random = new RandomRecordGenerator(1);
+        for (Class<?> leaf : RandomRecordGenerator.leaves(type)) {
             for (int i = 0; i < SAMPLES; i++) {
-                collect(type.getSimpleName(), cbor.readTree(format.write(type.cast(random.make(leaf)))));
+                collect(type.getSimpleName(), cbor.readTree(format.write(type.cast(random.generate(leaf)))));
             }
         }
     }

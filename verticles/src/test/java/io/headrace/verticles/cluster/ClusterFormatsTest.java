@@ -4,7 +4,7 @@ package io.headrace.verticles.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.json.JsonObject;
 import java.util.Arrays;
@@ -26,24 +26,24 @@ final class ClusterFormatsTest {
             3);
 
     @Test
-    void aNode() {
+    void roundTripsNodeInfo() {
         String text = "{\"format\":1,\"id\":\"n1\",\"store\":\"10.0.0.1:12345\",\"controller\":\"[::1]:9090\","
                 + "\"http\":\"host.test:10081\",\"bus\":\"10.0.0.1:5702\",\"roles\":[\"store\",\"controller\"],\"weight\":3,"
                 + "\"refused\":[\"segments-1\",\"segments-2\"]}";
-        NodeInfo node = NODE.refusing(Set.of("segments-2", "segments-1"));
+        NodeInfo node = NODE.withRejected(Set.of("segments-2", "segments-1"));
         assertThat(node.toJson().encode()).isEqualTo(text);
         assertThat(NodeInfo.fromJson(new JsonObject(text))).isEqualTo(node);
     }
 
     @Test
-    void aNodeOfAnOlderVersionRefusesNothing() {
+    void defaultsToNoRejectedPartitions() {
         JsonObject older = NODE.toJson();
         older.remove("refused");
         assertThat(NodeInfo.fromJson(older)).isEqualTo(NODE);
     }
 
     @Test
-    void aReport() {
+    void roundTripsNodeReport() {
         NodeReport report = new NodeReport(1_700_000_000_000L, Map.of("n2", "10.0.0.2:5702: refused"), List.of());
         String text = "{\"format\":1,\"clock\":1700000000000,\"unreachable\":{\"n2\":\"10.0.0.2:5702: refused\"}}";
         assertThat(report.toJson().encode()).isEqualTo(text);
@@ -56,43 +56,44 @@ final class ClusterFormatsTest {
     }
 
     @Test
-    void whatALaterVersionAddsToANodeIsIgnored() {
-        JsonObject later = NODE.toJson().put("zone", "a");
-        later.getJsonArray("roles").add("archive");
-        assertThat(NodeInfo.fromJson(later)).isEqualTo(NODE);
+    void ignoresUnknownFieldsAndRoles() {
+        JsonObject newer = NODE.toJson().put("zone", "a");
+        newer.getJsonArray("roles").add("archive");
+        assertThat(NodeInfo.fromJson(newer)).isEqualTo(NODE);
     }
 
     @Test
-    void whatIsNoNodeIsRefused() {
+    void rejectsInvalidNodeInfo() {
         for (String text : List.of(
                 "{}", "{\"id\":7}", NODE.toJson().put("store", "nowhere").encode())) {
             assertThatThrownBy(() -> NodeInfo.fromJson(new JsonObject(text)))
                     .isInstanceOf(IllegalArgumentException.class);
         }
-        assertThatThrownBy(() -> Nodes.node("a/b", 1)).hasMessageContaining("a/b");
-        assertThatThrownBy(() -> Nodes.node("a", -1)).hasMessageContaining("-1");
+        assertThatThrownBy(() -> NodeInfoFixtures.node("a/b", 1)).hasMessageContaining("a/b");
+        assertThatThrownBy(() -> NodeInfoFixtures.node("a", -1)).hasMessageContaining("-1");
     }
 
     @Test
-    void theFactsOfACluster() {
-        ClusterFacts facts = new ClusterFacts("c", table(4), table(1));
-        JsonObject json = facts.toJson();
+    void roundTripsClusterMetadata() {
+        ClusterMetadata metadata = new ClusterMetadata("c", table(4), table(1));
+        JsonObject json = metadata.toJson();
         assertThat(json.fieldNames()).containsExactly("format", "id", "segments", "streams");
         assertThat(json.encode())
                 .startsWith("{\"format\":1,\"id\":\"c\",\"segments\":[0,0,")
                 .contains("3,3],\"streams\":[0,0,")
                 .endsWith("0,0]}");
-        ClusterFacts read = ClusterFacts.fromJson(new JsonObject(json.encode()));
-        assertThat(read).isEqualTo(facts);
+        ClusterMetadata read = ClusterMetadata.fromJson(new JsonObject(json.encode()));
+        assertThat(read).isEqualTo(metadata);
         assertThat(read.segmentsPartitions()).isEqualTo(4);
         assertThat(read.streamsPartitions()).isEqualTo(1);
-        assertThatThrownBy(() -> ClusterFacts.fromJson(facts.toJson().put("format", 2)))
+        assertThatThrownBy(() -> ClusterMetadata.fromJson(metadata.toJson().put("format", 2)))
                 .hasMessageContaining("format 2");
-        assertThatThrownBy(() -> ClusterFacts.fromJson(new JsonObject())).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> ClusterMetadata.fromJson(new JsonObject()))
+                .isInstanceOf(IllegalArgumentException.class);
     }
 
     private static List<Integer> table(int partitions) {
-        return Arrays.stream(Partitions.evenTable(partitions)).boxed().toList();
+        return Arrays.stream(PartitionRouter.evenTable(partitions)).boxed().toList();
     }
 
     @Test

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.persistence.tls.ProcessCertificate;
-import io.headrace.security.Certificates;
+import io.headrace.security.GeneratedCertificates;
 import io.headrace.security.Pem;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
@@ -59,30 +59,32 @@ final class ClusteredVertxTest {
         return start(id, LOOPBACK, Optional.empty());
     }
 
-    private Vertx start(String id, String bind, Optional<ClusteredVertx.Encryption> encryption) {
+    private Vertx start(String id, String bind, Optional<ClusteredVertx.TlsConfig> encryption) {
         ClusteredVertx.Listener listener = new ClusteredVertx.Listener(bind, 0, new Endpoint(LOOPBACK, 0));
-        ClusteredVertx.Joined joined = await(ClusteredVertx.start(small(), id, buses::get, listener, encryption));
+        ClusteredVertx.JoinResult joined =
+                await(ClusteredVertx.start(minimalOptions(), id, buses::get, listener, encryption));
         started.add(joined.vertx());
         buses.put(id, new Endpoint(LOOPBACK, joined.busPort()));
         return joined.vertx();
     }
 
-    private static VertxOptions small() {
+    private static VertxOptions minimalOptions() {
         return new VertxOptions().setEventLoopPoolSize(1).setWorkerPoolSize(1).setInternalBlockingPoolSize(1);
     }
 
-    private Vertx certified(String id, Certificates own) {
-        ProcessCertificate shown = new ProcessCertificate(own.certificate(), own.authority());
-        return start(id, LOOPBACK, Optional.of(new ClusteredVertx.Encryption(shown.keys(), shown.authority())));
+    private Vertx startWithTls(String id, GeneratedCertificates own) {
+        ProcessCertificate presented = new ProcessCertificate(own.certificate(), own.ca());
+        return start(
+                id, LOOPBACK, Optional.of(new ClusteredVertx.TlsConfig(presented.keyManager(), presented.caFile())));
     }
 
-    private static String ask(Vertx from, String node) {
+    private static String request(Vertx from, String node) {
         return await(from.eventBus()
                 .<String>request(ClusteredVertx.address("tests", node), "a question")
-                .map(answer -> answer.body()));
+                .map(reply -> reply.body()));
     }
 
-    private static void answering(Vertx vertx, String node) {
+    private static void registerEcho(Vertx vertx, String node) {
         vertx.eventBus()
                 .<String>consumer(
                         ClusteredVertx.address("tests", node),
@@ -90,120 +92,122 @@ final class ClusteredVertxTest {
     }
 
     @Test
-    void nodesTalkWhereverTheyAreAtPresent() {
+    void deliversMessagesAfterNodeAddressChanges() {
         Vertx one = start("node.1");
         Vertx two = start("node-2");
-        answering(one, "node.1");
-        answering(two, "node-2");
-        assertThat(ask(one, "node-2")).isEqualTo("node-2 received a question");
-        assertThat(ask(two, "node.1")).isEqualTo("node.1 received a question");
-        assertThat(ask(two, "node-2")).isEqualTo("node-2 received a question");
+        registerEcho(one, "node.1");
+        registerEcho(two, "node-2");
+        assertThat(request(one, "node-2")).isEqualTo("node-2 received a question");
+        assertThat(request(two, "node.1")).isEqualTo("node.1 received a question");
+        assertThat(request(two, "node-2")).isEqualTo("node-2 received a question");
 
         Endpoint before = buses.get("node-2");
         await(two.close());
         started.remove(two);
-        Vertx again = start("node-2");
-        answering(again, "node-2");
+        Vertx restarted = start("node-2");
+        registerEcho(restarted, "node-2");
         assertThat(buses.get("node-2")).isNotEqualTo(before);
-        assertThat(ask(one, "node-2")).isEqualTo("node-2 received a question");
+        assertThat(request(one, "node-2")).isEqualTo("node-2 received a question");
     }
 
     @Test
-    void aNodeMayListenOnAllAddresses() {
+    void supportsWildcardBindAddress() {
         Vertx one = start("node-1", "0.0.0.0", Optional.empty());
         Vertx two = start("node-2");
-        answering(one, "node-1");
-        assertThat(ask(two, "node-1")).isEqualTo("node-1 received a question");
+        registerEcho(one, "node-1");
+        assertThat(request(two, "node-1")).isEqualTo("node-1 received a question");
     }
 
     @Test
-    void nodesWithCertificatesTalkAndNobodyElseIsHeard(@TempDir Path folder) throws Exception {
-        Certificates own = certificates(folder.resolve("own"));
-        Certificates foreign = certificates(folder.resolve("foreign"));
-        Vertx one = certified("node.1", own);
-        Vertx two = certified("node-2", own);
-        answering(one, "node.1");
-        answering(two, "node-2");
-        assertThat(ask(one, "node-2")).isEqualTo("node-2 received a question");
-        assertThat(ask(two, "node.1")).isEqualTo("node.1 received a question");
-        assertThat(ask(two, "node-2")).isEqualTo("node-2 received a question");
+    void acceptsOnlyNodesWithTrustedCertificates(@TempDir Path directory) throws Exception {
+        GeneratedCertificates own = certificates(directory.resolve("own"));
+        GeneratedCertificates foreign = certificates(directory.resolve("foreign"));
+        Vertx one = startWithTls("node.1", own);
+        Vertx two = startWithTls("node-2", own);
+        registerEcho(one, "node.1");
+        registerEcho(two, "node-2");
+        assertThat(request(one, "node-2")).isEqualTo("node-2 received a question");
+        assertThat(request(two, "node.1")).isEqualTo("node.1 received a question");
+        assertThat(request(two, "node-2")).isEqualTo("node-2 received a question");
 
         NetClientOptions encrypted = new NetClientOptions()
                 .setSsl(true)
                 .setHostnameVerificationAlgorithm("")
-                .setTrustOptions(trusted(own));
-        awaitHungUp(new NetClientOptions());
-        awaitHungUp(encrypted);
-        awaitHungUp(encrypted.setKeyCertOptions(keys(foreign)));
+                .setTrustOptions(trustOptions(own));
+        awaitDisconnect(new NetClientOptions());
+        awaitDisconnect(encrypted);
+        awaitDisconnect(encrypted.setKeyCertOptions(keys(foreign)));
     }
 
     @Test
-    void newConnectionsGetTheCertificateThatIsInTheFileNow(@TempDir Path folder) throws Exception {
-        Certificates own = certificates(folder.resolve("own"));
-        Certificates next = Certificates.ofMachine(folder.resolve("own"), "next.pem", List.of(LOOPBACK));
+    void usesRotatedCertificateForNewConnections(@TempDir Path directory) throws Exception {
+        GeneratedCertificates own = certificates(directory.resolve("own"));
+        GeneratedCertificates next =
+                GeneratedCertificates.forMachine(directory.resolve("own"), "next.pem", List.of(LOOPBACK));
         X509Certificate renewed =
                 Pem.certificates(Files.readAllBytes(next.certificate())).get(0);
-        Vertx one = certified("node.1", own);
-        Vertx two = certified("node-2", own);
-        answering(one, "node.1");
-        answering(two, "node-2");
-        assertThat(ask(one, "node-2")).isEqualTo("node-2 received a question");
-        assertThat(shownByBus(own)).isNotEqualTo(renewed);
-        assertThat(shownTo("node-3", one, own)).isNotEqualTo(renewed);
+        Vertx one = startWithTls("node.1", own);
+        Vertx two = startWithTls("node-2", own);
+        registerEcho(one, "node.1");
+        registerEcho(two, "node-2");
+        assertThat(request(one, "node-2")).isEqualTo("node-2 received a question");
+        assertThat(serverCertificate(own)).isNotEqualTo(renewed);
+        assertThat(clientCertificate("node-3", one, own)).isNotEqualTo(renewed);
 
         Files.move(next.certificate(), own.certificate(), StandardCopyOption.REPLACE_EXISTING);
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        while (!shownByBus(own).equals(renewed)) {
+        while (!serverCertificate(own).equals(renewed)) {
             assertThat(System.nanoTime()).isLessThan(deadline);
         }
-        assertThat(shownTo("node-4", one, own)).isEqualTo(renewed);
+        assertThat(clientCertificate("node-4", one, own)).isEqualTo(renewed);
         // Both existing and new connections work after the rotation.
-        assertThat(ask(one, "node-2")).isEqualTo("node-2 received a question");
-        assertThat(ask(two, "node.1")).isEqualTo("node.1 received a question");
+        assertThat(request(one, "node-2")).isEqualTo("node-2 received a question");
+        assertThat(request(two, "node.1")).isEqualTo("node.1 received a question");
     }
 
-    private static PemKeyCertOptions keys(Certificates of) {
+    private static PemKeyCertOptions keys(GeneratedCertificates certificates) {
         return new PemKeyCertOptions()
-                .addCertPath(of.certificate().toString())
-                .addKeyPath(of.key().toString());
+                .addCertPath(certificates.certificate().toString())
+                .addKeyPath(certificates.key().toString());
     }
 
-    private static PemTrustOptions trusted(Certificates of) {
-        return new PemTrustOptions().addCertPath(of.authority().toString());
+    private static PemTrustOptions trustOptions(GeneratedCertificates certificates) {
+        return new PemTrustOptions().addCertPath(certificates.ca().toString());
     }
 
     /** Returns the certificate that a node presents on inbound connections. */
-    private X509Certificate shownByBus(Certificates own) {
+    private X509Certificate serverCertificate(GeneratedCertificates own) {
         Endpoint bus = requireNonNull(buses.get("node.1"));
         NetClient client = started.get(0)
                 .createNetClient(new NetClientOptions()
                         .setSsl(true)
                         .setHostnameVerificationAlgorithm("")
-                        .setTrustOptions(trusted(own))
+                        .setTrustOptions(trustOptions(own))
                         .setKeyCertOptions(keys(own)));
-        X509Certificate shown = await(client.connect(bus.port(), bus.host()).map(ClusteredVertxTest::peer));
+        X509Certificate presented =
+                await(client.connect(bus.port(), bus.host()).map(ClusteredVertxTest::peerCertificate));
         await(client.close());
-        return shown;
+        return presented;
     }
 
     /** Returns the certificate that a node presents on a new outbound connection. */
-    private X509Certificate shownTo(String other, Vertx node, Certificates own) {
-        Promise<X509Certificate> shown = Promise.promise();
+    private X509Certificate clientCertificate(String other, Vertx node, GeneratedCertificates own) {
+        Promise<X509Certificate> presented = Promise.promise();
         NetServer server = await(node.createNetServer(new NetServerOptions()
                         .setSsl(true)
                         .setClientAuth(ClientAuth.REQUIRED)
-                        .setTrustOptions(trusted(own))
+                        .setTrustOptions(trustOptions(own))
                         .setKeyCertOptions(keys(own)))
-                .connectHandler(socket -> shown.tryComplete(peer(socket)))
+                .connectHandler(socket -> presented.tryComplete(peerCertificate(socket)))
                 .listen(0, LOOPBACK));
         buses.put(other, new Endpoint(LOOPBACK, server.actualPort()));
         node.eventBus().send(ClusteredVertx.address("tests", other), "a message");
-        X509Certificate certificate = await(shown.future());
+        X509Certificate certificate = await(presented.future());
         await(server.close());
         return certificate;
     }
 
-    private static X509Certificate peer(NetSocket socket) {
+    private static X509Certificate peerCertificate(NetSocket socket) {
         try {
             return (X509Certificate) socket.sslSession().getPeerCertificates()[0];
         } catch (SSLPeerUnverifiedException e) {
@@ -211,22 +215,22 @@ final class ClusteredVertxTest {
         }
     }
 
-    private static Certificates certificates(Path folder) throws IOException {
-        return Certificates.ofMachine(Files.createDirectory(folder), "machine.pem", List.of(LOOPBACK));
+    private static GeneratedCertificates certificates(Path directory) throws IOException {
+        return GeneratedCertificates.forMachine(Files.createDirectory(directory), "machine.pem", List.of(LOOPBACK));
     }
 
     /** Connects to a node's event bus and waits until the node closes the connection. */
-    private void awaitHungUp(NetClientOptions options) {
+    private void awaitDisconnect(NetClientOptions options) {
         Endpoint bus = requireNonNull(buses.get("node.1"));
-        NetClient stranger = started.get(0).createNetClient(options);
-        Future<Void> closed = stranger.connect(bus.port(), bus.host()).compose(socket -> {
+        NetClient untrustedClient = started.get(0).createNetClient(options);
+        Future<Void> closed = untrustedClient.connect(bus.port(), bus.host()).compose(socket -> {
             Promise<Void> end = Promise.promise();
-            socket.closeHandler(nothing -> end.tryComplete());
+            socket.closeHandler(v -> end.tryComplete());
             // Send only the length prefix of a message.
             var unused = socket.write(Buffer.buffer().appendInt(1_000));
             return end.future();
         });
         await(closed.otherwiseEmpty());
-        await(stranger.close());
+        await(untrustedClient.close());
     }
 }

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
-import static io.headrace.verticles.cluster.Nodes.node;
-import static io.headrace.verticles.cluster.Nodes.partitions;
+import static io.headrace.verticles.cluster.NodeInfoFixtures.node;
+import static io.headrace.verticles.cluster.NodeInfoFixtures.partitions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -18,15 +18,15 @@ import org.junit.jupiter.api.Test;
 final class PlacementTest {
 
     @Test
-    void everyPartitionHasANodeAndSharesAreEven() {
+    void assignsAllPartitionsEvenly() {
         for (int nodes = 1; nodes < 8; nodes++) {
             for (int count : new int[] {1, 4, 7, 64, 100}) {
-                Map<String, Integer> shares = shares(Placement.of(partitions("p", count), cluster(nodes)));
+                Map<String, Integer> shares = shares(Placement.assign(partitions("p", count), cluster(nodes)));
                 int sum = shares.values().stream().mapToInt(Integer::intValue).sum();
                 assertThat(sum).isEqualTo(count);
-                int most = Collections.max(shares.values());
-                int least = shares.size() < nodes ? 0 : Collections.min(shares.values());
-                assertThat(most - least)
+                int max = Collections.max(shares.values());
+                int min = shares.size() < nodes ? 0 : Collections.min(shares.values());
+                assertThat(max - min)
                         .as("%d partitions on %d nodes", count, nodes)
                         .isLessThanOrEqualTo(1);
             }
@@ -34,19 +34,19 @@ final class PlacementTest {
     }
 
     @Test
-    void sharesFollowWeights() {
+    void assignsInProportionToWeight() {
         List<NodeInfo> nodes = List.of(node("a", 1), node("b", 2), node("c", 1), node("none", 0));
-        assertThat(shares(Placement.of(partitions("p", 64), nodes))).isEqualTo(Map.of("a", 16, "b", 32, "c", 16));
+        assertThat(shares(Placement.assign(partitions("p", 64), nodes))).isEqualTo(Map.of("a", 16, "b", 32, "c", 16));
     }
 
     @Test
-    void littleMovesWhenANodeComesOrGoes() {
+    void movesFewPartitionsOnMembershipChange() {
         List<String> partitions = partitions("p", 60);
         for (int nodes = 2; nodes < 8; nodes++) {
-            Map<String, String> few = Placement.of(partitions, cluster(nodes));
-            Map<String, String> more = Placement.of(partitions, cluster(nodes + 1));
+            Map<String, String> before = Placement.assign(partitions, cluster(nodes));
+            Map<String, String> after = Placement.assign(partitions, cluster(nodes + 1));
             long moved = partitions.stream()
-                    .filter(partition -> !Objects.equals(few.get(partition), more.get(partition)))
+                    .filter(partition -> !Objects.equals(before.get(partition), after.get(partition)))
                     .count();
             assertThat(moved)
                     .as("partitions moved when adding one node to %d", nodes)
@@ -56,19 +56,19 @@ final class PlacementTest {
     }
 
     @Test
-    void theOrderInWhichThingsAreKnownDoesNotMatter() {
+    void ignoresInputOrder() {
         List<String> partitions = new ArrayList<>(partitions("p", 32));
         List<NodeInfo> nodes = new ArrayList<>(cluster(5));
-        Map<String, String> placed = Placement.of(partitions, nodes);
+        Map<String, String> assignment = Placement.assign(partitions, nodes);
         Collections.shuffle(partitions, new Random(1));
         Collections.shuffle(nodes, new Random(1));
-        assertThat(Placement.of(partitions, nodes)).isEqualTo(placed);
+        assertThat(Placement.assign(partitions, nodes)).isEqualTo(assignment);
     }
 
     /** Nodes running different versions must compute the same assignment. */
     @Test
-    void theFunctionIsFixed() {
-        assertThat(Placement.of(partitions("segments", 6), cluster(3)))
+    void producesStableAssignment() {
+        assertThat(Placement.assign(partitions("segments", 6), cluster(3)))
                 .isEqualTo(Map.of(
                         "segments-0", "node-0",
                         "segments-1", "node-2",
@@ -79,26 +79,26 @@ final class PlacementTest {
     }
 
     @Test
-    void whatANodeRefusesGoesToAnotherAndNothingElseMoves() {
+    void movesOnlyRejectedPartition() {
         List<String> partitions = partitions("p", 32);
         List<NodeInfo> nodes = new ArrayList<>(cluster(3));
-        Map<String, String> expected = new HashMap<>(Placement.of(partitions, nodes));
+        Map<String, String> expected = new HashMap<>(Placement.assign(partitions, nodes));
         String first = String.valueOf(expected.get("p-0"));
-        nodes.replaceAll(node -> node.id().equals(first) ? node.refusing(Set.of("p-0")) : node);
-        String second = String.valueOf(Placement.of(partitions, nodes).get("p-0"));
+        nodes.replaceAll(node -> node.id().equals(first) ? node.withRejected(Set.of("p-0")) : node);
+        String second = String.valueOf(Placement.assign(partitions, nodes).get("p-0"));
         assertThat(second).isNotEqualTo(first);
         expected.put("p-0", second);
-        assertThat(Placement.of(partitions, nodes)).isEqualTo(expected);
+        assertThat(Placement.assign(partitions, nodes)).isEqualTo(expected);
 
-        nodes.replaceAll(node -> node.refusing(Set.of("p-0")));
+        nodes.replaceAll(node -> node.withRejected(Set.of("p-0")));
         expected.put("p-0", first);
-        assertThat(Placement.of(partitions, nodes)).isEqualTo(expected);
+        assertThat(Placement.assign(partitions, nodes)).isEqualTo(expected);
     }
 
     @Test
-    void withoutNodesNothingIsPlaced() {
-        assertThat(Placement.of(partitions("p", 3), List.of())).isEmpty();
-        assertThat(Placement.of(partitions("p", 3), List.of(node("a", 0)))).isEmpty();
+    void returnsEmptyAssignmentWithoutEligibleNodes() {
+        assertThat(Placement.assign(partitions("p", 3), List.of())).isEmpty();
+        assertThat(Placement.assign(partitions("p", 3), List.of(node("a", 0)))).isEmpty();
     }
 
     private static List<NodeInfo> cluster(int nodes) {
@@ -109,9 +109,9 @@ final class PlacementTest {
         return cluster;
     }
 
-    private static Map<String, Integer> shares(Map<String, String> placed) {
+    private static Map<String, Integer> shares(Map<String, String> assignment) {
         Map<String, Integer> shares = new HashMap<>();
-        placed.values().forEach(node -> shares.merge(node, 1, Integer::sum));
+        assignment.values().forEach(node -> shares.merge(node, 1, Integer::sum));
         return shares;
     }
 }

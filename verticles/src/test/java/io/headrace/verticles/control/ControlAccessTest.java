@@ -28,7 +28,7 @@ import io.headrace.security.AuditEvent;
 import io.headrace.security.Level;
 import io.headrace.security.StoreToken.Verdict;
 import io.headrace.verticles.access.TestAccess;
-import io.headrace.verticles.control.TestController.Answer;
+import io.headrace.verticles.control.TestController.CallResult;
 import io.vertx.grpc.common.GrpcStatus;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -52,14 +52,14 @@ final class ControlAccessTest {
             ScopeInfo.getDescriptor().getFile().getServices().get(0).getMethods();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private TestAccess access;
     private TestController controller;
 
     @BeforeEach
     void open() {
-        access = new TestAccess(folder);
+        access = new TestAccess(directory);
         controller = new TestController(access.control);
     }
 
@@ -69,7 +69,7 @@ final class ControlAccessTest {
         access.close();
     }
 
-    private <Q extends Message, A extends Message> Answer<A> call(
+    private <Q extends Message, A extends Message> CallResult<A> call(
             @Nullable String authorization, String procedure, Q request, A response) {
         return controller.call(procedure, request, response, call -> {
             if (authorization != null) {
@@ -79,40 +79,41 @@ final class ControlAccessTest {
         });
     }
 
-    private <Q extends Message, A extends Message> A ask(String user, String procedure, Q request, A response) {
-        Answer<A> answer = call(credentials(user), procedure, request, response);
-        assertThat(answer.status()).as(answer.text()).isEqualTo(GrpcStatus.OK);
-        return Objects.requireNonNull(answer.message());
+    private <Q extends Message, A extends Message> A callOk(String user, String procedure, Q request, A response) {
+        CallResult<A> result = call(credentials(user), procedure, request, response);
+        assertThat(result.status()).as(result.text()).isEqualTo(GrpcStatus.OK);
+        return Objects.requireNonNull(result.message());
     }
 
     @Test
-    void strangersMayCallNothingButWhatLeadsThemHere() {
+    void allowsOnlyDiscoveryForUnauthorizedCallers() {
         access.add("guest");
-        String expired = "Node " + access.expired("node", "controller");
-        String foreign = "Node " + TestAccess.foreign("node", "controller");
+        String expired = "Node " + access.expiredToken("node", "controller");
+        String foreign = "Node " + TestAccess.foreignToken("node", "controller");
         for (MethodDescriptor procedure : PROCEDURES) {
             Message request = DynamicMessage.getDefaultInstance(procedure.getInputType());
             Message response = DynamicMessage.getDefaultInstance(procedure.getOutputType());
             boolean isOpen = procedure.getName().equals("getControllerServerList");
-            for (String wrong :
+            for (String invalidCredentials :
                     new String[] {null, "", "Basic", "Basic x", credentials("nobody"), "Bearer x.y.z", expired, foreign
                     }) {
-                assertThat(call(wrong, procedure.getName(), request, response).status())
-                        .as("%s with %s", procedure.getName(), wrong)
+                assertThat(call(invalidCredentials, procedure.getName(), request, response)
+                                .status())
+                        .as("%s with %s", procedure.getName(), invalidCredentials)
                         .isEqualTo(isOpen ? GrpcStatus.OK : GrpcStatus.UNAUTHENTICATED);
             }
-            Answer<?> answer = call(credentials("guest"), procedure.getName(), request, response);
-            assertThat(answer.status())
+            CallResult<?> result = call(credentials("guest"), procedure.getName(), request, response);
+            assertThat(result.status())
                     .as(procedure.getName())
                     .isEqualTo(isOpen ? GrpcStatus.OK : GrpcStatus.PERMISSION_DENIED);
-            assertThat(answer.text()).doesNotContain("guest", "prn::");
+            assertThat(result.text()).doesNotContain("guest", "prn::");
         }
     }
 
     @Test
-    void listsHaveOnlyWhatTheCallerMaySee() {
+    void filtersListingsByPermission() {
         for (String scope : List.of("a", "b", "c")) {
-            assertThat(ask(
+            assertThat(callOk(
                                     ADMIN,
                                     "createScope",
                                     ScopeInfo.newBuilder().setScope(scope).build(),
@@ -123,7 +124,7 @@ final class ControlAccessTest {
             createStream(scope, "t");
         }
         access.add("anna", "prn::/,READ", "prn::/scope:b,READ", "prn::/scope:b/stream:t,READ");
-        assertThat(ask("anna", "listScopes", ScopesRequest.getDefaultInstance(), ScopesResponse.getDefaultInstance())
+        assertThat(callOk("anna", "listScopes", ScopesRequest.getDefaultInstance(), ScopesResponse.getDefaultInstance())
                         .getScopesList())
                 .containsExactly("b");
         assertThat(streams("anna", "b").getStreamsList())
@@ -137,17 +138,17 @@ final class ControlAccessTest {
     }
 
     private void createStream(String scope, String stream) {
-        assertThat(ask(
+        assertThat(callOk(
                                 ADMIN,
                                 "createStream",
-                                Messages.fixed(info(scope, stream), 1),
+                                ControlFixtures.fixed(info(scope, stream), 1),
                                 CreateStreamStatus.getDefaultInstance())
                         .getStatus())
                 .isEqualTo(CreateStreamStatus.Status.SUCCESS);
     }
 
     private StreamsInScopeResponse streams(String user, String scope) {
-        return ask(
+        return callOk(
                 user,
                 "listStreamsInScope",
                 StreamsInScopeRequest.newBuilder()
@@ -161,20 +162,21 @@ final class ControlAccessTest {
     }
 
     @Test
-    void aTokenIsForWhatTheCallerMayDo() {
+    void limitsTokenToCallerPermissions() {
         access.add("reader", "prn::/scope:s/stream:t,READ", "prn::/scope:s/reader-group:g,READ");
         access.add("writer", "prn::/scope:s/key-value-table:k,READ_UPDATE");
         // A read-only user still receives a token. The segment store denies writes, so that applications fail fast.
         String token = token("reader", info("s", "t"));
         assertThat(check(token, "s/t/0.#epoch.0", Level.READ)).isEqualTo(Verdict.ALLOWED);
-        assertThat(check(token, "s/t/0.#epoch.0", Level.READ_UPDATE)).isEqualTo(Verdict.REFUSED);
+        assertThat(check(token, "s/t/0.#epoch.0", Level.READ_UPDATE)).isEqualTo(Verdict.DENIED);
         assertThat(check(token("reader", info("s", "_RGg")), "s/_RGg/0.#epoch.0", Level.READ_UPDATE))
                 .isEqualTo(Verdict.ALLOWED);
         assertThat(check(token("reader", info("s", "_MARKt")), "s/_MARKt/0.#epoch.0", Level.READ_UPDATE))
                 .isEqualTo(Verdict.ALLOWED);
-        String ofTable = token("writer", info("s", "k"));
-        assertThat(check(ofTable, "s/k_kvtable/0.#epoch.0", Level.READ_UPDATE)).isEqualTo(Verdict.ALLOWED);
-        assertThat(check(ofTable, "s/k/0.#epoch.0", Level.READ)).isEqualTo(Verdict.REFUSED);
+        String tableToken = token("writer", info("s", "k"));
+        assertThat(check(tableToken, "s/k_kvtable/0.#epoch.0", Level.READ_UPDATE))
+                .isEqualTo(Verdict.ALLOWED);
+        assertThat(check(tableToken, "s/k/0.#epoch.0", Level.READ)).isEqualTo(Verdict.DENIED);
         assertThat(call(
                                 credentials("writer"),
                                 "getDelegationToken",
@@ -185,119 +187,140 @@ final class ControlAccessTest {
     }
 
     private Verdict check(String token, String segment, Level level) {
-        return access.control.read(token).check(segment, level, System.currentTimeMillis());
+        return access.control.parseStoreToken(token).check(segment, level, System.currentTimeMillis());
     }
 
     private String token(String user, StreamInfo stream) {
-        return ask(user, "getDelegationToken", stream, DelegationToken.getDefaultInstance())
+        return callOk(user, "getDelegationToken", stream, DelegationToken.getDefaultInstance())
                 .getDelegationToken();
     }
 
     /** Clients up to version 0.8 read the token from this response. */
     @Test
-    void segmentsComeWithAToken() {
-        ask(ADMIN, "createScope", ScopeInfo.newBuilder().setScope("s").build(), CreateScopeStatus.getDefaultInstance());
+    void includesTokenWithCurrentSegments() {
+        callOk(
+                ADMIN,
+                "createScope",
+                ScopeInfo.newBuilder().setScope("s").build(),
+                CreateScopeStatus.getDefaultInstance());
         createStream("s", "t");
         access.add("anna", "prn::/scope:s/stream:t,READ_UPDATE");
-        SegmentRanges ranges = ask("anna", "getCurrentSegments", info("s", "t"), SegmentRanges.getDefaultInstance());
+        SegmentRanges ranges = callOk("anna", "getCurrentSegments", info("s", "t"), SegmentRanges.getDefaultInstance());
         assertThat(check(ranges.getDelegationToken(), "s/t/0.#epoch.0", Level.READ_UPDATE))
                 .isEqualTo(Verdict.ALLOWED);
     }
 
     @Test
-    void theStreamOfAReaderGroupNeedsNoMoreThanToRead() {
-        ask(ADMIN, "createScope", ScopeInfo.newBuilder().setScope("s").build(), CreateScopeStatus.getDefaultInstance());
+    void createsReaderGroupStreamWithReadPermission() {
+        callOk(
+                ADMIN,
+                "createScope",
+                ScopeInfo.newBuilder().setScope("s").build(),
+                CreateScopeStatus.getDefaultInstance());
         access.add("anna", "prn::/scope:s,READ");
         assertThat(create("anna", "_RGg")).isEqualTo(GrpcStatus.OK);
         assertThat(create("anna", "g")).isEqualTo(GrpcStatus.PERMISSION_DENIED);
     }
 
     @Test
-    void whoHasAllStreamsOfHisQuotaHearsSo() {
-        ask(ADMIN, "createScope", ScopeInfo.newBuilder().setScope("s").build(), CreateScopeStatus.getDefaultInstance());
+    void deniesStreamCreationOverQuota() {
+        callOk(
+                ADMIN,
+                "createScope",
+                ScopeInfo.newBuilder().setScope("s").build(),
+                CreateScopeStatus.getDefaultInstance());
         access.add("anna", "prn::/scope:s,READ_UPDATE");
-        access.limit("anna: streams=1\n");
+        access.setQuotas("anna: streams=1\n");
         assertThat(create("anna", "a")).isEqualTo(GrpcStatus.OK);
         assertThat(create("anna", "_RGg")).as("reader group stream").isEqualTo(GrpcStatus.OK);
         assertThat(create("anna", "a")).as("existing stream").isEqualTo(GrpcStatus.OK);
-        Answer<?> refused = call(
+        CallResult<?> denied = call(
                 credentials("anna"),
                 "createStream",
-                Messages.fixed(info("s", "b"), 1),
+                ControlFixtures.fixed(info("s", "b"), 1),
                 CreateStreamStatus.getDefaultInstance());
-        assertThat(refused.status()).isEqualTo(GrpcStatus.PERMISSION_DENIED);
-        assertThat(refused.text()).contains("stream quota exceeded for user:anna in scope s (limit: 1)");
+        assertThat(denied.status()).isEqualTo(GrpcStatus.PERMISSION_DENIED);
+        assertThat(denied.text()).contains("stream quota exceeded for user:anna in scope s (limit: 1)");
         assertThat(create(ADMIN, "b")).isEqualTo(GrpcStatus.OK);
     }
 
     private GrpcStatus create(String user, String stream) {
-        StreamConfig config = Messages.fixed(info("s", stream), 1);
+        StreamConfig config = ControlFixtures.fixed(info("s", stream), 1);
         return call(credentials(user), "createStream", config, CreateStreamStatus.getDefaultInstance())
                 .status();
     }
 
     /** Wildcard patterns also match invalid names. */
     @Test
-    void thereAreNoTokensForWhatIsNoName() {
+    void deniesTokenForInvalidName() {
         access.add("anna", "prn::/scope:s/stream:*,READ_UPDATE");
-        for (StreamInfo none : List.of(info("s", ""), info("s", "t/0"), info("s", "t:u"), info("s/stream:t", "u"))) {
-            assertThat(call(credentials("anna"), "getDelegationToken", none, DelegationToken.getDefaultInstance())
+        for (StreamInfo invalid : List.of(info("s", ""), info("s", "t/0"), info("s", "t:u"), info("s/stream:t", "u"))) {
+            assertThat(call(credentials("anna"), "getDelegationToken", invalid, DelegationToken.getDefaultInstance())
                             .status())
-                    .as("%s", none)
+                    .as("%s", invalid)
                     .isEqualTo(GrpcStatus.PERMISSION_DENIED);
         }
     }
 
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void aChangeIsNotedThoughItsCallerDoesNotWaitForTheAnswer() throws IOException {
+    void auditsChangeWhenCallerCancels() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        out.writeBytes(Http2.beginning());
-        Http2.frame(out, Http2.HEADERS, 4, 1, Http2.headers("a", "createScope", credentials(ADMIN)));
-        Http2.frame(
-                out, 0, 0, 1, Http2.message(ScopeInfo.newBuilder().setScope("s").build()));
+        out.writeBytes(Http2TestFrames.preface());
+        Http2TestFrames.frame(
+                out, Http2TestFrames.HEADERS, 4, 1, Http2TestFrames.headers("a", "createScope", credentials(ADMIN)));
+        Http2TestFrames.frame(
+                out,
+                0,
+                0,
+                1,
+                Http2TestFrames.message(ScopeInfo.newBuilder().setScope("s").build()));
         byte[] cancel = {0, 0, 0, 8};
-        Http2.frame(out, Http2.RST_STREAM, 0, 1, cancel);
+        Http2TestFrames.frame(out, Http2TestFrames.RST_STREAM, 0, 1, cancel);
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), controller.port)) {
             socket.getOutputStream().write(out.toByteArray());
-            while (!access.changed().contains("prn::/scope:s")) {
+            while (!access.changedResources().contains("prn::/scope:s")) {
                 LockSupport.parkNanos(1_000_000);
             }
         }
     }
 
     @Test
-    void aChangeWithoutAnAnswerIsInDoubt() {
-        controller.streams().place(controller.streams().indexOf("s"), null);
+    void auditsChangeWithoutReplyAsInDoubt() {
+        controller.streams().setLocal(controller.streams().indexOf("s"), null);
         ScopeInfo scope = ScopeInfo.newBuilder().setScope("s").build();
-        Answer<?> answer = call(credentials(ADMIN), "createScope", scope, CreateScopeStatus.getDefaultInstance());
-        assertThat(answer.status()).isEqualTo(GrpcStatus.UNAVAILABLE);
-        assertThat(access.changed()).isEmpty();
-        assertThat(access.inDoubt()).containsExactly("prn::/scope:s");
+        CallResult<?> result = call(credentials(ADMIN), "createScope", scope, CreateScopeStatus.getDefaultInstance());
+        assertThat(result.status()).isEqualTo(GrpcStatus.UNAVAILABLE);
+        assertThat(access.changedResources()).isEmpty();
+        assertThat(access.inDoubtResources()).containsExactly("prn::/scope:s");
     }
 
     @Test
-    void aGroupThatExistsIsNotNotedAsCreatedAgain() {
-        ask(ADMIN, "createScope", ScopeInfo.newBuilder().setScope("s").build(), CreateScopeStatus.getDefaultInstance());
+    void doesNotAuditCreationOfExistingGroup() {
+        callOk(
+                ADMIN,
+                "createScope",
+                ScopeInfo.newBuilder().setScope("s").build(),
+                CreateScopeStatus.getDefaultInstance());
         for (int client = 1; client <= 2; client++) {
             ReaderGroupConfiguration group = ReaderGroupConfiguration.newBuilder()
                     .setScope("s")
                     .setReaderGroupName("g")
                     .setReaderGroupId(new UUID(0, client).toString())
                     .build();
-            assertThat(ask(ADMIN, "createReaderGroup", group, CreateReaderGroupResponse.getDefaultInstance())
+            assertThat(callOk(ADMIN, "createReaderGroup", group, CreateReaderGroupResponse.getDefaultInstance())
                             .getStatus())
                     .isEqualTo(CreateReaderGroupResponse.Status.SUCCESS);
         }
-        assertThat(access.changed()).containsExactly("prn::/scope:s", "prn::/scope:s/reader-group:g");
+        assertThat(access.changedResources()).containsExactly("prn::/scope:s", "prn::/scope:s/reader-group:g");
     }
 
     @Test
-    void aRefusedTokenIsNoted() {
+    void auditsDeniedTokenRequest() {
         access.add("guest");
         var unused =
                 call(credentials("guest"), "getDelegationToken", info("s", "t"), DelegationToken.getDefaultInstance());
-        assertThat(access.noted)
+        assertThat(access.auditEvents)
                 .contains(new AuditEvent(
                         AuditEvent.Kind.REFUSED,
                         "user:guest",
@@ -311,26 +334,26 @@ final class ControlAccessTest {
     }
 
     @Test
-    void aGroupHasOnlyStreamsThatItsMakerMayRead() {
+    void requiresReadPermissionOnGroupStreams() {
         access.add("anna", "prn::/scope:s,READ", "prn::/scope:s/stream:t,READ", "prn::/scope:s/reader-group:g,READ");
         ReaderGroupConfiguration own = ReaderGroupConfiguration.newBuilder()
                 .setScope("s")
                 .setReaderGroupName("g")
-                .addStartingStreamCuts(Messages.cut(info("s", "t"), Map.of()))
+                .addStartingStreamCuts(ControlFixtures.cut(info("s", "t"), Map.of()))
                 .build();
-        StreamCut foreign = Messages.cut(info("other", "t"), Map.of());
+        StreamCut foreign = ControlFixtures.cut(info("other", "t"), Map.of());
         for (String procedure : List.of("createReaderGroup", "updateReaderGroup")) {
             assertThat(status("anna", procedure, own)).isNotEqualTo(GrpcStatus.PERMISSION_DENIED);
-            for (ReaderGroupConfiguration.Builder more : List.of(
+            for (ReaderGroupConfiguration.Builder extended : List.of(
                     own.toBuilder().addStartingStreamCuts(foreign),
                     own.toBuilder().addEndingStreamCuts(foreign))) {
-                assertThat(status("anna", procedure, more.build())).isEqualTo(GrpcStatus.PERMISSION_DENIED);
+                assertThat(status("anna", procedure, extended.build())).isEqualTo(GrpcStatus.PERMISSION_DENIED);
             }
         }
     }
 
     @Test
-    void groupsAreNotForAllWhoMayUseTheStreamsOfTheirScope() {
+    void requiresGroupPermissionToModifyGroup() {
         access.add("anna", "prn::/scope:s,READ_UPDATE", "prn::/scope:s/stream:*,READ_UPDATE");
         ReaderGroupConfiguration group = ReaderGroupConfiguration.newBuilder()
                 .setScope("s")

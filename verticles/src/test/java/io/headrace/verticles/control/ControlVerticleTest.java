@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
-import static io.headrace.verticles.control.Messages.SCOPE;
-import static io.headrace.verticles.control.Messages.createScope;
-import static io.headrace.verticles.control.Messages.withStream;
+import static io.headrace.verticles.control.ControlFixtures.SCOPE;
+import static io.headrace.verticles.control.ControlFixtures.createScope;
+import static io.headrace.verticles.control.ControlFixtures.withStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -36,7 +36,7 @@ final class ControlVerticleTest {
             Controller.getDescriptor().findServiceByName("ControllerService").getMethods();
 
     /** Statuses that a client can act on. Any other status indicates a server bug. */
-    private static final Set<GrpcStatus> SENSIBLE = EnumSet.of(
+    private static final Set<GrpcStatus> EXPECTED_STATUSES = EnumSet.of(
             GrpcStatus.OK,
             GrpcStatus.NOT_FOUND,
             GrpcStatus.ALREADY_EXISTS,
@@ -67,7 +67,7 @@ final class ControlVerticleTest {
     }
 
     @Test
-    void everyProcedureAnswersAnEmptyRequest() {
+    void handlesEmptyRequestForEveryProcedure() {
         assertThat(PROCEDURES).hasSize(57);
         for (MethodDescriptor procedure : PROCEDURES) {
             callAndCheck(procedure, DynamicMessage.getDefaultInstance(procedure.getInputType()));
@@ -75,26 +75,26 @@ final class ControlVerticleTest {
     }
 
     @Test
-    void everyProcedureAnswersNonsense() {
+    void handlesRandomRequestsForEveryProcedure() {
         Random random = new Random(20_261);
         for (int round = 0; round < 20; round++) {
             for (MethodDescriptor procedure : PROCEDURES) {
-                callAndCheck(procedure, nonsense(DynamicMessage.newBuilder(procedure.getInputType()), random));
+                callAndCheck(procedure, randomMessage(DynamicMessage.newBuilder(procedure.getInputType()), random));
             }
         }
         assertThat(createScope(controller, SCOPE)).isNotEqualTo(CreateScopeStatus.Status.FAILURE);
     }
 
     @Test
-    void unknownProceduresAreNotImplemented() {
-        TestController.Answer<ScopeInfo> answer =
+    void returnsUnimplementedForUnknownProcedure() {
+        TestController.CallResult<ScopeInfo> result =
                 controller.call("noSuchProcedure", ScopeInfo.getDefaultInstance(), ScopeInfo.getDefaultInstance());
-        assertThat(answer.status()).isEqualTo(GrpcStatus.UNIMPLEMENTED);
+        assertThat(result.status()).isEqualTo(GrpcStatus.UNIMPLEMENTED);
     }
 
     @Test
-    void unknownFieldsAreIgnored() {
-        ScopeInfo fromTheFuture = ScopeInfo.newBuilder()
+    void ignoresUnknownFields() {
+        ScopeInfo withUnknownField = ScopeInfo.newBuilder()
                 .setScope("new")
                 .setUnknownFields(UnknownFieldSet.newBuilder()
                         .addField(
@@ -104,11 +104,11 @@ final class ControlVerticleTest {
                                         .build())
                         .build())
                 .build();
-        assertThat(createScope(controller, fromTheFuture)).isEqualTo(CreateScopeStatus.Status.SUCCESS);
+        assertThat(createScope(controller, withUnknownField)).isEqualTo(CreateScopeStatus.Status.SUCCESS);
     }
 
     @Test
-    void aRequestThatIsNoMessageEndsOnlyItsCall() {
+    void cancelsOnlyCallWithMalformedRequest() {
         // Field 1 declares a 255-byte string but contains only one byte.
         StreamConfig broken = StreamConfig.newBuilder()
                 .setUnknownFields(UnknownFieldSet.newBuilder()
@@ -126,21 +126,22 @@ final class ControlVerticleTest {
     }
 
     @Test
-    void whoIsRefusedForWantOfRoomIsToldSo() {
+    void returnsResourceExhaustedAtHeapLimit() {
         try (TestController full = new TestController(new ControlOptions("127.0.0.1", 0, 1), 1)) {
-            full.refused(GrpcStatus.RESOURCE_EXHAUSTED, "createScope", SCOPE, CreateScopeStatus.getDefaultInstance());
+            full.assertRejected(
+                    GrpcStatus.RESOURCE_EXHAUSTED, "createScope", SCOPE, CreateScopeStatus.getDefaultInstance());
         }
     }
 
     @Test
-    void anAuthorityMayBeAList() throws IOException {
+    void acceptsHostListInAuthorityHeader() throws IOException {
         try (Socket socket = connect()) {
-            socket.getOutputStream().write(Http2.request("127.0.0.1:1,127.0.0.1:" + controller.port));
-            assertThat(Http2.firstFrameOfStream(socket, 1)).isEqualTo(Http2.HEADERS);
+            socket.getOutputStream().write(Http2TestFrames.request("127.0.0.1:1,127.0.0.1:" + controller.port));
+            assertThat(Http2TestFrames.firstFrameOfStream(socket, 1)).isEqualTo(Http2TestFrames.HEADERS);
         }
         try (Socket socket = connect()) {
-            socket.getOutputStream().write(Http2.request("no authority, at all/"));
-            assertThat(Http2.firstFrameOfStream(socket, 1)).isEqualTo(Http2.RST_STREAM);
+            socket.getOutputStream().write(Http2TestFrames.request("no authority, at all/"));
+            assertThat(Http2TestFrames.firstFrameOfStream(socket, 1)).isEqualTo(Http2TestFrames.RST_STREAM);
         }
     }
 
@@ -155,33 +156,33 @@ final class ControlVerticleTest {
     }
 
     private void callAndCheck(MethodDescriptor procedure, Message request) {
-        TestController.Answer<? extends Message> answer = controller.call(
+        TestController.CallResult<? extends Message> result = controller.call(
                 procedure.getName(), request, DynamicMessage.getDefaultInstance(procedure.getOutputType()));
-        assertThat(answer.status())
-                .as("%s(%s): %s", procedure.getName(), request, answer.text())
-                .isIn(SENSIBLE);
-        if (answer.status() == GrpcStatus.OK) {
-            assertThat(answer.message()).isNotNull();
+        assertThat(result.status())
+                .as("%s(%s): %s", procedure.getName(), request, result.text())
+                .isIn(EXPECTED_STATUSES);
+        if (result.status() == GrpcStatus.OK) {
+            assertThat(result.message()).isNotNull();
         } else {
-            assertThat(answer.text()).isNotBlank().doesNotContain("Exception", "java.", "io.headrace");
+            assertThat(result.text()).isNotBlank().doesNotContain("Exception", "java.", "io.headrace");
         }
     }
 
-    private static Message nonsense(Message.Builder message, Random random) {
+    private static Message randomMessage(Message.Builder message, Random random) {
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
             int count = field.isRepeated() ? random.nextInt(4) : random.nextInt(5) == 0 ? 0 : 1;
             for (int i = 0; i < count; i++) {
                 if (field.isRepeated()) {
-                    message.addRepeatedField(field, value(message, field, random));
+                    message.addRepeatedField(field, randomValue(message, field, random));
                 } else {
-                    message.setField(field, value(message, field, random));
+                    message.setField(field, randomValue(message, field, random));
                 }
             }
         }
         return message.build();
     }
 
-    private static Object value(Message.Builder message, FieldDescriptor field, Random random) {
+    private static Object randomValue(Message.Builder message, FieldDescriptor field, Random random) {
         long number = NUMBERS[random.nextInt(NUMBERS.length)];
         return switch (field.getJavaType()) {
             case INT -> (int) number;
@@ -190,7 +191,7 @@ final class ControlVerticleTest {
             case BOOLEAN -> random.nextBoolean();
             case STRING -> NAMES.get(random.nextInt(NAMES.size()));
             case ENUM -> field.getEnumType().findValueByNumberCreatingIfUnknown(random.nextInt(5));
-            case MESSAGE -> nonsense(message.newBuilderForField(field), random);
+            case MESSAGE -> randomMessage(message.newBuilderForField(field), random);
             default -> throw new AssertionError("unsupported field type " + field.getJavaType());
         };
     }

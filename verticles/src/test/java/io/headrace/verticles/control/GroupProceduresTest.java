@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
-import static io.headrace.verticles.control.Messages.MISSING;
-import static io.headrace.verticles.control.Messages.STREAM;
-import static io.headrace.verticles.control.Messages.cut;
-import static io.headrace.verticles.control.Messages.withStream;
+import static io.headrace.verticles.control.ControlFixtures.MISSING;
+import static io.headrace.verticles.control.ControlFixtures.STREAM;
+import static io.headrace.verticles.control.ControlFixtures.cut;
+import static io.headrace.verticles.control.ControlFixtures.withStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.control.CreateReaderGroupResponse;
@@ -64,18 +64,18 @@ final class GroupProceduresTest {
     }
 
     @Test
-    void anIdMustBeOne() {
-        controller.refused(
+    void rejectsMalformedGroupId() {
+        controller.assertRejected(
                 GrpcStatus.INVALID_ARGUMENT,
                 "createReaderGroup",
                 GROUP.toBuilder().setReaderGroupId("no id").build(),
                 CreateReaderGroupResponse.getDefaultInstance());
-        controller.refused(
+        controller.assertRejected(
                 GrpcStatus.INVALID_ARGUMENT,
                 "updateReaderGroup",
                 GROUP.toBuilder().setReaderGroupId("1-2-3").build(),
                 UpdateReaderGroupResponse.getDefaultInstance());
-        controller.refused(
+        controller.assertRejected(
                 GrpcStatus.INVALID_ARGUMENT,
                 "deleteReaderGroup",
                 info("s", "g", "..."),
@@ -83,7 +83,7 @@ final class GroupProceduresTest {
     }
 
     @Test
-    void theServerChoosesAMissingId() {
+    void generatesIdIfMissing() {
         ReaderGroupConfiguration created =
                 create(GROUP.toBuilder().clearReaderGroupId().build()).getConfig();
         assertThat(UUID.fromString(created.getReaderGroupId())).isNotEqualTo(new UUID(0, 0));
@@ -96,7 +96,7 @@ final class GroupProceduresTest {
         create(GROUP);
         assertThat(get("s", "g").getConfig()).isEqualTo(GROUP);
         for (String scope : List.of("none", "")) {
-            controller.refused(
+            controller.assertRejected(
                     GrpcStatus.NOT_FOUND,
                     "getReaderGroupConfig",
                     info(scope, "g", ""),
@@ -161,31 +161,31 @@ final class GroupProceduresTest {
     }
 
     private CreateReaderGroupResponse create(ReaderGroupConfiguration config) {
-        return controller.ask("createReaderGroup", config, CreateReaderGroupResponse.getDefaultInstance());
+        return controller.callOk("createReaderGroup", config, CreateReaderGroupResponse.getDefaultInstance());
     }
 
     private UpdateReaderGroupResponse update(ReaderGroupConfiguration config) {
-        return controller.ask("updateReaderGroup", config, UpdateReaderGroupResponse.getDefaultInstance());
+        return controller.callOk("updateReaderGroup", config, UpdateReaderGroupResponse.getDefaultInstance());
     }
 
     private ReaderGroupConfigResponse get(String scope, String group) {
-        return controller.ask(
+        return controller.callOk(
                 "getReaderGroupConfig", info(scope, group, ""), ReaderGroupConfigResponse.getDefaultInstance());
     }
 
     private DeleteReaderGroupStatus.Status delete(String id) {
         return controller
-                .ask("deleteReaderGroup", info("s", "g", id), DeleteReaderGroupStatus.getDefaultInstance())
+                .callOk("deleteReaderGroup", info("s", "g", id), DeleteReaderGroupStatus.getDefaultInstance())
                 .getStatus();
     }
 
     private SubscribersResponse subscribers(StreamInfo stream) {
-        return controller.ask("listSubscribers", stream, SubscribersResponse.getDefaultInstance());
+        return controller.callOk("listSubscribers", stream, SubscribersResponse.getDefaultInstance());
     }
 
     private UpdateSubscriberStatus.Status updateCut(SubscriberStreamCut cut) {
         return controller
-                .ask("updateSubscriberStreamCut", cut, UpdateSubscriberStatus.getDefaultInstance())
+                .callOk("updateSubscriberStreamCut", cut, UpdateSubscriberStatus.getDefaultInstance())
                 .getStatus();
     }
 

@@ -16,32 +16,32 @@ final class ResponseQueueTest {
     private final ResponseQueue responses = ResponseQueue.of(peer);
 
     /** One promise per encoded response. Completing it simulates a finished write. */
-    private final List<Promise<Void>> made = new ArrayList<>();
+    private final List<Promise<Void>> writes = new ArrayList<>();
 
     private void addAll() {
         for (int i = 0; i < COUNT; i++) {
             responses.add(() -> {
-                Promise<Void> taken = Promise.promise();
-                made.add(taken);
-                var unused = responses.sent(600_000, taken.future());
+                Promise<Void> write = Promise.promise();
+                writes.add(write);
+                var unused = responses.trackWrite(600_000, write.future());
             });
         }
     }
 
     @Test
-    void aResponseIsMadeWhenLittleIsUnsent() {
+    void encodesResponsesOnlyBelowUnsentLimit() {
         addAll();
-        assertThat(made).hasSize(2);
-        made.get(0).complete();
-        assertThat(made).hasSize(3);
+        assertThat(writes).hasSize(2);
+        writes.get(0).complete();
+        assertThat(writes).hasSize(3);
         for (int i = 1; i < COUNT; i++) {
-            made.get(i).complete();
+            writes.get(i).complete();
         }
-        assertThat(made).hasSize(COUNT);
+        assertThat(writes).hasSize(COUNT);
     }
 
     @Test
-    void aResponseWhoseCallerHasGivenUpIsForgotten() {
+    void dropsCancelledResponse() {
         addAll();
         List<String> sent = new ArrayList<>();
         Runnable unwanted = () -> sent.add("unwanted");
@@ -49,16 +49,16 @@ final class ResponseQueueTest {
         responses.add(() -> sent.add("wanted"));
         responses.cancel(unwanted);
         for (int i = 0; i < COUNT; i++) {
-            made.get(i).complete();
+            writes.get(i).complete();
         }
         assertThat(sent).containsExactly("wanted");
     }
 
     @Test
-    void forAPeerThatHasGoneNoneIsMade() {
+    void skipsQueuedResponsesAfterDisconnect() {
         addAll();
         var unused = peer.close();
-        made.get(0).fail("closed");
-        assertThat(made).hasSize(2);
+        writes.get(0).fail("closed");
+        assertThat(writes).hasSize(2);
     }
 }

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
-import static io.headrace.verticles.control.Messages.SCOPE;
-import static io.headrace.verticles.control.Messages.STREAM;
-import static io.headrace.verticles.control.Messages.createScope;
-import static io.headrace.verticles.control.Messages.createStream;
-import static io.headrace.verticles.control.Messages.fixed;
-import static io.headrace.verticles.control.Messages.scope;
-import static io.headrace.verticles.control.Messages.token;
+import static io.headrace.verticles.control.ControlFixtures.SCOPE;
+import static io.headrace.verticles.control.ControlFixtures.STREAM;
+import static io.headrace.verticles.control.ControlFixtures.createScope;
+import static io.headrace.verticles.control.ControlFixtures.createStream;
+import static io.headrace.verticles.control.ControlFixtures.fixed;
+import static io.headrace.verticles.control.ControlFixtures.scope;
+import static io.headrace.verticles.control.ControlFixtures.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.control.CreateScopeStatus;
@@ -37,7 +37,7 @@ final class ScopeProceduresTest {
     }
 
     @Test
-    void createScopes() {
+    void createsScopes() {
         assertThat(createScope(controller, SCOPE)).isEqualTo(CreateScopeStatus.Status.SUCCESS);
         assertThat(createScope(controller, SCOPE)).isEqualTo(CreateScopeStatus.Status.SCOPE_EXISTS);
         for (String name : List.of("", "a b", "a_b", "é", "a/b", "x".repeat(256), "a\nb")) {
@@ -49,7 +49,7 @@ final class ScopeProceduresTest {
     }
 
     @Test
-    void deleteScopes() {
+    void deletesScopes() {
         assertThat(delete("deleteScope", SCOPE)).isEqualTo(DeleteScopeStatus.Status.SCOPE_NOT_FOUND);
         assertThat(delete("deleteScope", scope(""))).isEqualTo(DeleteScopeStatus.Status.SCOPE_NOT_FOUND);
         createScope(controller, SCOPE);
@@ -63,7 +63,7 @@ final class ScopeProceduresTest {
     }
 
     @Test
-    void existence() {
+    void reportsWhetherScopeExists() {
         assertThat(exists(SCOPE)).isFalse();
         assertThat(exists(scope(""))).isFalse();
         createScope(controller, SCOPE);
@@ -71,7 +71,7 @@ final class ScopeProceduresTest {
     }
 
     @Test
-    void listScopes() {
+    void listsScopes() {
         List<String> names = new ArrayList<>(List.of("_system"));
         for (int i = 0; i < 20; i++) {
             names.add("scope" + i);
@@ -85,7 +85,7 @@ final class ScopeProceduresTest {
         }
         assertThat(listed).containsExactlyInAnyOrderElementsOf(names);
         for (String token : List.of("garbage", "/", "-1/x", "x/y", "99999999999/")) {
-            controller.refused(
+            controller.assertRejected(
                     GrpcStatus.INVALID_ARGUMENT,
                     "listScopes",
                     ScopesRequest.newBuilder()
@@ -97,7 +97,7 @@ final class ScopeProceduresTest {
     }
 
     @Test
-    void listStreams() {
+    void listsStreams() {
         assertThat(streams("s", "").getStatus()).isEqualTo(StreamsInScopeResponse.Status.SCOPE_NOT_FOUND);
         assertThat(streams("", "").getStatus()).isEqualTo(StreamsInScopeResponse.Status.SCOPE_NOT_FOUND);
         createScope(controller, SCOPE);
@@ -111,7 +111,7 @@ final class ScopeProceduresTest {
     }
 
     @Test
-    void listStreamsByTag() {
+    void listsStreamsByTag() {
         assertThat(tagged("s", "t").getStatus()).isEqualTo(StreamsInScopeResponse.Status.SCOPE_NOT_FOUND);
         createScope(controller, SCOPE);
         StreamConfig config = fixed(STREAM, 1).toBuilder()
@@ -126,25 +126,25 @@ final class ScopeProceduresTest {
 
     private DeleteScopeStatus.Status delete(String procedure, ScopeInfo scope) {
         return controller
-                .ask(procedure, scope, DeleteScopeStatus.getDefaultInstance())
+                .callOk(procedure, scope, DeleteScopeStatus.getDefaultInstance())
                 .getStatus();
     }
 
     private boolean exists(ScopeInfo scope) {
         return controller
-                .ask("checkScopeExists", scope, ExistsResponse.getDefaultInstance())
+                .callOk("checkScopeExists", scope, ExistsResponse.getDefaultInstance())
                 .getExists();
     }
 
     private ScopesResponse scopes(String token) {
-        return controller.ask(
+        return controller.callOk(
                 "listScopes",
                 ScopesRequest.newBuilder().setContinuationToken(token(token)).build(),
                 ScopesResponse.getDefaultInstance());
     }
 
     private StreamsInScopeResponse streams(String scope, String token) {
-        return controller.ask(
+        return controller.callOk(
                 "listStreamsInScope",
                 StreamsInScopeRequest.newBuilder()
                         .setScope(scope(scope))
@@ -154,7 +154,7 @@ final class ScopeProceduresTest {
     }
 
     private StreamsInScopeResponse tagged(String scope, String tag) {
-        return controller.ask(
+        return controller.callOk(
                 "listStreamsInScopeForTag",
                 StreamsInScopeWithTagRequest.newBuilder()
                         .setScope(scope(scope))

@@ -1,14 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
-import static io.headrace.verticles.control.Messages.MISSING;
-import static io.headrace.verticles.control.Messages.STREAM;
-import static io.headrace.verticles.control.Messages.cut;
-import static io.headrace.verticles.control.Messages.fixed;
-import static io.headrace.verticles.control.Messages.id;
-import static io.headrace.verticles.control.Messages.seal;
-import static io.headrace.verticles.control.Messages.segment;
-import static io.headrace.verticles.control.Messages.withStream;
+import static io.headrace.verticles.control.ControlFixtures.MISSING;
+import static io.headrace.verticles.control.ControlFixtures.STREAM;
+import static io.headrace.verticles.control.ControlFixtures.cut;
+import static io.headrace.verticles.control.ControlFixtures.fixed;
+import static io.headrace.verticles.control.ControlFixtures.id;
+import static io.headrace.verticles.control.ControlFixtures.seal;
+import static io.headrace.verticles.control.ControlFixtures.segment;
+import static io.headrace.verticles.control.ControlFixtures.withStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
@@ -46,8 +46,8 @@ final class SegmentProceduresTest {
     }
 
     @Test
-    void addresses() {
-        ServerResponse servers = controller.ask(
+    void returnsControllerAndStoreEndpoints() {
+        ServerResponse servers = controller.callOk(
                 "getControllerServerList", ServerRequest.getDefaultInstance(), ServerResponse.getDefaultInstance());
         assertThat(servers.getNodeURIList())
                 .containsExactly(NodeUri.newBuilder()
@@ -59,19 +59,19 @@ final class SegmentProceduresTest {
                 .setPort(TestController.STORE.port())
                 .build();
         for (SegmentId segment : List.of(segment(STREAM, 0), segment(MISSING, -1), SegmentId.getDefaultInstance())) {
-            assertThat(controller.ask("getURI", segment, NodeUri.getDefaultInstance()))
+            assertThat(controller.callOk("getURI", segment, NodeUri.getDefaultInstance()))
                     .isEqualTo(store);
         }
         for (StreamInfo stream : List.of(STREAM, MISSING, StreamInfo.getDefaultInstance())) {
             assertThat(controller
-                            .ask("getDelegationToken", stream, DelegationToken.getDefaultInstance())
+                            .callOk("getDelegationToken", stream, DelegationToken.getDefaultInstance())
                             .getDelegationToken())
                     .isEmpty();
         }
     }
 
     @Test
-    void currentSegments() {
+    void returnsCurrentSegments() {
         SegmentRanges ranges = ranges(STREAM);
         assertThat(ranges.getSegmentRangesList())
                 .containsExactly(range(0, 0, 0.5), range(1, 0.5, 1))
@@ -79,73 +79,73 @@ final class SegmentProceduresTest {
                 .extracting(range -> range.getSegmentId().getStreamInfo())
                 .isEqualTo(STREAM);
         assertThat(ranges.getDelegationToken()).isEmpty();
-        notFound("getCurrentSegments", MISSING, SegmentRanges.getDefaultInstance());
-        notFound("getCurrentSegments", StreamInfo.getDefaultInstance(), SegmentRanges.getDefaultInstance());
+        assertNotFound("getCurrentSegments", MISSING, SegmentRanges.getDefaultInstance());
+        assertNotFound("getCurrentSegments", StreamInfo.getDefaultInstance(), SegmentRanges.getDefaultInstance());
         seal(controller, STREAM);
         assertThat(ranges(STREAM).getSegmentRangesList()).isEmpty();
     }
 
     @Test
-    void whatIsNotKnownOfAStreamDoesNotComeBackWithEachSegment() {
+    void doesNotEchoUnknownRequestFields() {
         UnknownFieldSet unknown =
                 UnknownFieldSet.newBuilder().mergeVarintField(1_000, 1).build();
-        StreamInfo asked = STREAM.toBuilder().setUnknownFields(unknown).build();
-        assertThat(ranges(asked)).isEqualTo(ranges(STREAM));
+        StreamInfo request = STREAM.toBuilder().setUnknownFields(unknown).build();
+        assertThat(ranges(request)).isEqualTo(ranges(STREAM));
     }
 
     @Test
-    void segmentsOfAnEpoch() {
+    void returnsEpochSegments() {
         GetEpochSegmentsRequest request =
                 GetEpochSegmentsRequest.newBuilder().setStreamInfo(STREAM).build();
         assertThat(controller
-                        .ask("getEpochSegments", request, SegmentRanges.getDefaultInstance())
+                        .callOk("getEpochSegments", request, SegmentRanges.getDefaultInstance())
                         .getSegmentRangesCount())
                 .isEqualTo(2);
         for (int epoch : new int[] {1, -1, Integer.MAX_VALUE}) {
-            notFound(
+            assertNotFound(
                     "getEpochSegments",
                     request.toBuilder().setEpoch(epoch).build(),
                     SegmentRanges.getDefaultInstance());
         }
-        notFound(
+        assertNotFound(
                 "getEpochSegments",
                 request.toBuilder().setStreamInfo(MISSING).build(),
                 SegmentRanges.getDefaultInstance());
     }
 
     @Test
-    void theHead() {
+    void returnsStreamHead() {
         GetSegmentsRequest request =
                 GetSegmentsRequest.newBuilder().setStreamInfo(STREAM).build();
-        SegmentsAtTime head = controller.ask("getSegments", request, SegmentsAtTime.getDefaultInstance());
+        SegmentsAtTime head = controller.callOk("getSegments", request, SegmentsAtTime.getDefaultInstance());
         assertThat(head.getSegmentsList())
                 .extracting(location -> location.getSegmentId().getSegmentId())
                 .containsExactly(0L, 1L);
         assertThat(head.getSegmentsList())
                 .extracting(SegmentsAtTime.SegmentLocation::getOffset)
                 .containsOnly(0L);
-        notFound(
+        assertNotFound(
                 "getSegments", request.toBuilder().setStreamInfo(MISSING).build(), SegmentsAtTime.getDefaultInstance());
     }
 
     @Test
-    void placesAtATime() {
+    void returnsPositionsAtTimestamp() {
         GetSegmentsRequest request = GetSegmentsRequest.newBuilder()
                 .setStreamInfo(STREAM)
                 .setTimestamp(Long.MAX_VALUE)
                 .build();
-        assertThat(controller.ask("getSegments", request, SegmentsAtTime.getDefaultInstance()))
-                .isEqualTo(controller.ask(
+        assertThat(controller.callOk("getSegments", request, SegmentsAtTime.getDefaultInstance()))
+                .isEqualTo(controller.callOk(
                         "getSegments",
                         request.toBuilder().clearTimestamp().build(),
                         SegmentsAtTime.getDefaultInstance()));
         assertThat(controller
-                        .ask("getTimesOfCut", cut(STREAM, Map.of(0L, 0L)), TimesOfCut.getDefaultInstance())
+                        .callOk("getTimesOfCut", cut(STREAM, Map.of(0L, 0L)), TimesOfCut.getDefaultInstance())
                         .getTimesMap())
                 .as("timestamps of an empty stream")
                 .isEmpty();
         for (long time : new long[] {1, Long.MAX_VALUE}) {
-            notFound(
+            assertNotFound(
                     "getSegments",
                     request.toBuilder()
                             .setStreamInfo(MISSING)
@@ -153,15 +153,15 @@ final class SegmentProceduresTest {
                             .build(),
                     SegmentsAtTime.getDefaultInstance());
         }
-        notFound("getTimesOfCut", cut(MISSING, Map.of(0L, 0L)), TimesOfCut.getDefaultInstance());
+        assertNotFound("getTimesOfCut", cut(MISSING, Map.of(0L, 0L)), TimesOfCut.getDefaultInstance());
     }
 
     /** Clients interpret a negative offset as a fully read segment. */
     @Test
-    void aHeadBeforeSegments() {
+    void clampsNegativeHeadOffsetToZero() {
         update(1);
         assertThat(controller
-                        .ask(
+                        .callOk(
                                 "truncateStream",
                                 cut(STREAM, Map.of(id(2, 1), -1L)),
                                 UpdateStreamStatus.getDefaultInstance())
@@ -170,7 +170,7 @@ final class SegmentProceduresTest {
         GetSegmentsRequest request =
                 GetSegmentsRequest.newBuilder().setStreamInfo(STREAM).build();
         assertThat(controller
-                        .ask("getSegments", request, SegmentsAtTime.getDefaultInstance())
+                        .callOk("getSegments", request, SegmentsAtTime.getDefaultInstance())
                         .getSegmentsList())
                 .singleElement()
                 .extracting(SegmentsAtTime.SegmentLocation::getOffset)
@@ -178,32 +178,33 @@ final class SegmentProceduresTest {
     }
 
     @Test
-    void successors() {
+    void returnsSuccessors() {
         update(3);
         for (String name : List.of("getSegmentsImmediatelyFollowing", "getSegmentsImmediatlyFollowing")) {
-            SuccessorResponse after = controller.ask(name, segment(STREAM, 0), SuccessorResponse.getDefaultInstance());
+            SuccessorResponse after =
+                    controller.callOk(name, segment(STREAM, 0), SuccessorResponse.getDefaultInstance());
             assertThat(after.getSegmentsList())
                     .extracting(entry -> entry.getSegment().getSegmentId().getSegmentId())
                     .containsExactly(id(2, 1), id(3, 1));
             assertThat(after.getSegments(1).getValueList()).containsExactly(0L, 1L);
             assertThat(controller
-                            .ask(name, segment(STREAM, id(2, 1)), SuccessorResponse.getDefaultInstance())
+                            .callOk(name, segment(STREAM, id(2, 1)), SuccessorResponse.getDefaultInstance())
                             .getSegmentsList())
                     .isEmpty();
             for (long unknown : new long[] {17, -1, Long.MIN_VALUE}) {
-                notFound(name, segment(STREAM, unknown), SuccessorResponse.getDefaultInstance());
+                assertNotFound(name, segment(STREAM, unknown), SuccessorResponse.getDefaultInstance());
             }
-            notFound(name, segment(MISSING, 0), SuccessorResponse.getDefaultInstance());
+            assertNotFound(name, segment(MISSING, 0), SuccessorResponse.getDefaultInstance());
         }
     }
 
     @Test
-    void segmentsBetweenCuts() {
+    void returnsSegmentsBetweenCuts() {
         update(1);
         Map<Long, Long> beginning = Map.of(0L, 0L, 1L, 0L);
         Map<Long, Long> end = Map.of(id(2, 1), 0L);
         assertThat(controller
-                        .ask(
+                        .callOk(
                                 "getSegmentsBetween",
                                 between(STREAM, beginning, end),
                                 StreamCutRangeResponse.getDefaultInstance())
@@ -215,39 +216,40 @@ final class SegmentProceduresTest {
                 between(STREAM, end, beginning),
                 between(STREAM, Map.of(99L, 0L), end),
                 between(STREAM, beginning, Map.of(-7L, 0L)))) {
-            controller.refused(
+            controller.assertRejected(
                     GrpcStatus.INVALID_ARGUMENT,
                     "getSegmentsBetween",
                     bad,
                     StreamCutRangeResponse.getDefaultInstance());
         }
-        notFound("getSegmentsBetween", between(MISSING, beginning, end), StreamCutRangeResponse.getDefaultInstance());
+        assertNotFound(
+                "getSegmentsBetween", between(MISSING, beginning, end), StreamCutRangeResponse.getDefaultInstance());
     }
 
     @Test
-    void validity() {
+    void validatesSegmentsAndStreamCuts() {
         assertThat(isSegmentValid(0)).isTrue();
         assertThat(isSegmentValid(2)).isFalse();
         assertThat(isSegmentValid(-1)).isFalse();
-        notFound("isSegmentValid", segment(MISSING, 0), SegmentValidityResponse.getDefaultInstance());
+        assertNotFound("isSegmentValid", segment(MISSING, 0), SegmentValidityResponse.getDefaultInstance());
         assertThat(isCutValid(Map.of(0L, 0L, 1L, 5L))).isTrue();
         assertThat(isCutValid(Map.of())).isFalse();
         assertThat(isCutValid(Map.of(0L, 0L))).isFalse();
         assertThat(isCutValid(Map.of(0L, 0L, 1L, 0L, 99L, 0L))).isFalse();
-        notFound("isStreamCutValid", cut(MISSING, Map.of()), StreamCutValidityResponse.getDefaultInstance());
+        assertNotFound("isStreamCutValid", cut(MISSING, Map.of()), StreamCutValidityResponse.getDefaultInstance());
         seal(controller, STREAM);
         assertThat(isSegmentValid(0)).isFalse();
     }
 
     private void update(int segments) {
         assertThat(controller
-                        .ask("updateStream", fixed(STREAM, segments), UpdateStreamStatus.getDefaultInstance())
+                        .callOk("updateStream", fixed(STREAM, segments), UpdateStreamStatus.getDefaultInstance())
                         .getStatus())
                 .isEqualTo(UpdateStreamStatus.Status.SUCCESS);
     }
 
     private SegmentRanges ranges(StreamInfo stream) {
-        return controller.ask("getCurrentSegments", stream, SegmentRanges.getDefaultInstance());
+        return controller.callOk("getCurrentSegments", stream, SegmentRanges.getDefaultInstance());
     }
 
     private static SegmentRange range(long id, double low, double high) {
@@ -268,17 +270,17 @@ final class SegmentProceduresTest {
 
     private boolean isSegmentValid(long id) {
         return controller
-                .ask("isSegmentValid", segment(STREAM, id), SegmentValidityResponse.getDefaultInstance())
+                .callOk("isSegmentValid", segment(STREAM, id), SegmentValidityResponse.getDefaultInstance())
                 .getResponse();
     }
 
     private boolean isCutValid(Map<Long, Long> offsets) {
         return controller
-                .ask("isStreamCutValid", cut(STREAM, offsets), StreamCutValidityResponse.getDefaultInstance())
+                .callOk("isStreamCutValid", cut(STREAM, offsets), StreamCutValidityResponse.getDefaultInstance())
                 .getResponse();
     }
 
-    private void notFound(String procedure, Message request, Message response) {
-        controller.refused(GrpcStatus.NOT_FOUND, procedure, request, response);
+    private void assertNotFound(String procedure, Message request, Message response) {
+        controller.assertRejected(GrpcStatus.NOT_FOUND, procedure, request, response);
     }
 }

@@ -1,15 +1,15 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
-import static io.headrace.verticles.control.Messages.MISSING;
-import static io.headrace.verticles.control.Messages.STREAM;
-import static io.headrace.verticles.control.Messages.createStream;
-import static io.headrace.verticles.control.Messages.cut;
-import static io.headrace.verticles.control.Messages.fixed;
-import static io.headrace.verticles.control.Messages.id;
-import static io.headrace.verticles.control.Messages.seal;
-import static io.headrace.verticles.control.Messages.stream;
-import static io.headrace.verticles.control.Messages.withStream;
+import static io.headrace.verticles.control.ControlFixtures.MISSING;
+import static io.headrace.verticles.control.ControlFixtures.STREAM;
+import static io.headrace.verticles.control.ControlFixtures.createStream;
+import static io.headrace.verticles.control.ControlFixtures.cut;
+import static io.headrace.verticles.control.ControlFixtures.fixed;
+import static io.headrace.verticles.control.ControlFixtures.id;
+import static io.headrace.verticles.control.ControlFixtures.seal;
+import static io.headrace.verticles.control.ControlFixtures.stream;
+import static io.headrace.verticles.control.ControlFixtures.withStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.control.CreateStreamStatus;
@@ -48,7 +48,7 @@ final class StreamProceduresTest {
     }
 
     @Test
-    void create() {
+    void createsStream() {
         assertThat(createStream(controller, fixed(STREAM, 7))).isEqualTo(CreateStreamStatus.Status.STREAM_EXISTS);
         assertThat(createStream(controller, fixed(stream("none", "a"), 1)))
                 .isEqualTo(CreateStreamStatus.Status.SCOPE_NOT_FOUND);
@@ -64,12 +64,12 @@ final class StreamProceduresTest {
     }
 
     @Test
-    void unknownPoliciesAreRefused() {
+    void rejectsUnknownPolicies() {
         StreamConfig.Builder config = fixed(MISSING, 1).toBuilder();
         config.getScalingPolicyBuilder().setScaleTypeValue(17);
-        controller.refused(
+        controller.assertRejected(
                 GrpcStatus.INVALID_ARGUMENT, "createStream", config.build(), CreateStreamStatus.getDefaultInstance());
-        controller.refused(
+        controller.assertRejected(
                 GrpcStatus.INVALID_ARGUMENT,
                 "updateStream",
                 fixed(STREAM, 1).toBuilder()
@@ -91,8 +91,8 @@ final class StreamProceduresTest {
     }
 
     @Test
-    void configuration() {
-        StreamConfig wanted = StreamConfig.newBuilder()
+    void returnsStreamConfiguration() {
+        StreamConfig expected = StreamConfig.newBuilder()
                 .setStreamInfo(stream("s", "b"))
                 .setScalingPolicy(ScalingPolicy.newBuilder()
                         .setScaleType(ScalingPolicy.ScalingPolicyType.BY_RATE_IN_EVENTS_PER_SEC)
@@ -107,10 +107,11 @@ final class StreamProceduresTest {
                 .setTimestampAggregationTimeout(77)
                 .setRolloverSizeBytes(1 << 20)
                 .build();
-        createStream(controller, wanted);
-        assertThat(controller.ask("getStreamConfiguration", stream("s", "b"), StreamConfig.getDefaultInstance()))
-                .isEqualTo(wanted);
-        controller.refused(GrpcStatus.NOT_FOUND, "getStreamConfiguration", MISSING, StreamConfig.getDefaultInstance());
+        createStream(controller, expected);
+        assertThat(controller.callOk("getStreamConfiguration", stream("s", "b"), StreamConfig.getDefaultInstance()))
+                .isEqualTo(expected);
+        controller.assertRejected(
+                GrpcStatus.NOT_FOUND, "getStreamConfiguration", MISSING, StreamConfig.getDefaultInstance());
     }
 
     @Test
@@ -126,7 +127,7 @@ final class StreamProceduresTest {
     }
 
     @Test
-    void sealAndDelete() {
+    void sealsAndDeletesStream() {
         assertThat(exists(STREAM)).isTrue();
         assertThat(seal(controller, MISSING)).isEqualTo(UpdateStreamStatus.Status.STREAM_NOT_FOUND);
         assertThat(seal(controller, stream("", ""))).isEqualTo(UpdateStreamStatus.Status.STREAM_NOT_FOUND);
@@ -166,7 +167,7 @@ final class StreamProceduresTest {
     }
 
     @Test
-    void checkScale() {
+    void reportsScaleStatus() {
         assertThat(scaleStatus(STREAM, 0)).isEqualTo(ScaleStatusResponse.ScaleStatus.IN_PROGRESS);
         assertThat(scaleStatus(STREAM, 1)).isEqualTo(ScaleStatusResponse.ScaleStatus.INVALID_INPUT);
         assertThat(scaleStatus(STREAM, -1)).isEqualTo(ScaleStatusResponse.ScaleStatus.INVALID_INPUT);
@@ -174,15 +175,17 @@ final class StreamProceduresTest {
     }
 
     @Test
-    void timesOfWriters() {
-        assertThat(note(STREAM, "w", 100, Map.of(0L, 10L, 1L, 10L))).isEqualTo(TimestampResponse.Status.SUCCESS);
-        assertThat(note(STREAM, "w", 50, Map.of(0L, 20L, 1L, 20L))).isEqualTo(TimestampResponse.Status.INVALID_TIME);
-        assertThat(note(STREAM, "w", 200, Map.of(0L, 5L, 1L, 20L)))
+    void tracksWriterTimestamps() {
+        assertThat(noteTimestamp(STREAM, "w", 100, Map.of(0L, 10L, 1L, 10L)))
+                .isEqualTo(TimestampResponse.Status.SUCCESS);
+        assertThat(noteTimestamp(STREAM, "w", 50, Map.of(0L, 20L, 1L, 20L)))
+                .isEqualTo(TimestampResponse.Status.INVALID_TIME);
+        assertThat(noteTimestamp(STREAM, "w", 200, Map.of(0L, 5L, 1L, 20L)))
                 .isEqualTo(TimestampResponse.Status.INVALID_POSITION);
         assertThat(remove(STREAM, "w")).isEqualTo(RemoveWriterResponse.Status.SUCCESS);
         assertThat(remove(STREAM, "nobody")).isEqualTo(RemoveWriterResponse.Status.UNKNOWN_WRITER);
         assertThat(remove(MISSING, "w")).isEqualTo(RemoveWriterResponse.Status.UNKNOWN_WRITER);
-        controller.refused(
+        controller.assertRejected(
                 GrpcStatus.NOT_FOUND,
                 "noteTimestampFromWriter",
                 TimestampFromWriter.newBuilder()
@@ -220,25 +223,25 @@ final class StreamProceduresTest {
 
     private boolean exists(StreamInfo stream) {
         return controller
-                .ask("checkStreamExists", stream, ExistsResponse.getDefaultInstance())
+                .callOk("checkStreamExists", stream, ExistsResponse.getDefaultInstance())
                 .getExists();
     }
 
     private UpdateStreamStatus.Status update(StreamConfig config) {
         return controller
-                .ask("updateStream", config, UpdateStreamStatus.getDefaultInstance())
+                .callOk("updateStream", config, UpdateStreamStatus.getDefaultInstance())
                 .getStatus();
     }
 
     private UpdateStreamStatus.Status truncate(StreamCut cut) {
         return controller
-                .ask("truncateStream", cut, UpdateStreamStatus.getDefaultInstance())
+                .callOk("truncateStream", cut, UpdateStreamStatus.getDefaultInstance())
                 .getStatus();
     }
 
     private DeleteStreamStatus.Status delete(StreamInfo stream) {
         return controller
-                .ask("deleteStream", stream, DeleteStreamStatus.getDefaultInstance())
+                .callOk("deleteStream", stream, DeleteStreamStatus.getDefaultInstance())
                 .getStatus();
     }
 
@@ -249,12 +252,12 @@ final class StreamProceduresTest {
             request.addNewKeyRanges(
                     KeyRangeEntry.newBuilder().setStart(bounds[i]).setEnd(bounds[i + 1]));
         }
-        return controller.ask("scale", request.build(), ScaleResponse.getDefaultInstance());
+        return controller.callOk("scale", request.build(), ScaleResponse.getDefaultInstance());
     }
 
     private ScaleStatusResponse.ScaleStatus scaleStatus(StreamInfo stream, int epoch) {
         return controller
-                .ask(
+                .callOk(
                         "checkScale",
                         ScaleStatusRequest.newBuilder()
                                 .setStreamInfo(stream)
@@ -264,9 +267,10 @@ final class StreamProceduresTest {
                 .getStatus();
     }
 
-    private TimestampResponse.Status note(StreamInfo stream, String writer, long time, Map<Long, Long> position) {
+    private TimestampResponse.Status noteTimestamp(
+            StreamInfo stream, String writer, long time, Map<Long, Long> position) {
         return controller
-                .ask(
+                .callOk(
                         "noteTimestampFromWriter",
                         TimestampFromWriter.newBuilder()
                                 .setWriter(writer)
@@ -279,7 +283,7 @@ final class StreamProceduresTest {
 
     private RemoveWriterResponse.Status remove(StreamInfo stream, String writer) {
         return controller
-                .ask(
+                .callOk(
                         "removeWriter",
                         RemoveWriterRequest.newBuilder()
                                 .setStream(stream)

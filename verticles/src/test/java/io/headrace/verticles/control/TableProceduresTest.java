@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
-import static io.headrace.verticles.control.Messages.scope;
-import static io.headrace.verticles.control.Messages.token;
-import static io.headrace.verticles.control.Messages.withStream;
+import static io.headrace.verticles.control.ControlFixtures.scope;
+import static io.headrace.verticles.control.ControlFixtures.token;
+import static io.headrace.verticles.control.ControlFixtures.withStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.control.CreateKeyValueTableStatus;
@@ -55,7 +55,7 @@ final class TableProceduresTest {
                 other.clone().setSecondaryKeyLength(-1).build(),
                 other.clone().setPrimaryKeyLength(Integer.MAX_VALUE).build(),
                 other.clone().setRolloverSizeBytes(-1).build())) {
-            controller.refused(
+            controller.assertRejected(
                     GrpcStatus.INVALID_ARGUMENT,
                     "createKeyValueTable",
                     bad,
@@ -72,15 +72,15 @@ final class TableProceduresTest {
     }
 
     @Test
-    void segments() {
+    void returnsTableSegments() {
         create(TABLE);
         SegmentRanges ranges =
-                controller.ask("getCurrentSegmentsKeyValueTable", table("t"), SegmentRanges.getDefaultInstance());
+                controller.callOk("getCurrentSegmentsKeyValueTable", table("t"), SegmentRanges.getDefaultInstance());
         assertThat(ranges.getSegmentRangesList())
                 .extracting(range -> range.getSegmentId().getSegmentId())
                 .containsExactly(0L, 1L, 2L);
         assertThat(ranges.getSegmentRanges(2).getMaxKey()).isEqualTo(1.0);
-        controller.refused(
+        controller.assertRejected(
                 GrpcStatus.NOT_FOUND,
                 "getCurrentSegmentsKeyValueTable",
                 table("none"),
@@ -99,7 +99,7 @@ final class TableProceduresTest {
     }
 
     @Test
-    void delete() {
+    void deletesTable() {
         assertThat(deleteTable("t")).isEqualTo(DeleteKVTableStatus.Status.TABLE_NOT_FOUND);
         create(TABLE);
         assertThat(deleteTable("t")).isEqualTo(DeleteKVTableStatus.Status.SUCCESS);
@@ -109,17 +109,17 @@ final class TableProceduresTest {
 
     private CreateKeyValueTableStatus.Status create(KeyValueTableConfig config) {
         return controller
-                .ask("createKeyValueTable", config, CreateKeyValueTableStatus.getDefaultInstance())
+                .callOk("createKeyValueTable", config, CreateKeyValueTableStatus.getDefaultInstance())
                 .getStatus();
     }
 
     private KeyValueTableConfigResponse configuration(String name) {
-        return controller.ask(
+        return controller.callOk(
                 "getKeyValueTableConfiguration", table(name), KeyValueTableConfigResponse.getDefaultInstance());
     }
 
     private KVTablesInScopeResponse list(String scope, String token) {
-        return controller.ask(
+        return controller.callOk(
                 "listKeyValueTablesInScope",
                 KVTablesInScopeRequest.newBuilder()
                         .setScope(scope(scope))
@@ -130,7 +130,7 @@ final class TableProceduresTest {
 
     private DeleteKVTableStatus.Status deleteTable(String name) {
         return controller
-                .ask("deleteKeyValueTable", table(name), DeleteKVTableStatus.getDefaultInstance())
+                .callOk("deleteKeyValueTable", table(name), DeleteKVTableStatus.getDefaultInstance())
                 .getStatus();
     }
 

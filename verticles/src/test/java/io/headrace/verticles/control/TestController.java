@@ -18,13 +18,13 @@ import io.headrace.engine.streams.StreamsMachine;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamsOptions;
-import io.headrace.security.Access;
-import io.headrace.testkit.log.MemoryLogs;
+import io.headrace.security.AccessService;
+import io.headrace.testkit.log.InMemoryLogStore;
 import io.headrace.verticles.host.HostOptions;
 import io.headrace.verticles.host.PartitionHost;
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.Endpoint;
-import io.headrace.verticles.net.Tls;
+import io.headrace.verticles.net.ListenerTls;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -59,10 +59,11 @@ public final class TestController implements AutoCloseable {
     static final int CONNECTIONS = 20;
 
     private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2));
-    private final LogStore logs = new MemoryLogs();
+    private final LogStore logs = new InMemoryLogStore();
     private final PartitionHost host = await(PartitionHost.start(vertx, 2, HostOptions.DEFAULT, (name, cause) -> {}));
     private final GrpcClient client = GrpcClient.client(vertx);
-    private final Partitions<StreamCommand, StreamReply> streams = Partitions.ofScopes(Partitions.evenTable(STREAMS));
+    private final PartitionRouter<StreamCommand, StreamReply> streams =
+            PartitionRouter.ofScopes(PartitionRouter.evenTable(STREAMS));
     private final Context context = vertx.getOrCreateContext();
     final int port;
 
@@ -74,7 +75,7 @@ public final class TestController implements AutoCloseable {
         this(options, StreamsOptions.of(0, STREAMS).heapBytes());
     }
 
-    TestController(Access access) {
+    TestController(AccessService access) {
         this(
                 new ControlOptions("127.0.0.1", 0, CONNECTIONS),
                 StreamsOptions.of(0, STREAMS).heapBytes(),
@@ -83,26 +84,27 @@ public final class TestController implements AutoCloseable {
 
     /** @param heapBytes the heap limit for the state of each {@code streams} partition */
     TestController(ControlOptions options, long heapBytes) {
-        this(options, heapBytes, Access.OPEN);
+        this(options, heapBytes, AccessService.OPEN);
     }
 
-    private TestController(ControlOptions options, long heapBytes, Access access) {
-        Partitions<SegmentCommand, SegmentReply> segments = Partitions.ofSegments(Partitions.evenTable(1));
-        segments.place(
+    private TestController(ControlOptions options, long heapBytes, AccessService access) {
+        PartitionRouter<SegmentCommand, SegmentReply> segments =
+                PartitionRouter.ofSegments(PartitionRouter.evenTable(1));
+        segments.setLocal(
                 0,
                 host.open(
                         "segments",
                         (name, loop, listener) ->
                                 partition(name, new SegmentsMachine(PooledByteBufAllocator.DEFAULT), loop, listener),
-                        Partitions::bytesOf));
+                        PartitionRouter::estimateBytes));
         for (int i = 0; i < STREAMS; i++) {
             int number = i;
-            streams.place(
+            streams.setLocal(
                     i,
                     host.open(
                             "streams-" + i,
                             (name, loop, listener) -> {
-                                Self self = new Self(loop);
+                                SelfSubmitter self = new SelfSubmitter(loop);
                                 self.partition = partition(
                                         name,
                                         new StreamsMachine(
@@ -120,13 +122,13 @@ public final class TestController implements AutoCloseable {
                             command -> 512));
         }
         ControlVerticle verticle = new ControlVerticle(
-                options, streams, Directory.of(new Endpoint("here.test", 0), STORE), access, Tls.OFF);
+                options, streams, EndpointDirectory.of(new Endpoint("here.test", 0), STORE), access, ListenerTls.OFF);
         await(vertx.deployVerticle(verticle));
         port = verticle.port();
     }
 
     /** Returns the {@code streams} partitions, for testing other listeners. */
-    public Partitions<StreamCommand, StreamReply> streams() {
+    public PartitionRouter<StreamCommand, StreamReply> streams() {
         return streams;
     }
 
@@ -136,7 +138,7 @@ public final class TestController implements AutoCloseable {
                 name,
                 machine,
                 logs,
-                (MemoryLogs) logs,
+                (InMemoryLogStore) logs,
                 loop,
                 System::currentTimeMillis,
                 new SplittableRandom(1),
@@ -145,11 +147,11 @@ public final class TestController implements AutoCloseable {
     }
 
     /** Submits commands from a state machine to its own partition. */
-    private static final class Self implements Consumer<StreamCommand>, ReplyTo<StreamReply> {
+    private static final class SelfSubmitter implements Consumer<StreamCommand>, ReplyTo<StreamReply> {
         private final Loop loop;
         private @Nullable Partition<StreamCommand, StreamReply> partition;
 
-        Self(Loop loop) {
+        SelfSubmitter(Loop loop) {
             this.loop = loop;
         }
 
@@ -166,51 +168,51 @@ public final class TestController implements AutoCloseable {
     }
 
     /** The result of a call. */
-    record Answer<A>(
+    record CallResult<A>(
             GrpcStatus status, String text, @Nullable A message) {}
 
     /** Calls a procedure and waits for the result. */
-    <Q extends Message, A extends Message> Answer<A> call(String procedure, Q request, A response) {
+    <Q extends Message, A extends Message> CallResult<A> call(String procedure, Q request, A response) {
         return call(procedure, request, response, call -> call);
     }
 
     /** Calls a procedure with a customized request and waits for the result. */
-    <Q extends Message, A extends Message> Answer<A> call(
-            String procedure, Q request, A response, UnaryOperator<GrpcClientRequest<Q, A>> about) {
+    <Q extends Message, A extends Message> CallResult<A> call(
+            String procedure, Q request, A response, UnaryOperator<GrpcClientRequest<Q, A>> customizer) {
         ServiceMethod<A, Q> method = ServiceMethod.client(
                 SERVICE, procedure, GrpcMessageEncoder.encoder(), GrpcMessageDecoder.decoder(response));
-        Promise<Answer<A>> end = Promise.promise();
+        Promise<CallResult<A>> promise = Promise.promise();
         // Run on the event loop; otherwise the response could complete before its handlers are set.
-        context.runOnContext(nothing -> client.request(SocketAddress.inetSocketAddress(port, "127.0.0.1"), method)
-                .compose(call -> about.apply(call).send(request))
-                .compose(TestController::answer)
-                .onComplete(end));
-        return await(end.future());
+        context.runOnContext(v -> client.request(SocketAddress.inetSocketAddress(port, "127.0.0.1"), method)
+                .compose(call -> customizer.apply(call).send(request))
+                .compose(TestController::collectResult)
+                .onComplete(promise));
+        return await(promise.future());
     }
 
-    private static <A> Future<Answer<A>> answer(GrpcClientResponse<?, A> response) {
-        Promise<Answer<A>> end = Promise.promise();
+    private static <A> Future<CallResult<A>> collectResult(GrpcClientResponse<?, A> response) {
+        Promise<CallResult<A>> promise = Promise.promise();
         AtomicReference<@Nullable A> message = new AtomicReference<>();
         response.handler(message::set);
-        response.exceptionHandler(end::tryFail);
-        response.endHandler(nothing -> end.tryComplete(new Answer<>(
+        response.exceptionHandler(promise::tryFail);
+        response.endHandler(v -> promise.tryComplete(new CallResult<>(
                 response.status(), Objects.requireNonNullElse(response.statusMessage(), ""), message.get())));
-        return end.future();
+        return promise.future();
     }
 
     /** Calls a procedure and asserts that it succeeds. */
-    <Q extends Message, A extends Message> A ask(String procedure, Q request, A response) {
-        Answer<A> answer = call(procedure, request, response);
-        assertThat(answer.status()).as("%s: %s", procedure, answer.text()).isEqualTo(GrpcStatus.OK);
-        return Objects.requireNonNull(answer.message());
+    <Q extends Message, A extends Message> A callOk(String procedure, Q request, A response) {
+        CallResult<A> result = call(procedure, request, response);
+        assertThat(result.status()).as("%s: %s", procedure, result.text()).isEqualTo(GrpcStatus.OK);
+        return Objects.requireNonNull(result.message());
     }
 
     /** Calls a procedure and asserts that it fails with the given status and a readable message. */
-    void refused(GrpcStatus expected, String procedure, Message request, Message response) {
-        Answer<?> answer = call(procedure, request, response);
-        assertThat(answer.status()).as("%s: %s", procedure, answer.text()).isEqualTo(expected);
-        assertReadable(answer.text());
-        assertThat(answer.message()).isNull();
+    void assertRejected(GrpcStatus expected, String procedure, Message request, Message response) {
+        CallResult<?> result = call(procedure, request, response);
+        assertThat(result.status()).as("%s: %s", procedure, result.text()).isEqualTo(expected);
+        assertReadable(result.text());
+        assertThat(result.message()).isNull();
     }
 
     /** Asserts that an error message is not blank and exposes no implementation details. */

@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
-import static io.headrace.verticles.control.Messages.MISSING;
-import static io.headrace.verticles.control.Messages.STREAM;
-import static io.headrace.verticles.control.Messages.id;
-import static io.headrace.verticles.control.Messages.seal;
-import static io.headrace.verticles.control.Messages.withStream;
+import static io.headrace.verticles.control.ControlFixtures.MISSING;
+import static io.headrace.verticles.control.ControlFixtures.STREAM;
+import static io.headrace.verticles.control.ControlFixtures.id;
+import static io.headrace.verticles.control.ControlFixtures.seal;
+import static io.headrace.verticles.control.ControlFixtures.withStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.control.CreateTxnRequest;
@@ -38,7 +38,7 @@ final class TransactionProceduresTest {
     }
 
     @Test
-    void create() {
+    void createsTransaction() {
         CreateTxnResponse created = begin();
         assertThat(created.getTxnId().getHighBits() >> 32).isZero();
         assertThat(created.getActiveSegmentsList())
@@ -46,21 +46,21 @@ final class TransactionProceduresTest {
                 .containsExactly(id(0, 0), id(1, 0));
         assertThat(begin().getTxnId()).isNotEqualTo(created.getTxnId());
         for (long lease : new long[] {0, -1, 9_999, 600_001, Long.MAX_VALUE}) {
-            controller.refused(
+            controller.assertRejected(
                     GrpcStatus.INVALID_ARGUMENT,
                     "createTransaction",
                     request(STREAM, lease),
                     CreateTxnResponse.getDefaultInstance());
         }
         for (StreamInfo stream : List.of(MISSING, StreamInfo.getDefaultInstance())) {
-            controller.refused(
+            controller.assertRejected(
                     GrpcStatus.NOT_FOUND,
                     "createTransaction",
                     request(stream, 10_000),
                     CreateTxnResponse.getDefaultInstance());
         }
         seal(controller, STREAM);
-        controller.refused(
+        controller.assertRejected(
                 GrpcStatus.INVALID_ARGUMENT,
                 "createTransaction",
                 request(STREAM, 10_000),
@@ -68,7 +68,7 @@ final class TransactionProceduresTest {
     }
 
     @Test
-    void commit() {
+    void commitsTransaction() {
         TxnId id = begin().getTxnId();
         assertThat(state(STREAM, id)).isEqualTo(TxnState.State.OPEN);
         assertThat(end("commitTransaction", STREAM, id)).isEqualTo(TxnStatus.Status.SUCCESS);
@@ -84,7 +84,7 @@ final class TransactionProceduresTest {
     }
 
     @Test
-    void abort() {
+    void abortsTransaction() {
         TxnId id = begin().getTxnId();
         assertThat(end("abortTransaction", STREAM, id)).isEqualTo(TxnStatus.Status.SUCCESS);
         awaitState(id, TxnState.State.ABORTED);
@@ -104,7 +104,7 @@ final class TransactionProceduresTest {
     }
 
     @Test
-    void unknownOnes() {
+    void handlesUnknownTransactions() {
         for (StreamInfo stream : List.of(STREAM, MISSING, StreamInfo.getDefaultInstance())) {
             for (TxnId id : List.of(UNKNOWN, TxnId.getDefaultInstance())) {
                 assertThat(end("commitTransaction", stream, id)).isEqualTo(TxnStatus.Status.FAILURE);
@@ -117,7 +117,7 @@ final class TransactionProceduresTest {
     }
 
     private CreateTxnResponse begin() {
-        return controller.ask("createTransaction", request(STREAM, 60_000), CreateTxnResponse.getDefaultInstance());
+        return controller.callOk("createTransaction", request(STREAM, 60_000), CreateTxnResponse.getDefaultInstance());
     }
 
     private static CreateTxnRequest request(StreamInfo stream, long lease) {
@@ -134,7 +134,7 @@ final class TransactionProceduresTest {
                 .setTimestamp(Long.MIN_VALUE)
                 .build();
         return controller
-                .ask(procedure, request, TxnStatus.getDefaultInstance())
+                .callOk(procedure, request, TxnStatus.getDefaultInstance())
                 .getStatus();
     }
 
@@ -142,7 +142,7 @@ final class TransactionProceduresTest {
         TxnRequest request =
                 TxnRequest.newBuilder().setStreamInfo(stream).setTxnId(id).build();
         return controller
-                .ask("checkTransactionState", request, TxnState.getDefaultInstance())
+                .callOk("checkTransactionState", request, TxnState.getDefaultInstance())
                 .getState();
     }
 
@@ -160,13 +160,13 @@ final class TransactionProceduresTest {
                 .setLease(lease)
                 .build();
         return controller
-                .ask("pingTransaction", request, PingTxnStatus.getDefaultInstance())
+                .callOk("pingTransaction", request, PingTxnStatus.getDefaultInstance())
                 .getStatus();
     }
 
     private List<TxnResponse> completed(StreamInfo stream) {
         return controller
-                .ask(
+                .callOk(
                         "listCompletedTransactions",
                         ListCompletedTxnRequest.newBuilder()
                                 .setStreamInfo(stream)

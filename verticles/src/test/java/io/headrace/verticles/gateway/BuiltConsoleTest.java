@@ -23,23 +23,23 @@ import org.junit.jupiter.api.io.TempDir;
 final class BuiltConsoleTest {
     private static final Path SOURCES = Path.of("console");
     private static final Path BUILT = Path.of("src/main/resources/io/headrace/verticles/gateway/console");
-    private static final int PATIENCE_SECONDS = 60;
+    private static final int TIMEOUT_SECONDS = 60;
 
     @TempDir
     Path temporary;
 
     @Test
-    void isWhatItsSourcesMake() throws Exception {
+    void matchesFreshBuild() throws Exception {
         if (!Files.exists(SOURCES.resolve("node_modules/esbuild"))) {
-            assumeTrue(runs("npm", "ci", "--no-audit", "--no-fund"), "Node.js or the npm packages are not available");
+            assumeTrue(tryRun("npm", "ci", "--no-audit", "--no-fund"), "Node.js or the npm packages are not available");
         }
-        Path anew = temporary.resolve("console");
-        assertThat(runs("node", "build.js", anew.toString())).isTrue();
-        assertThat(names(BUILT)).isEqualTo(names(anew));
-        for (String name : names(anew)) {
+        Path rebuilt = temporary.resolve("console");
+        assertThat(tryRun("node", "build.js", rebuilt.toString())).isTrue();
+        assertThat(names(BUILT)).isEqualTo(names(rebuilt));
+        for (String name : names(rebuilt)) {
             assertThat(Files.readString(BUILT.resolve(name)))
                     .as(name + " is out of date; run npm run build in " + SOURCES)
-                    .isEqualTo(Files.readString(anew.resolve(name)));
+                    .isEqualTo(Files.readString(rebuilt.resolve(name)));
         }
     }
 
@@ -50,7 +50,7 @@ final class BuiltConsoleTest {
     }
 
     /** Runs a command and returns whether it succeeded within the timeout. */
-    private boolean runs(String... command) throws Exception {
+    private boolean tryRun(String... command) throws Exception {
         Path output = temporary.resolve("output");
         try {
             Process process = new ProcessBuilder(command)
@@ -58,12 +58,12 @@ final class BuiltConsoleTest {
                     .redirectErrorStream(true)
                     .redirectOutput(output.toFile())
                     .start();
-            boolean isOver = process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            boolean hasExited = process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             process.destroyForcibly();
-            if (!isOver || process.exitValue() != 0) {
+            if (!hasExited || process.exitValue() != 0) {
                 System.err.println(Files.readString(output, StandardCharsets.UTF_8));
             }
-            return isOver && process.exitValue() == 0;
+            return hasExited && process.exitValue() == 0;
         } catch (IOException e) {
             return false;
         }

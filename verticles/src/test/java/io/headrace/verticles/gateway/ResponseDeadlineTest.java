@@ -4,12 +4,12 @@ package io.headrace.verticles.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.name.Slots;
-import io.headrace.security.Access;
+import io.headrace.security.AccessService;
 import io.headrace.security.Level;
 import io.headrace.security.Principal;
 import io.headrace.security.Resource;
 import io.headrace.security.StoreToken;
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.host.PartitionRouter;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
@@ -40,16 +40,16 @@ final class ResponseDeadlineTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     private final Vertx vertx = Vertx.vertx();
-    private final BlockingQueue<RoutingContext> unanswered = new LinkedBlockingQueue<>();
+    private final BlockingQueue<RoutingContext> pending = new LinkedBlockingQueue<>();
     private final BlockingQueue<CompletableFuture<Principal>> logins = new LinkedBlockingQueue<>();
 
     /** Holds requests with credentials until the test completes their login. */
-    private final Access access = new Access() {
+    private final AccessService access = new AccessService() {
         @Override
-        public CompletionStage<Principal> logIn(@Nullable String authorization) {
+        public CompletionStage<Principal> authenticate(@Nullable String authorization) {
             CompletableFuture<Principal> login = new CompletableFuture<>();
             if (authorization == null) {
-                login.complete(ANYBODY);
+                login.complete(UNRESTRICTED);
             } else {
                 logins.add(login);
             }
@@ -57,13 +57,13 @@ final class ResponseDeadlineTest {
         }
 
         @Override
-        public String storeToken(Principal by, Map<Resource, Level> levels) {
+        public String issueStoreToken(Principal by, Map<Resource, Level> levels) {
             return "";
         }
 
         @Override
-        public StoreToken read(String storeToken) {
-            return Access.OPEN.read(storeToken);
+        public StoreToken parseStoreToken(String storeToken) {
+            return AccessService.OPEN.parseStoreToken(storeToken);
         }
     };
 
@@ -76,15 +76,15 @@ final class ResponseDeadlineTest {
         vertx.getOrCreateContext().runOnContext(nothing -> {
             Router router = Router.router(vertx);
             new ResponseDeadline(Duration.ofMillis(100), Duration.ofMillis(200), () -> problem).mount(router);
-            Login login = Login.mount(router, vertx, access);
-            router.route("/v1/never").handler(unanswered::add);
+            HttpAuthHandler login = HttpAuthHandler.mount(router, vertx, access);
+            router.route("/v1/never").handler(pending::add);
             router.get("/v1/stream").handler(context -> {
                 context.response().setChunked(true).write("begins ");
                 vertx.setTimer(300, id -> context.response().end("and ends"));
             });
             router.get("/v1/busy").handler(context -> context.fail(new ProblemException(503, "busy")));
             router.get("/v1/wrong").handler(context -> context.fail(new ProblemException(400, "wrong")));
-            AdminApi.mount(router, vertx, Partitions.ofScopes(new int[Slots.COUNT]), login);
+            AdminApi.mount(router, vertx, PartitionRouter.ofScopes(new int[Slots.COUNT]), login);
             vertx.createHttpServer()
                     .requestHandler(router)
                     .listen(0, "127.0.0.1")
@@ -94,7 +94,7 @@ final class ResponseDeadlineTest {
     }
 
     @AfterEach
-    void end() throws Exception {
+    void tearDown() throws Exception {
         var unused = vertx.close().await(60, TimeUnit.SECONDS);
     }
 
@@ -112,7 +112,7 @@ final class ResponseDeadlineTest {
     }
 
     @Test
-    void whatCannotBeAnsweredInTimeIsExplained() throws Exception {
+    void includesCauseInTimeoutResponse() throws Exception {
         problem = "long-term storage: 503 from s3.example";
         HttpResponse<String> read = send("GET", "never");
         assertThat(read.statusCode()).isEqualTo(503);
@@ -126,7 +126,7 @@ final class ResponseDeadlineTest {
 
     /** Password hashing is slow, so queued logins can exceed the deadline. */
     @Test
-    void aLoginThatComesTooLateIsDropped() throws Exception {
+    void ignoresLoginCompletedAfterTimeout() throws Exception {
         List<Throwable> failures = new CopyOnWriteArrayList<>();
         vertx.exceptionHandler(failures::add);
         for (String path : List.of("busy", "login")) {
@@ -135,7 +135,7 @@ final class ResponseDeadlineTest {
                         .isEqualTo(503);
                 CompletableFuture<Principal> login = logins.take();
                 if (i == 0) {
-                    login.complete(Access.ANYBODY);
+                    login.complete(AccessService.UNRESTRICTED);
                 } else {
                     login.completeExceptionally(new IllegalStateException("simulated failure"));
                 }
@@ -146,16 +146,16 @@ final class ResponseDeadlineTest {
     }
 
     @Test
-    void whatHasBegunGoesOn() throws Exception {
+    void doesNotTimeOutStartedResponse() throws Exception {
         assertThat(send("GET", "stream").body()).isEqualTo("begins and ends");
     }
 
     @Test
-    void anAnswerThatComesTooLateIsDropped() throws Exception {
+    void dropsResponseAfterTimeout() throws Exception {
         assertThat(send("GET", "never").statusCode()).isEqualTo(503);
-        RoutingContext late = unanswered.take();
+        RoutingContext late = pending.take();
         Promise<Void> dropped = Promise.promise();
-        late.vertx().runOnContext(nothing -> HttpAnswers.json(late.request(), 200, new JsonObject())
+        late.vertx().runOnContext(nothing -> HttpResponses.json(late.request(), 200, new JsonObject())
                 .onComplete(dropped));
         var unused = dropped.future().await(60, TimeUnit.SECONDS);
         assertThat(send("GET", "wrong").statusCode()).isEqualTo(400);

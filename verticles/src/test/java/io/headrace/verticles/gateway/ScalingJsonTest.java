@@ -3,18 +3,18 @@ package io.headrace.verticles.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.engine.segments.Load;
+import io.headrace.engine.segments.SegmentLoad;
 import io.headrace.engine.streams.api.Decision;
 import io.headrace.engine.streams.api.Decision.Reason;
 import io.headrace.engine.streams.api.ScaleLimits;
 import io.headrace.engine.streams.api.ScalingPolicy;
+import io.headrace.engine.streams.api.ScalingVerdict;
 import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply.PastEpoch;
 import io.headrace.engine.streams.api.StreamReply.PastSegment;
 import io.headrace.engine.streams.api.StreamReply.Scaling;
 import io.headrace.engine.streams.api.StreamReply.SegmentScaling;
-import io.headrace.engine.streams.api.Verdict;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 class ScalingJsonTest {
     private static final ScalingPolicy BY_EVENTS =
             new ScalingPolicy(ScalingPolicy.Type.BY_RATE_IN_EVENTS_PER_SEC, 10, 3, 1);
-    private static final Load HOT = new Load(2, 60, 12.5, 10, 10, 700_000, 1_000_000, false);
-    private static final Load NEW = new Load(2, 60, 60, 60, 60, 240_000, 1_000_000, false);
+    private static final SegmentLoad HOT = new SegmentLoad(2, 60, 12.5, 10, 10, 700_000, 1_000_000, false);
+    private static final SegmentLoad NEW = new SegmentLoad(2, 60, 60, 60, 60, 240_000, 1_000_000, false);
 
     private static Scaling scaling(StreamName stream) {
         Decision split = new Decision.Split(0, 3, Reason.BURST);
@@ -39,15 +39,15 @@ class ScalingJsonTest {
                         new SegmentScaling(
                                 new SegmentRange(0x100000001L, 0, 0.5),
                                 Long.MAX_VALUE,
-                                new Verdict(
+                                new ScalingVerdict(
                                         1_000_000, 1, 0x100000001L, 10, NEW, new Decision.None(Reason.COOLING_DOWN)),
                                 new Decision.None(Reason.TOO_OLD)),
                         new SegmentScaling(new SegmentRange(2, 0.5, 1), 0, null, new Decision.None(Reason.NO_REPORT))),
                 List.of(
-                        new Verdict(1_000_000, 0, 0, 10, HOT, split),
-                        new Verdict(1_000_001, 1, 2, 10, HOT, new Decision.Merge(List.of(1L, 2L), Reason.LOW)),
-                        new Verdict(1_000_002, 2, 3, 10, HOT, new Decision.Cold(3, 2_000_000, Reason.LOW)),
-                        new Verdict(1_000_003, 2, 3, 10, HOT, new Decision.Warm(3, Reason.BACK))));
+                        new ScalingVerdict(1_000_000, 0, 0, 10, HOT, split),
+                        new ScalingVerdict(1_000_001, 1, 2, 10, HOT, new Decision.Merge(List.of(1L, 2L), Reason.LOW)),
+                        new ScalingVerdict(1_000_002, 2, 3, 10, HOT, new Decision.Cold(3, 2_000_000, Reason.LOW)),
+                        new ScalingVerdict(1_000_003, 2, 3, 10, HOT, new Decision.Warm(3, Reason.BACK))));
     }
 
     private static Scaling fixed(StreamName stream) {
@@ -55,7 +55,7 @@ class ScalingJsonTest {
     }
 
     @Test
-    void eventsTellWhatWasSplitAndMerged() {
+    void countsSplitsAndMerges() {
         List<PastEpoch> epochs = List.of(
                 epoch(1_000, 0, 0.5, 0.5, 1), epoch(2_000, 0, 0.25, 0.25, 0.5, 0.5, 1), epoch(3_000, 0, 0.3, 0.3, 1));
         JsonArray events = ScalingJson.events(epochs);
@@ -78,7 +78,7 @@ class ScalingJsonTest {
     }
 
     @Test
-    void saysWhatWasDecidedAndWhatWouldBe() {
+    void reportsPastAndCurrentDecisions() {
         JsonObject json = ScalingJson.of(scaling(new StreamName("s", "a")));
         assertThat(json.getString("scope")).isEqualTo("s");
         assertThat(json.getString("stream")).isEqualTo("a");
@@ -117,7 +117,7 @@ class ScalingJsonTest {
     }
 
     @Test
-    void aFixedStreamHasNoLimits() {
+    void omitsLimitsForFixedPolicy() {
         JsonObject json = ScalingJson.of(fixed(new StreamName("s", "fixed")));
         assertThat(json.fieldNames())
                 .containsExactly("scope", "stream", "policy", "epoch", "busy", "segments", "decisions");

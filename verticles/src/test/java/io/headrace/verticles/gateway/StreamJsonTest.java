@@ -16,15 +16,15 @@ import org.junit.jupiter.api.Test;
 final class StreamJsonTest {
     /** Periods are reported in minutes and sizes in MiB. A policy rounded down to 0 would delete almost all data. */
     @Test
-    void whoWritesBackWhatWasToldKeepsNoLess() {
-        assertComesBack(RetentionPolicy.Type.TIME, 30_000, 60_000);
-        assertComesBack(RetentionPolicy.Type.TIME, 60_000, 60_000);
-        assertComesBack(RetentionPolicy.Type.SIZE, 1_000, 1 << 20);
-        assertComesBack(RetentionPolicy.Type.SIZE, 1 << 20, 1 << 20);
+    void neverShrinksRetentionOnRoundTrip() {
+        assertRoundTrip(RetentionPolicy.Type.TIME, 30_000, 60_000);
+        assertRoundTrip(RetentionPolicy.Type.TIME, 60_000, 60_000);
+        assertRoundTrip(RetentionPolicy.Type.SIZE, 1_000, 1 << 20);
+        assertRoundTrip(RetentionPolicy.Type.SIZE, 1 << 20, 1 << 20);
     }
 
     @Test
-    void anEmptyPeriodDoesNotHideTheDays() {
+    void usesDaysWhenPeriodIsEmpty() {
         assertThat(
                         retention(
                                 "\"value\": 7, \"timeBasedRetention\": {}, \"maxValue\": 9, \"maxTimeBasedRetention\": {\"days\": 0}"))
@@ -33,7 +33,7 @@ final class StreamJsonTest {
     }
 
     @Test
-    void daysThatWereChangedBesideTheirPeriodAreNotIgnored() {
+    void rejectsConflictingDaysAndPeriod() {
         assertThatThrownBy(() -> retention("\"value\": 30, \"timeBasedRetention\": {\"days\": 7}"))
                 .hasMessage("retentionPolicy.value is 30 days, but timeBasedRetention is 7 days; omit one of them");
     }
@@ -41,23 +41,23 @@ final class StreamJsonTest {
     private static @Nullable RetentionPolicy retention(String fields) {
         String json = "{\"scalingPolicy\": {\"type\": \"FIXED_NUM_SEGMENTS\", \"minSegments\": 1},"
                 + " \"retentionPolicy\": {\"type\": \"LIMITED_DAYS\", " + fields + "}}";
-        return StreamJson.read(Body.parse(json)).retention();
+        return StreamJson.read(JsonBody.parse(json)).retention();
     }
 
     /** Other clients create such streams. */
     @Test
-    void aScaleFactorOfOneComesBack() {
+    void roundTripsScaleFactorOfOne() {
         ScalingPolicy policy = new ScalingPolicy(ScalingPolicy.Type.BY_RATE_IN_EVENTS_PER_SEC, 100, 1, 1);
         String json = StreamJson.of(new StreamName("s", "a"), StreamConfiguration.of(policy))
                 .encode();
-        assertThat(StreamJson.read(Body.parse(json)).scaling()).isEqualTo(policy);
+        assertThat(StreamJson.read(JsonBody.parse(json)).scaling()).isEqualTo(policy);
     }
 
-    private static void assertComesBack(RetentionPolicy.Type type, long min, long told) {
+    private static void assertRoundTrip(RetentionPolicy.Type type, long min, long expected) {
         RetentionPolicy policy = new RetentionPolicy(type, min, Long.MAX_VALUE);
         StreamConfiguration before = new StreamConfiguration(ScalingPolicy.fixed(1), policy, 0, new TreeSet<>(), 0);
         String json = StreamJson.of(new StreamName("s", "a"), before).encode();
-        assertThat(StreamJson.read(Body.parse(json)).retention())
-                .isEqualTo(new RetentionPolicy(type, told, Long.MAX_VALUE));
+        assertThat(StreamJson.read(JsonBody.parse(json)).retention())
+                .isEqualTo(new RetentionPolicy(type, expected, Long.MAX_VALUE));
     }
 }

@@ -9,7 +9,7 @@ import io.headrace.engine.partition.Partition;
 import io.headrace.engine.partition.PartitionOptions;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.testkit.log.EchoMachine;
-import io.headrace.testkit.log.MemoryLogs;
+import io.headrace.testkit.log.InMemoryLogStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ final class PartitionHostTest {
     private static final HostOptions OPTIONS = new HostOptions(5, 1, 20, 3, 1000);
 
     private final Vertx vertx = Vertx.vertx();
-    private final MemoryLogs logs = new MemoryLogs();
+    private final InMemoryLogStore logs = new InMemoryLogStore();
     private final List<String> fenced = new CopyOnWriteArrayList<>();
     private final List<EchoMachine> machines = new CopyOnWriteArrayList<>();
     private final Set<String> threads = ConcurrentHashMap.newKeySet();
@@ -53,8 +53,8 @@ final class PartitionHostTest {
         return open(host, name);
     }
 
-    private HostedPartition<Long, Long> open(PartitionHost on, String name) {
-        return on.open(
+    private HostedPartition<Long, Long> open(PartitionHost targetHost, String name) {
+        return targetHost.open(
                 name,
                 (partition, loop, listener) -> {
                     EchoMachine machine = new EchoMachine();
@@ -78,25 +78,25 @@ final class PartitionHostTest {
     private static CompletableFuture<Long> submit(HostedPartition<Long, Long> partition, long number) {
         Reply reply = new Reply();
         partition.submit(number, reply);
-        return reply.answer;
+        return reply.result;
     }
 
     private static class Reply implements ReplyTo<Long> {
-        final CompletableFuture<Long> answer = new CompletableFuture<>();
+        final CompletableFuture<Long> result = new CompletableFuture<>();
 
         @Override
         public void reply(Long sum) {
-            answer.complete(sum);
+            result.complete(sum);
         }
 
         @Override
         public void lost(String reason) {
-            answer.complete(-1L);
+            result.complete(-1L);
         }
     }
 
     @Test
-    void commandsWaitUntilThePartitionServes() {
+    void queuesCommandsUntilPartitionIsServing() {
         HostedPartition<Long, Long> partition = open("p");
         assertThat(submit(partition, 1).join()).isEqualTo(1);
         assertThat(submit(partition, 2).join()).isEqualTo(3);
@@ -104,7 +104,7 @@ final class PartitionHostTest {
     }
 
     @Test
-    void aBatchKeepsItsOrder() {
+    void preservesBatchOrder() {
         HostedPartition<Long, Long> partition = open("p");
         assertThat(submit(partition, 0).join()).isZero();
         List<Long> sums = Collections.synchronizedList(new ArrayList<>());
@@ -128,24 +128,24 @@ final class PartitionHostTest {
             });
         }
         partition.submit(batch);
-        assertThat(last.answer.join()).isEqualTo(100);
+        assertThat(last.result.join()).isEqualTo(100);
         assertThat(sums).hasSize(100).isSorted();
     }
 
     /** A failing reply handler must not prevent delivery of the other replies in the same frame. */
     @Test
-    void aReceiverThatFailsCostsNobodyElse() {
+    void isolatesFailingReplyHandler() {
         HostedPartition<Long, Long> partition = open("p");
         assertThat(submit(partition, 0).join()).isZero();
-        assertThat(submitTogether(partition).join()).isEqualTo(2);
+        assertThat(submitWithFailingHandler(partition).join()).isEqualTo(2);
         assertThat(submit(partition, 1).join()).isEqualTo(3);
         logs.breakLog("p", LogException.Kind.UNAVAILABLE);
-        assertThat(submitTogether(partition).join()).isEqualTo(-1);
+        assertThat(submitWithFailingHandler(partition).join()).isEqualTo(-1);
         assertThat(submit(partition, 1).join()).isEqualTo(4);
     }
 
     /** Submits two increments in one batch. The first reply handler throws; the second reply is returned. */
-    private static CompletableFuture<Long> submitTogether(HostedPartition<Long, Long> partition) {
+    private static CompletableFuture<Long> submitWithFailingHandler(HostedPartition<Long, Long> partition) {
         CommandBatch<Long, Long> batch = new CommandBatch<>();
         batch.add(1L, new ReplyTo<>() {
             @Override
@@ -161,11 +161,11 @@ final class PartitionHostTest {
         Reply second = new Reply();
         batch.add(1L, second);
         partition.submit(batch);
-        return second.answer;
+        return second.result;
     }
 
     @Test
-    void partitionsAreSpreadAndTicked() {
+    void distributesAndTicksPartitions() {
         for (int i = 0; i < 4; i++) {
             assertThat(submit(open("p" + i), 1).join()).isEqualTo(1);
         }
@@ -176,10 +176,10 @@ final class PartitionHostTest {
 
     @Test
     void backsOffIfPartitionFailsRightAfterOpening() {
-        PartitionHost patient =
+        PartitionHost longBackoffHost =
                 await(PartitionHost.start(vertx, 1, new HostOptions(5, 1, 60_000, 3, 1000), (name, cause) -> {}));
         try {
-            HostedPartition<Long, Long> partition = open(patient, "p");
+            HostedPartition<Long, Long> partition = open(longBackoffHost, "p");
             assertThat(submit(partition, 0).join()).isZero();
             long failedAt = 0;
             for (int failure = 0; failure < 10; failure++) {
@@ -191,12 +191,12 @@ final class PartitionHostTest {
             assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - failedAt))
                     .isGreaterThanOrEqualTo(256);
         } finally {
-            await(patient.close());
+            await(longBackoffHost.close());
         }
     }
 
     @Test
-    void aFailedPartitionComesBackWithItsState() {
+    void recoversStateAfterPartitionFailure() {
         HostedPartition<Long, Long> partition = open("p");
         assertThat(submit(partition, 5).join()).isEqualTo(5);
         logs.breakLog("p", LogException.Kind.UNAVAILABLE);
@@ -208,37 +208,37 @@ final class PartitionHostTest {
     }
 
     @Test
-    void thatTheDiskIsInTheWayIsSaidOnlyOfWhatItKeepsFromBeingOpened() {
+    void reportsLocalDiskFailureOnlyIfItPreventsOpening() {
         logs.failOpens(Integer.MAX_VALUE, LogException.Kind.LOCAL);
         HostedPartition<Long, Long> partition = open("p");
-        eventually(partition::isDiskInTheWay);
+        eventually(partition::hasLocalDiskFailure);
         logs.failOpens(0);
         assertThat(submit(partition, 5).join()).isEqualTo(5);
-        assertThat(partition.isDiskInTheWay()).isFalse();
+        assertThat(partition.hasLocalDiskFailure()).isFalse();
         logs.breakLog("p", LogException.Kind.LOCAL);
         logs.failOpens(Integer.MAX_VALUE);
         assertThat(submit(partition, 1).join()).isEqualTo(-1);
         eventually(() -> partition.state() == HostedPartition.State.OPENING);
-        assertThat(partition.isDiskInTheWay()).isFalse();
+        assertThat(partition.hasLocalDiskFailure()).isFalse();
         logs.failOpens(0);
         assertThat(submit(partition, 7).join()).isEqualTo(12);
     }
 
     @Test
-    void aFencedPartitionStaysAway() {
+    void doesNotReopenFencedPartition() {
         HostedPartition<Long, Long> partition = open("p");
         assertThat(submit(partition, 5).join()).isEqualTo(5);
         logs.breakLog("p", LogException.Kind.FENCED);
         assertThat(submit(partition, 1).join()).isEqualTo(-1);
         assertThat(submit(partition, 1).join()).isEqualTo(-1);
         assertThat(partition.state()).isEqualTo(HostedPartition.State.FENCED);
-        assertThat(partition.isHere()).isFalse();
+        assertThat(partition.isActive()).isFalse();
         assertThat(fenced).containsExactly("p");
         assertThat(logs.epoch("p")).isEqualTo(1);
     }
 
     @Test
-    void aLogThatFailsWhileNothingIsWrittenIsNoticedAllTheSame() {
+    void detectsLogFailureWhileIdle() {
         HostedPartition<Long, Long> partition = open("p");
         assertThat(submit(partition, 5).join()).isEqualTo(5);
         logs.failIdle("p", LogException.Kind.UNAVAILABLE);
@@ -249,7 +249,7 @@ final class PartitionHostTest {
     }
 
     @Test
-    void theQueueOfWaitingCommandsIsBounded() {
+    void boundsCommandQueue() {
         logs.failOpens(Integer.MAX_VALUE);
         HostedPartition<Long, Long> partition = open("p");
         CompletableFuture<Long> first = submit(partition, 400);
@@ -266,24 +266,24 @@ final class PartitionHostTest {
 
     /** This must hold even if a full queue dropped the disconnect notification. */
     @Test
-    void aCommandWhoseClientHasGoneIsNotExecuted() {
+    void skipsQueuedCommandFromDisconnectedClient() {
         logs.failOpens(Integer.MAX_VALUE);
         HostedPartition<Long, Long> partition = open("p");
-        Reply gone = new Reply() {
+        Reply abandoned = new Reply() {
             @Override
             public boolean isAbandoned() {
                 return true;
             }
         };
-        partition.submit(400L, gone);
+        partition.submit(400L, abandoned);
         CompletableFuture<Long> other = submit(partition, 500);
         logs.failOpens(0);
         assertThat(other.join()).isEqualTo(500);
-        assertThat(gone.answer.join()).isEqualTo(-1);
+        assertThat(abandoned.result.join()).isEqualTo(-1);
     }
 
     @Test
-    void aClosedPartitionCanBeOpenedAgain() {
+    void reopensClosedPartition() {
         HostedPartition<Long, Long> partition = open("p");
         assertThat(submit(partition, 5).join()).isEqualTo(5);
         await(host.close("p"));
@@ -292,21 +292,21 @@ final class PartitionHostTest {
     }
 
     @Test
-    void anAbandonedPartitionWaitsForNothing() {
+    void abandonsPartitionWithoutWaitingForWrites() {
         HostedPartition<Long, Long> partition = open("p");
         assertThat(submit(partition, 5).join()).isEqualTo(5);
-        logs.hold();
+        logs.holdAcks();
         CompletableFuture<Long> inFlight = submit(partition, 1);
         await(host.abandon("p", "no longer ours"));
         assertThat(inFlight.join()).isEqualTo(-1);
         assertThat(submit(partition, 1).join()).isEqualTo(-1);
         assertThat(partition.state()).isEqualTo(HostedPartition.State.CLOSED);
-        logs.letGo();
+        logs.releaseAcks();
         assertThat(submit(open("p"), 0).join()).isBetween(5L, 6L);
     }
 
     @Test
-    void closingWhileRecoveringDropsWhatWaits() {
+    void failsQueuedCommandsWhenClosedDuringRecovery() {
         logs.failOpens(Integer.MAX_VALUE);
         HostedPartition<Long, Long> partition = open("p");
         CompletableFuture<Long> waiting = submit(partition, 1);

@@ -47,7 +47,7 @@ final class FlowControlTest {
 
     @AfterEach
     void close() {
-        store.logs.letGo();
+        store.logs.releaseAcks();
         eventually(
                 "unsent bytes of disconnected peers are released",
                 () -> store.node.unsent().inFlight() == 0);
@@ -77,16 +77,16 @@ final class FlowControlTest {
     }
 
     @Test
-    void aSlowPartitionStopsTheSocket() throws Exception {
+    void pausesSocketWhenPartitionIsSlow() throws Exception {
         try (WireClient client = writer(WRITER, SEGMENT)) {
-            store.logs.hold();
+            store.logs.holdAcks();
             int blocks = 600;
             CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(client, blocks));
             eventually("the socket is paused", () -> store.node.counters().pauses() > 0);
             // Allow for the limit, the append that reached it, and the rest of the last socket read.
             assertThat(store.node.counters().bytesReceived()).isLessThan(MIB + 4 * BLOCK);
             assertThat(store.node.requestBytes().inFlight()).isLessThan(MIB + 2 * BLOCK);
-            store.logs.letGo();
+            store.logs.releaseAcks();
             awaitAcknowledgement(client, blocks);
             writing.get(30, TimeUnit.SECONDS);
         }
@@ -97,29 +97,29 @@ final class FlowControlTest {
 
     /** A paused client receives no responses to its keep-alives, and would otherwise close the connection as idle. */
     @Test
-    void whoIsNotReadFromHearsOfTheServer() throws Exception {
+    void sendsKeepAliveWhilePaused() throws Exception {
         try (WireClient client = writer(WRITER, SEGMENT)) {
-            store.logs.hold();
+            store.logs.holdAcks();
             CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(client, 600));
             client.read(WireCommand.KeepAlive.class);
-            store.logs.letGo();
+            store.logs.releaseAcks();
             awaitAcknowledgement(client, 600);
             writing.get(30, TimeUnit.SECONDS);
         }
     }
 
     @Test
-    void theNodeHasABoundOfItsOwn() throws Exception {
+    void enforcesNodeWideRequestLimit() throws Exception {
         restart(options(16 * MIB, 1024, 1024, MIB), 2L * MIB);
         UUID other = new UUID(3, 4);
         try (WireClient first = writer(WRITER, SEGMENT);
                 WireClient second = writer(other, "s/b/0.#epoch.0")) {
-            store.logs.hold();
+            store.logs.holdAcks();
             CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(first, 200));
             eventually("the socket is paused", () -> store.node.counters().pauses() > 0);
             assertThat(store.node.requestBytes().inFlight()).isLessThan(2 * MIB + 2 * BLOCK);
             second.append(other, 1, 1, new byte[BLOCK], ID);
-            store.logs.letGo();
+            store.logs.releaseAcks();
             assertThat(second.read(DataAppended.class).eventNumber()).isEqualTo(1);
             awaitAcknowledgement(first, 200);
             writing.get(30, TimeUnit.SECONDS);
@@ -127,15 +127,15 @@ final class FlowControlTest {
     }
 
     @Test
-    void aPeerThatDiesWhileItIsNotReadFromLeavesNothingBehind() {
+    void releasesBudgetWhenPausedPeerDisconnects() {
         WireClient client = writer(WRITER, SEGMENT);
-        store.logs.hold();
+        store.logs.holdAcks();
         CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(client, 600));
         eventually("the socket is paused", () -> store.node.counters().pauses() > 0);
         client.close();
-        assertThat(writing.handle((nothing, failure) -> failure).join()).hasCauseInstanceOf(UncheckedIOException.class);
-        store.logs.letGo();
-        eventually("the connection is closed", () -> store.node.counters().open() == 0);
+        assertThat(writing.handle((ignored, failure) -> failure).join()).hasCauseInstanceOf(UncheckedIOException.class);
+        store.logs.releaseAcks();
+        eventually("the connection is closed", () -> store.node.counters().openConnections() == 0);
         eventually(
                 "the request budget is released",
                 () -> store.node.requestBytes().inFlight() == 0);
@@ -143,16 +143,16 @@ final class FlowControlTest {
 
     /** Otherwise short-lived writers could exhaust memory while a partition is slow. */
     @Test
-    void appendsOfAPeerThatHasGoneCountUntilTheyAreAnswered() {
+    void countsAppendsOfDisconnectedPeerUntilComplete() {
         try (WireClient client = writer(WRITER, SEGMENT)) {
-            store.logs.hold();
+            store.logs.holdAcks();
             write(client, 4);
             eventually(
                     "the appends are received", () -> store.node.requestBytes().inFlight() > 4 * BLOCK);
         }
-        eventually("the connection is closed", () -> store.node.counters().open() == 0);
+        eventually("the connection is closed", () -> store.node.counters().openConnections() == 0);
         assertThat(store.node.requestBytes().inFlight()).isGreaterThan(4 * BLOCK);
-        store.logs.letGo();
+        store.logs.releaseAcks();
         eventually(
                 "the request budget is released",
                 () -> store.node.requestBytes().inFlight() == 0);
@@ -163,7 +163,7 @@ final class FlowControlTest {
             write(client, blocks);
             awaitAcknowledgement(client, blocks);
         }
-        eventually("the writer is disconnected", () -> store.node.counters().open() == 0);
+        eventually("the writer is disconnected", () -> store.node.counters().openConnections() == 0);
     }
 
     /**
@@ -172,16 +172,16 @@ final class FlowControlTest {
      *
      * @return the number of replies to expect, at consecutive offsets
      */
-    private int askUntilReadingStops(WireClient client) {
+    private int sendReadsUntilPaused(WireClient client) {
         WireCounters counters = store.node.counters();
         long reads = counters.reads();
         long pauses = counters.pauses();
-        for (int asked = 0; ; asked++) {
+        for (int sent = 0; ; sent++) {
             if (counters.pauses() > pauses) {
-                return asked;
+                return sent;
             }
-            long next = reads + asked + 1;
-            client.send(new ReadSegment(SEGMENT, asked, MIB, "", ID));
+            long next = reads + sent + 1;
+            client.send(new ReadSegment(SEGMENT, sent, MIB, "", ID));
             eventually(
                     "the read completes or the socket is paused",
                     () -> counters.reads() == next || counters.pauses() > pauses);
@@ -189,10 +189,10 @@ final class FlowControlTest {
     }
 
     @Test
-    void aPeerThatDoesNotReadItsRepliesIsNotReadFromAndMayComeBack() {
+    void pausesPeerUntilItReadsReplies() {
         fill(32);
         try (WireClient client = store.connect()) {
-            int reads = askUntilReadingStops(client);
+            int reads = sendReadsUntilPaused(client);
             for (int i = 0; i < reads; i++) {
                 SegmentRead read = client.read(SegmentRead.class);
                 assertThat(read.offset()).isEqualTo(i);
@@ -202,16 +202,16 @@ final class FlowControlTest {
     }
 
     @Test
-    void manyReadsAtOnceTakeNoMoreMemoryThanAFew() {
+    void boundsMemoryForConcurrentReads() {
         restart(
-                options(16 * MIB, 1024, 1024, 64 * MIB).within(new WireLimits(MIB, MIB, 60_000, 60_000, 60_000)),
+                options(16 * MIB, 1024, 1024, 64 * MIB).withLimits(new WireLimits(MIB, MIB, 60_000, 60_000, 60_000)),
                 64L * MIB);
         int appends = 256;
         int reads = 300;
         try (WireClient client = writer(WRITER, SEGMENT);
                 WireClient reader = store.connect()) {
             // Replies with small events are copies, which are held until the log commits the events.
-            store.logs.hold();
+            store.logs.holdAcks();
             for (int event = 1; event <= appends; event++) {
                 client.append(WRITER, event, 1, new byte[8 << 10], ID);
             }
@@ -223,7 +223,7 @@ final class FlowControlTest {
             eventually("all reads are executed", () -> heldReplies() == appends + reads);
             assertThat(PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory() - before)
                     .isLessThan(32 * MIB);
-            store.logs.letGo();
+            store.logs.releaseAcks();
             for (int i = 0; i < reads; i++) {
                 assertThat(reader.read(SegmentRead.class).data().isReadable()).isTrue();
             }
@@ -232,43 +232,43 @@ final class FlowControlTest {
 
     /** Returns the number of replies in the segment's partition that are waiting for the log. */
     private int heldReplies() {
-        return Objects.requireNonNull(store.partitions.at(store.partitions.indexOf(SEGMENT)))
+        return Objects.requireNonNull(store.partitions.getLocal(store.partitions.indexOf(SEGMENT)))
                 .sample()
                 .heldOutputs();
     }
 
     @Test
-    void whoTakesNothingLosesItsConnectionWhenOthersNeedTheRoom() {
+    void evictsStalledPeerUnderMemoryPressure() {
         restart(
-                options(MIB, 1024, 65_536, 16 * MIB).within(new WireLimits(MIB, 4 * MIB, 60_000, 60_000, 500)),
+                options(MIB, 1024, 65_536, 16 * MIB).withLimits(new WireLimits(MIB, 4 * MIB, 60_000, 60_000, 500)),
                 64L * MIB);
         fill(32);
-        try (WireClient frozen = new WireClient(store.port, 8 << 10);
+        try (WireClient stalled = new WireClient(store.port, 8 << 10);
                 WireClient other = store.connect()) {
             WireCommand[] reads = new WireCommand[1000];
             Arrays.fill(reads, new ReadSegment(SEGMENT, 0, MIB, "", ID));
-            frozen.send(reads);
+            stalled.send(reads);
             other.send(new ReadSegment(SEGMENT, 0, 100, "", ID));
             assertThat(other.read(SegmentRead.class).data().readableBytes()).isEqualTo(100);
             eventually(
                     "the stalled connection is closed",
-                    () -> store.node.counters().open() == 1);
+                    () -> store.node.counters().openConnections() == 1);
             other.send(new ReadSegment(SEGMENT, 0, MIB, "", ID));
             assertThat(other.read(SegmentRead.class).data().readableBytes()).isEqualTo(MIB);
         }
     }
 
     @Test
-    void aPeerThatNeverReadsAndDiesLeavesNothingBehind() {
+    void releasesBudgetWhenStalledPeerDisconnects() {
         fill(32);
         WireClient client = store.connect();
-        askUntilReadingStops(client);
+        sendReadsUntilPaused(client);
         client.close();
-        eventually("the connection is closed", () -> store.node.counters().open() == 0);
+        eventually("the connection is closed", () -> store.node.counters().openConnections() == 0);
     }
 
     @Test
-    void aPeerThatNeverReadsCannotKeepAConnectionThatIsToBeClosed() {
+    void abortsStalledConnectionAfterCloseTimeout() {
         restart(options(MIB, 1024, 1024, 64 * MIB), 64L * MIB);
         fill(32);
         long before = store.node.counters().bytesSent();
@@ -280,12 +280,12 @@ final class FlowControlTest {
                     "outbound data exceeds the kernel buffers",
                     () -> store.node.counters().bytesSent() - before > MIB);
             client.sendBytes(new byte[] {0, 0, 0, 99, 0, 0, 0, 0});
-            eventually("the connection is aborted", () -> store.node.counters().open() == 0);
+            eventually("the connection is aborted", () -> store.node.counters().openConnections() == 0);
         }
     }
 
     @Test
-    void manyRequestsAtOnceAreAllAnswered() {
+    void repliesToAllPipelinedRequests() {
         restart(options(MIB, 4, 1024, MIB), 64L * MIB);
         try (WireClient client = writer(WRITER, SEGMENT)) {
             int requests = 2000;
@@ -300,15 +300,15 @@ final class FlowControlTest {
     }
 
     @Test
-    void aLongRequestCountsUntilItIsAnswered() {
+    void countsLargeRequestUntilComplete() {
         int sources = 1_000;
-        store.logs.hold();
+        store.logs.holdAcks();
         try (WireClient client = store.connect()) {
             client.send(new MergeSegmentsBatch(ID, SEGMENT, Collections.nCopies(sources, SEGMENT), ""));
             eventually(
                     "the request is charged to the budget",
                     () -> store.node.requestBytes().inFlight() > (long) sources * SEGMENT.length());
-            store.logs.letGo();
+            store.logs.releaseAcks();
             client.read(NoSuchSegment.class);
         }
         eventually(
@@ -317,7 +317,7 @@ final class FlowControlTest {
     }
 
     @Test
-    void waitingReadsDoNotHoldUpTheConnection() {
+    void servesAppendsWhileReadsArePending() {
         restart(options(MIB, 4, 20, MIB), 64L * MIB);
         try (WireClient client = writer(WRITER, SEGMENT)) {
             for (int i = 0; i < 20; i++) {
@@ -334,7 +334,7 @@ final class FlowControlTest {
     }
 
     @Test
-    void tooManyWaitingReadsCloseTheConnection() {
+    void closesConnectionWithTooManyPendingReads() {
         restart(options(MIB, 4, 20, MIB), 64L * MIB);
         try (WireClient client = writer(WRITER, SEGMENT)) {
             for (int i = 0; i < 21; i++) {
@@ -345,7 +345,7 @@ final class FlowControlTest {
     }
 
     @Test
-    void aConnectionThatEndsTakesItsWaitingReadsAlong() {
+    void dropsPendingReadsOnDisconnect() {
         try (WireClient client = writer(WRITER, SEGMENT)) {
             try (WireClient reader = store.connect()) {
                 for (int i = 0; i < 100; i++) {
@@ -353,7 +353,7 @@ final class FlowControlTest {
                 }
                 reader.send(new GetStreamSegmentInfo(ID, SEGMENT, "")).read(StreamSegmentInfo.class);
             }
-            eventually("the reader is disconnected", () -> store.node.counters().open() == 1);
+            eventually("the reader is disconnected", () -> store.node.counters().openConnections() == 1);
             client.append(WRITER, 1, 1, new byte[BLOCK], ID).read(DataAppended.class);
         }
     }

@@ -32,11 +32,11 @@ import org.slf4j.LoggerFactory;
 /** Verifies that invalid input logs one message and closes only the offending connection. */
 final class HostileInputTest {
     private final TestStore store = new TestStore();
-    private final WireClient bystander = store.connect();
+    private final WireClient healthyClient = store.connect();
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
 
     @BeforeEach
-    void watchLog() {
+    void captureLog() {
         log.start();
         ((Logger) LoggerFactory.getLogger(WireNode.class)).addAppender(log);
     }
@@ -44,12 +44,12 @@ final class HostileInputTest {
     @AfterEach
     void close() {
         ((Logger) LoggerFactory.getLogger(WireNode.class)).detachAppender(log);
-        bystander.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
-        bystander.close();
+        healthyClient.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
+        healthyClient.close();
         store.close();
     }
 
-    private void assertRefused(byte[] bytes, String reason) {
+    private void assertRejected(byte[] bytes, String reason) {
         try (WireClient client = store.connect()) {
             client.sendBytes(bytes);
             client.assertClosed();
@@ -72,72 +72,72 @@ final class HostileInputTest {
     }
 
     @Test
-    void http() {
-        assertRefused(ascii("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"), "looks like HTTP,");
+    void rejectsHttp() {
+        assertRejected(ascii("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"), "looks like HTTP,");
     }
 
     @Test
-    void grpc() {
-        assertRefused(
+    void rejectsGrpcWithControllerPortHint() {
+        assertRejected(
                 ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
                 "looks like HTTP/2; gRPC clients must use the controller port 9090");
     }
 
     @Test
-    void tls() {
-        assertRefused(hex("16030102 000100 01fc0303 0000"), "looks like TLS");
+    void rejectsTlsOnPlainTextPort() {
+        assertRejected(hex("16030102 000100 01fc0303 0000"), "looks like TLS");
     }
 
     @Test
-    void unknownCommands() {
-        assertRefused(hex("00000063 00000000"), "99");
+    void rejectsUnknownCommand() {
+        assertRejected(hex("00000063 00000000"), "99");
     }
 
     @Test
-    void unknownCommandsOutsideOfTheCodeSpace() {
-        assertRefused(hex("00abcdef 00000000"), "unknown command 11259375");
+    void rejectsOutOfRangeCommandCode() {
+        assertRejected(hex("00abcdef 00000000"), "unknown command 11259375");
     }
 
     @Test
-    void aNegativeLength() {
-        assertRefused(hex("00000003 ffffffff"), "-1");
+    void rejectsNegativeLength() {
+        assertRejected(hex("00000003 ffffffff"), "-1");
     }
 
     @Test
-    void aLengthBeyondTheLimitIsRefusedBeforeTheBytesCome() {
-        assertRefused(hex("00000003 00fffff8"), "16777208");
+    void rejectsOversizedLengthBeforePayloadArrives() {
+        assertRejected(hex("00000003 00fffff8"), "16777208");
     }
 
     @Test
-    void aPayloadTooShortForItsFields() {
-        assertRefused(hex("0000000b 00000004 00000000"), "does not fit");
+    void rejectsTruncatedPayload() {
+        assertRejected(hex("0000000b 00000004 00000000"), "does not fit");
     }
 
     @Test
-    void aCountBeyondTheBytesThatAreThere() {
+    void rejectsElementCountExceedingPayload() {
         // MergeSegmentsBatch with 2^31 - 1 sources
-        assertRefused(hex("0000005a 0000000e 0000000000000001 0000 7fffffff"), "list of 2147483647");
+        assertRejected(hex("0000005a 0000000e 0000000000000001 0000 7fffffff"), "list of 2147483647");
     }
 
     @Test
-    void anUnknownWriter() {
-        assertRefused(WireClient.appendBytes(new UUID(8, 8), 1, 1, new byte[3], 1), "was not set up");
+    void rejectsAppendFromUnknownWriter() {
+        assertRejected(WireClient.appendBytes(new UUID(8, 8), 1, 1, new byte[3], 1), "was not set up");
     }
 
     @Test
-    void aNameThatNoSegmentHas() {
+    void rejectsOverlongSegmentName() {
         String name = "s".repeat(AppendStream.MAX_SEGMENT_NAME + 1);
-        assertRefused(
+        assertRejected(
                 WireClient.bytes(new GetStreamSegmentInfo(1, name, "")),
                 "segment name must be at most 1024 characters, got 1025");
     }
 
     @Test
-    void aNameWithALineBreakMakesOneLineInTheLog() {
+    void sanitizesLineBreaksInLoggedNames() {
         UUID writer = new UUID(1, 2);
         String table = "s/a/0\nERROR all is lost";
         try (WireClient client = store.connect()) {
-            client.assertAnswer(new CreateTableSegment(1, table, "", false, 0, 0), new SegmentCreated(1, table));
+            client.assertReply(new CreateTableSegment(1, table, "", false, 0, 0), new SegmentCreated(1, table));
             client.send(new SetupAppend(2, writer, table, "")).read(ErrorMessage.class);
             client.append(writer, 1, 1, new byte[3], 3).assertClosed();
         }
@@ -145,39 +145,39 @@ final class HostileInputTest {
     }
 
     @Test
-    void aReply() {
-        assertRefused(WireClient.bytes(new SegmentCreated(1, "s/a/0.#epoch.0")), "SegmentCreated");
+    void rejectsReplySentByClient() {
+        assertRejected(WireClient.bytes(new SegmentCreated(1, "s/a/0.#epoch.0")), "SegmentCreated");
     }
 
     @Test
-    void aPartialEventOutsideOfABlock() {
-        assertRefused(WireClient.bytes(new PartialEvent(Unpooled.EMPTY_BUFFER)), "PartialEvent");
+    void rejectsPartialEventOutsideBlock() {
+        assertRejected(WireClient.bytes(new PartialEvent(Unpooled.EMPTY_BUFFER)), "PartialEvent");
     }
 
     @Test
-    void adminCommands() {
-        assertRefused(WireClient.bytes(new FlushToStorage(0, "", 1)), "FlushToStorage");
+    void rejectsAdminCommands() {
+        assertRejected(WireClient.bytes(new FlushToStorage(0, "", 1)), "FlushToStorage");
     }
 
     @Test
-    void anIncompatibleVersionIsAnsweredFirst() {
+    void sendsHelloBeforeRejectingIncompatibleVersion() {
         try (WireClient client = store.connect()) {
-            client.assertAnswer(new Hello(4, 1), Hello.CURRENT);
+            client.assertReply(new Hello(4, 1), Hello.CURRENT);
             client.assertClosed();
         }
         assertThat(messages()).singleElement().asString().contains("versions 1 to 4");
     }
 
     @Test
-    void paddingIsIgnored() {
+    void ignoresPadding() {
         try (WireClient client = store.connect()) {
             client.send(new Padding(7));
-            client.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
+            client.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
         }
     }
 
     @Test
-    void garbage() {
+    void rejectsRandomInputWithRateLimitedLogging() {
         Random random = new Random(3);
         for (int round = 0; round < 30; round++) {
             byte[] bytes = new byte[8 + random.nextInt(200)];
@@ -190,36 +190,36 @@ final class HostileInputTest {
         }
         eventually(
                 "only the healthy client is connected",
-                () -> store.node.counters().open() == 1);
+                () -> store.node.counters().openConnections() == 1);
         assertThat(store.node.counters().closedByError()).isEqualTo(30);
         assertThat(messages()).hasSizeLessThan(30);
     }
 
     @Test
-    void connectionsAboveTheBoundAreRefused() {
-        try (TestStore small = new TestStore(TestStore.OPTIONS.accepting(2), 64 << 20)) {
+    void rejectsConnectionsOverLimit() {
+        try (TestStore small = new TestStore(TestStore.OPTIONS.withMaxConnections(2), 64 << 20)) {
             WireClient first = small.connect();
             WireClient second = small.connect();
-            first.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
-            second.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
+            first.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
+            second.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
             try (WireClient third = small.connect()) {
                 third.assertClosed();
             }
-            first.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
+            first.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
             second.close();
             eventually(
                     "the second connection is closed",
-                    () -> small.node.counters().open() == 1);
+                    () -> small.node.counters().openConnections() == 1);
             try (WireClient fourth = small.connect()) {
-                fourth.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
+                fourth.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
             }
             first.close();
         }
     }
 
     @Test
-    void whatCameBeforeTheMistakeCounts() {
-        bystander.createSegment("s/a/0.#epoch.0");
+    void executesCommandsPrecedingInvalidFrame() {
+        healthyClient.createSegment("s/a/0.#epoch.0");
         try (WireClient client = store.connect()) {
             client.sendBytes(WireClient.bytes(KeepAlive.INSTANCE));
             client.sendBytes(hex("00000063 00000000"));

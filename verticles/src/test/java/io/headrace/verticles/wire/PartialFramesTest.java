@@ -48,11 +48,11 @@ final class PartialFramesTest {
 
     private void restart(WireLimits limits) {
         store.close();
-        store = new TestStore(TestStore.OPTIONS.within(limits), 64L * MIB);
+        store = new TestStore(TestStore.OPTIONS.withLimits(limits), 64L * MIB);
     }
 
     @BeforeEach
-    void watchLog() {
+    void captureLog() {
         log.start();
         ((Logger) LoggerFactory.getLogger(WireNode.class)).addAppender(log);
     }
@@ -60,27 +60,27 @@ final class PartialFramesTest {
     @AfterEach
     void close() {
         ((Logger) LoggerFactory.getLogger(WireNode.class)).detachAppender(log);
-        eventually("all connections are closed", () -> store.node.counters().open() == 0);
+        eventually("all connections are closed", () -> store.node.counters().openConnections() == 0);
         assertThat(store.node.partialFrames().inFlight()).isZero();
         store.close();
     }
 
     /** Returns the start of a frame that declares a payload of {@code length} bytes. */
-    private static byte[] begin(int length, int sent) {
+    private static byte[] partialFrame(int length, int sent) {
         return ByteBuffer.allocate(HEADER_BYTES + sent).putInt(3).putInt(length).array();
     }
 
     private void assertServes() {
-        try (WireClient bystander = store.connect()) {
-            bystander.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
+        try (WireClient healthyClient = store.connect()) {
+            healthyClient.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
         }
     }
 
     @Test
-    void onlyWhatHasArrivedIsHeld() {
+    void buffersOnlyReceivedBytes() {
         List<WireClient> clients = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
-            clients.add(store.connect().sendBytes(begin(15 * MIB, 100)));
+            clients.add(store.connect().sendBytes(partialFrame(15 * MIB, 100)));
         }
         eventually(
                 "all partial frames are received",
@@ -90,7 +90,7 @@ final class PartialFramesTest {
     }
 
     @Test
-    void aBlockWithoutItsEndCounts() {
+    void countsIncompleteAppendBlock() {
         UUID writer = new UUID(1, 2);
         try (WireClient client = store.connect()) {
             client.createSegment("s/a/0.#epoch.0");
@@ -101,20 +101,20 @@ final class PartialFramesTest {
     }
 
     @Test
-    void aCommandThatIsNeverCompletedEndsItsConnection() {
+    void closesConnectionWhenIncompleteCommandTimesOut() {
         restart(new WireLimits(NEVER, NEVER, NEVER, 200, NEVER));
         try (WireClient client = store.connect();
                 WireClient idle = store.connect()) {
-            idle.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
-            client.sendBytes(begin(1000, 10));
+            idle.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
+            client.sendBytes(partialFrame(1000, 10));
             client.assertClosed();
-            idle.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
+            idle.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
         }
         assertThat(messages()).singleElement().asString().contains("incomplete command timed out after 200 ms");
     }
 
     @Test
-    void whoSaysNothingIsSentAway() {
+    void closesIdleConnectionAfterTimeout() {
         restart(new WireLimits(NEVER, NEVER, 200, NEVER, NEVER));
         try (WireClient silent = store.connect()) {
             silent.assertClosed();
@@ -123,17 +123,17 @@ final class PartialFramesTest {
     }
 
     @Test
-    void manyPeersWithHalfOfALargeCommandFillABoundAndGo() {
+    void evictsStalledPeersAtPartialFrameLimit() {
         restart(new WireLimits(4 * MIB, NEVER, NEVER, NEVER, 2_000));
         List<CompletableFuture<Void>> hostile = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
             hostile.add(CompletableFuture.runAsync(
                     () -> {
                         try (WireClient client = store.connect()) {
-                            client.sendBytes(begin(16 * MIB - 100, 8 * MIB));
+                            client.sendBytes(partialFrame(16 * MIB - 100, 8 * MIB));
                             client.assertClosed();
-                        } catch (UncheckedIOException cutOff) {
-                            assertThat(cutOff).isNotNull();
+                        } catch (UncheckedIOException disconnected) {
+                            assertThat(disconnected).isNotNull();
                         }
                     },
                     task -> new Thread(task).start()));
@@ -161,14 +161,14 @@ final class PartialFramesTest {
                 client.append(writer, 1, 1, data, SETUP);
                 client.read(DataAppended.class);
                 acknowledged = true;
-            } catch (UncheckedIOException cutOff) {
-                assertThat(cutOff).isNotNull();
+            } catch (UncheckedIOException disconnected) {
+                assertThat(disconnected).isNotNull();
             }
         }
     }
 
     @Test
-    void whereThereIsNoRoomCommandsAreCompletedOneAfterTheOther() {
+    void completesFramesSequentiallyWhenBudgetIsFull() {
         restart(new WireLimits(100_000, NEVER, NEVER, NEVER, NEVER));
         List<CompletableFuture<Void>> writing = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
@@ -191,25 +191,25 @@ final class PartialFramesTest {
     }
 
     @Test
-    void heldAppendsWaitWhileReadersAreServed() {
+    void servesOtherConnectionsWhileWritesArePaused() {
         UUID writer = new UUID(1, 2);
         try (WireClient client = store.connect()) {
             client.createSegment("s/a/0.#epoch.0");
             client.setUp(writer, "s/a/0.#epoch.0", SETUP, Long.MIN_VALUE);
-            store.node.holdAppends(true);
+            store.node.setWritesPaused(true);
             long before = store.node.counters().pauses();
             client.append(writer, 1, 1, new byte[1000], SETUP);
             eventually("the socket is paused", () -> store.node.counters().pauses() > before);
             client.read(KeepAlive.class);
             assertServes();
-            store.node.holdAppends(false);
+            store.node.setWritesPaused(false);
             assertThat(client.read(DataAppended.class).eventNumber()).isEqualTo(1);
             assertThat(store.node.counters().closedByError()).isZero();
         }
     }
 
     @Test
-    void aConnectionThatHasWrittenServesReadsWhileAppendsAreHeld() {
+    void servesReadsOnWriterConnectionWhileWritesArePaused() {
         UUID writer = new UUID(1, 2);
         String segment = "s/a/0.#epoch.0";
         String table = "s/t_kvtable/0.#epoch.0";
@@ -224,23 +224,23 @@ final class PartialFramesTest {
             client.append(writer, 1, 1, new byte[10], SETUP).read(DataAppended.class);
             client.send(new CreateTableSegment(SETUP, table, "", false, 1, 0)).read(SegmentCreated.class);
             client.send(put).read(TableEntriesUpdated.class);
-            store.node.holdAppends(true);
+            store.node.setWritesPaused(true);
             assertThat(client.send(read).read(SegmentRead.class).data().readableBytes())
                     .isEqualTo(10);
             assertThat(client.send(get).read(TableRead.class).entries()).hasSize(1);
             long before = store.node.counters().pauses();
             client.send(put);
             eventually("the socket is paused", () -> store.node.counters().pauses() > before);
-            store.node.holdAppends(false);
+            store.node.setWritesPaused(false);
             client.read(TableEntriesUpdated.class);
         }
     }
 
     @Test
-    void readersChangeTheStateOfTheirGroupWhileAppendsAreHeld() {
+    void acceptsReaderGroupUpdatesWhileWritesArePaused() {
         UUID reader = new UUID(3, 4);
         String state = "s/_RGg/0.#epoch.0";
-        store.node.holdAppends(true);
+        store.node.setWritesPaused(true);
         try (WireClient client = store.connect()) {
             client.createSegment("s/a/0.#epoch.0");
             client.setUp(new UUID(1, 2), "s/a/0.#epoch.0", SETUP, Long.MIN_VALUE);
@@ -252,8 +252,9 @@ final class PartialFramesTest {
     }
 
     @Test
-    void whoIsNotReadFromHearsOfTheServerBeforeItGivesUp() {
-        assertThat(Duration.ofMillis(2 * FlowControl.KEEP_ALIVE_MILLIS)).isLessThanOrEqualTo(StoreConnection.PATIENCE);
+    void usesKeepAliveIntervalBelowClientTimeout() {
+        assertThat(Duration.ofMillis(2 * FlowControl.KEEP_ALIVE_MILLIS))
+                .isLessThanOrEqualTo(StoreConnection.KEEP_ALIVE_TIMEOUT);
     }
 
     private List<String> messages() {

@@ -9,14 +9,14 @@ import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsMachine;
-import io.headrace.security.Access;
-import io.headrace.testkit.log.MemoryLogs;
+import io.headrace.security.AccessService;
+import io.headrace.testkit.log.InMemoryLogStore;
 import io.headrace.verticles.host.HostOptions;
 import io.headrace.verticles.host.PartitionFactory;
 import io.headrace.verticles.host.PartitionHost;
-import io.headrace.verticles.host.Partitions;
-import io.headrace.verticles.net.Leaks;
-import io.headrace.verticles.net.Tls;
+import io.headrace.verticles.host.PartitionRouter;
+import io.headrace.verticles.net.ListenerTls;
+import io.headrace.verticles.net.NettyLeakRecorder;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -33,12 +33,13 @@ import java.util.function.Supplier;
 /** A segment store on an ephemeral port, with real sockets, real partitions and in-memory logs. */
 final class TestStore implements AutoCloseable {
     static final int PARTITIONS = 4;
-    static final WireOptions OPTIONS = WireOptions.DEFAULT.listeningOn("127.0.0.1", 0);
+    static final WireOptions OPTIONS = WireOptions.DEFAULT.withAddress("127.0.0.1", 0);
 
-    final MemoryLogs logs = new MemoryLogs();
+    final InMemoryLogStore logs = new InMemoryLogStore();
     final WireNode node;
     final PartitionHost host;
-    final Partitions<SegmentCommand, SegmentReply> partitions = Partitions.ofSegments(Partitions.evenTable(PARTITIONS));
+    final PartitionRouter<SegmentCommand, SegmentReply> partitions =
+            PartitionRouter.ofSegments(PartitionRouter.evenTable(PARTITIONS));
     final int port;
 
     /** Counts the ticks of the first Vert.x timer, which has ID 0. */
@@ -52,11 +53,11 @@ final class TestStore implements AutoCloseable {
     }
 
     TestStore(WireOptions options, long requestBytes) {
-        this(options, requestBytes, Access.OPEN);
+        this(options, requestBytes, AccessService.OPEN);
     }
 
-    TestStore(WireOptions options, long requestBytes, Access access) {
-        Leaks.watch();
+    TestStore(WireOptions options, long requestBytes, AccessService access) {
+        NettyLeakRecorder.install();
         vertx.setPeriodic(10, timer -> ticks.increment());
         host = await(PartitionHost.start(vertx, 2, HostOptions.DEFAULT, (name, cause) -> {}));
         PartitionFactory<SegmentCommand, SegmentReply> factory = (name, loop, listener) -> new Partition<>(
@@ -70,9 +71,9 @@ final class TestStore implements AutoCloseable {
                 PartitionOptions.DEFAULT,
                 listener);
         for (int i = 0; i < PARTITIONS; i++) {
-            partitions.place(i, host.open(name(i), factory, Partitions::bytesOf));
+            partitions.setLocal(i, host.open(name(i), factory, PartitionRouter::estimateBytes));
         }
-        node = new WireNode(partitions, requestBytes, options, access, Tls.OFF);
+        node = new WireNode(partitions, requestBytes, options, access, ListenerTls.OFF);
         Queue<WireVerticle> verticles = new ConcurrentLinkedQueue<>();
         Supplier<WireVerticle> next = () -> {
             WireVerticle verticle = new WireVerticle(node);
@@ -107,7 +108,7 @@ final class TestStore implements AutoCloseable {
                 created.completeExceptionally(new AssertionError(reason));
             }
         });
-        assertThat(created.join()).isNotInstanceOf(SegmentReply.Refusal.class);
+        assertThat(created.join()).isNotInstanceOf(SegmentReply.Rejection.class);
     }
 
     WireClient connect() {
@@ -115,7 +116,7 @@ final class TestStore implements AutoCloseable {
     }
 
     /** Stops the listener, as during node shutdown. */
-    void leave() {
+    void stopListener() {
         await(vertx.undeploy(deployment));
     }
 
@@ -123,7 +124,7 @@ final class TestStore implements AutoCloseable {
     public void close() {
         await(host.close());
         await(vertx.close());
-        Leaks.assertNone();
+        NettyLeakRecorder.assertNoLeaks();
     }
 
     static <T> T await(Future<T> future) {

@@ -36,7 +36,7 @@ final class WireAccessTest {
     private static final byte[] EVENT = "event".getBytes(StandardCharsets.UTF_8);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private TestAccess access;
     private TestStore store;
@@ -44,8 +44,8 @@ final class WireAccessTest {
 
     @BeforeEach
     void open() {
-        access = new TestAccess(folder);
-        store = new TestStore(WireOptions.DEFAULT.listeningOn("127.0.0.1", 0), 64 << 20, access.control);
+        access = new TestAccess(directory);
+        store = new TestStore(WireOptions.DEFAULT.withAddress("127.0.0.1", 0), 64 << 20, access.control);
         client = store.connect();
     }
 
@@ -88,26 +88,33 @@ final class WireAccessTest {
                 new AdminRequest.ListStorageChunks(SEGMENT, token, 7));
     }
 
-    private static Stream<Class<?>> concrete(Class<?> type) {
+    private static Stream<Class<?>> concreteTypes(Class<?> type) {
         return type.isSealed()
-                ? Arrays.stream(type.getPermittedSubclasses()).flatMap(WireAccessTest::concrete)
+                ? Arrays.stream(type.getPermittedSubclasses()).flatMap(WireAccessTest::concreteTypes)
                 : Stream.of(type);
     }
 
     @Test
-    void nothingIsDoneWithoutATokenThatCounts() {
+    void deniesAllRequestsWithoutValidToken() {
         access.add("anna", "prn::/scope:s/stream:other,READ_UPDATE");
         assertThat(requests("").stream().map(Object::getClass))
-                .containsExactlyInAnyOrderElementsOf(concrete(Request.class).toList());
-        assertThat(Guard.NEEDS.keySet())
+                .containsExactlyInAnyOrderElementsOf(
+                        concreteTypes(Request.class).toList());
+        assertThat(StoreAuthorizer.REQUIRED_ACCESS.keySet())
                 .containsExactlyInAnyOrderElementsOf(requests("").stream()
                         .<Class<? extends Request>>map(Request::getClass)
                         .toList());
-        String ofOther = access.token("anna", "s", "other", Level.READ_UPDATE);
-        String expired = access.expired("segmentstoreresource", "segmentstore");
-        String foreign = TestAccess.foreign("segmentstoreresource", "segmentstore");
+        String otherStreamToken = access.token("anna", "s", "other", Level.READ_UPDATE);
+        String expired = access.expiredToken("segmentstoreresource", "segmentstore");
+        String foreign = TestAccess.foreignToken("segmentstoreresource", "segmentstore");
         for (String token : List.of(
-                "", "garbage", "a.b.c", expired, foreign, ofOther, ofOther.substring(0, ofOther.length() - 3))) {
+                "",
+                "garbage",
+                "a.b.c",
+                expired,
+                foreign,
+                otherStreamToken,
+                otherStreamToken.substring(0, otherStreamToken.length() - 3))) {
             for (Request request : requests(token)) {
                 client.send(request);
                 assertThat(client.read(AuthTokenCheckFailed.class).requestId())
@@ -115,21 +122,21 @@ final class WireAccessTest {
                         .isEqualTo(7);
             }
         }
-        assertThat(client.ask(WireCommand.KeepAlive.INSTANCE)).isEqualTo(WireCommand.KeepAlive.INSTANCE);
+        assertThat(client.call(WireCommand.KeepAlive.INSTANCE)).isEqualTo(WireCommand.KeepAlive.INSTANCE);
     }
 
     @Test
-    void whoMayReadMayNotChange() {
+    void deniesUpdatesWithReadOnlyToken() {
         access.add("anna", "prn::/scope:s/stream:t,READ");
         for (Request request : requests(access.token("anna", "s", "t", Level.READ))) {
-            if (Guard.NEEDS.get(request.getClass()) != Guard.Need.READ) {
+            if (StoreAuthorizer.REQUIRED_ACCESS.get(request.getClass()) != StoreAuthorizer.RequiredAccess.READ) {
                 client.send(request);
                 assertThat(client.read(AuthTokenCheckFailed.class).errorCode())
                         .as("%s", request)
                         .isEqualTo(AuthTokenCheckFailed.CHECK_FAILED);
             }
         }
-        assertThat(access.noted)
+        assertThat(access.auditEvents)
                 .contains(new AuditEvent(
                         AuditEvent.Kind.REFUSED,
                         "user:anna",
@@ -144,20 +151,21 @@ final class WireAccessTest {
 
     /** Revocation also applies to pending reads, which can wait a long time on an idle stream. */
     @Test
-    void whoLosesHisPermissionStopsAtOnce() {
+    void stopsReadersAndWritersOnRevocation() {
         access.add("writer", "prn::/scope:s/stream:t,READ_UPDATE");
         access.add("reader", "prn::/scope:s/stream:t,READ");
         String token = access.token("writer", "s", "t", Level.READ_UPDATE);
         UUID id = new UUID(3, 4);
         store.create(SEGMENT);
-        client.assertAnswer(new SetupAppend(1, id, SEGMENT, token), new AppendSetup(1, SEGMENT, id, Long.MIN_VALUE));
+        client.assertReply(new SetupAppend(1, id, SEGMENT, token), new AppendSetup(1, SEGMENT, id, Long.MIN_VALUE));
         try (WireClient reader = store.connect()) {
-            String toRead = access.token("reader", "s", "t", Level.READ);
-            reader.send(new ReadSegment(SEGMENT, 0, 100, toRead, 2));
+            String readToken = access.token("reader", "s", "t", Level.READ);
+            reader.send(new ReadSegment(SEGMENT, 0, 100, readToken, 2));
             client.append(id, 1, 1, EVENT, 1).read(DataAppended.class);
             reader.read(SegmentRead.class);
-            reader.send(new ReadSegment(SEGMENT, EVENT.length, 100, toRead, 3));
-            assertThat(reader.ask(new GetStreamSegmentInfo(4, SEGMENT, toRead))).isInstanceOf(StreamSegmentInfo.class);
+            reader.send(new ReadSegment(SEGMENT, EVENT.length, 100, readToken, 3));
+            assertThat(reader.call(new GetStreamSegmentInfo(4, SEGMENT, readToken)))
+                    .isInstanceOf(StreamSegmentInfo.class);
             access.revoke("reader", "prn::/scope:s/stream:t");
             client.append(id, 2, 1, EVENT, 1).read(DataAppended.class);
             assertThat(reader.read(AuthTokenCheckFailed.class).requestId()).isEqualTo(3);
@@ -167,12 +175,13 @@ final class WireAccessTest {
         assertThat(expired).isEqualTo(new AuthTokenCheckFailed(1, AuthTokenCheckFailed.EXPIRED));
         client.assertClosed();
         // A client with in-flight events must receive a retriable error.
-        try (WireClient again = store.connect()) {
-            String less = access.token("writer", "s", "other", Level.READ_UPDATE);
-            again.assertAnswer(
-                    new SetupAppend(5, id, SEGMENT, less), new AuthTokenCheckFailed(5, AuthTokenCheckFailed.EXPIRED));
-            again.assertAnswer(
-                    new SetupAppend(6, new UUID(5, 6), SEGMENT, less),
+        try (WireClient reconnected = store.connect()) {
+            String insufficientToken = access.token("writer", "s", "other", Level.READ_UPDATE);
+            reconnected.assertReply(
+                    new SetupAppend(5, id, SEGMENT, insufficientToken),
+                    new AuthTokenCheckFailed(5, AuthTokenCheckFailed.EXPIRED));
+            reconnected.assertReply(
+                    new SetupAppend(6, new UUID(5, 6), SEGMENT, insufficientToken),
                     new AuthTokenCheckFailed(6, AuthTokenCheckFailed.CHECK_FAILED));
         }
     }

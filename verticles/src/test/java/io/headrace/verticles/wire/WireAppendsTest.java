@@ -49,33 +49,33 @@ final class WireAppendsTest {
         store.close();
     }
 
-    private void begin() {
+    private void setUpWriter() {
         client.createSegment(SEGMENT);
         client.setUp(WRITER, SEGMENT, ID, Long.MIN_VALUE);
     }
 
     @Test
-    void acknowledgementsFollowEachOther() {
-        begin();
+    void chainsAcknowledgementsByEventNumber() {
+        setUpWriter();
         client.append(WRITER, 3, 3, DATA, ID);
         assertThat(client.read()).isEqualTo(new DataAppended(WRITER, 3, Long.MIN_VALUE, ID, 4));
         client.append(WRITER, 4, 1, new byte[0], ID);
         assertThat(client.read()).isEqualTo(new DataAppended(WRITER, 4, 3, ID, 4));
-        try (WireClient again = store.connect()) {
-            again.setUp(WRITER, SEGMENT, ID, 4);
+        try (WireClient reconnected = store.connect()) {
+            reconnected.setUp(WRITER, SEGMENT, ID, 4);
         }
     }
 
     @Test
-    void appendsAnsweredTogetherShareAnAcknowledgement() {
-        begin();
-        store.logs.hold();
+    void coalescesAcknowledgements() {
+        setUpWriter();
+        store.logs.holdAcks();
         for (int event = 1; event <= 50; event++) {
             client.append(WRITER, event, 1, DATA, ID);
         }
         // The keep-alive response confirms that all appends have been submitted to the partition.
         client.send(WireCommand.KeepAlive.INSTANCE).read(WireCommand.KeepAlive.class);
-        store.logs.letGo();
+        store.logs.releaseAcks();
         long previous = Long.MIN_VALUE;
         int replies = 0;
         while (previous < 50) {
@@ -90,16 +90,16 @@ final class WireAppendsTest {
     }
 
     @Test
-    void conditionalAppendsAreAnsweredOneByOne() {
-        begin();
-        store.logs.hold();
+    void repliesToConditionalAppendsIndividually() {
+        setUpWriter();
+        store.logs.holdAcks();
         byte[] pipelined = WireClient.bytes(
                 new ConditionalBlockEnd(WRITER, 1, 0, Unpooled.wrappedBuffer(DATA), 101),
                 new ConditionalBlockEnd(WRITER, 2, 4, Unpooled.wrappedBuffer(DATA), 102),
                 new ConditionalBlockEnd(WRITER, 3, 4, Unpooled.wrappedBuffer(DATA), 103),
                 new ConditionalBlockEnd(WRITER, 4, -5, Unpooled.wrappedBuffer(DATA), 104));
         client.sendBytes(pipelined);
-        store.logs.letGo();
+        store.logs.releaseAcks();
         assertThat(client.read()).isEqualTo(new DataAppended(WRITER, 1, Long.MIN_VALUE, 101, 4));
         assertThat(client.read()).isEqualTo(new DataAppended(WRITER, 2, 1, 102, 8));
         assertThat(client.read()).isEqualTo(new ConditionalCheckFailed(WRITER, 3, 103));
@@ -107,18 +107,18 @@ final class WireAppendsTest {
     }
 
     @Test
-    void aConditionalAppendStoresTheHeaderOfItsEvent() {
-        begin();
+    void storesEventHeaderOfConditionalAppend() {
+        setUpWriter();
         ByteBuf event = Unpooled.wrappedBuffer(HexFormat.of().parseHex("0000000000000004636f6e64"));
-        client.assertAnswer(
+        client.assertReply(
                 new ConditionalAppend(WRITER, 1, 0, event, ID), new DataAppended(WRITER, 1, Long.MIN_VALUE, ID, 12));
-        SegmentRead read = (SegmentRead) client.ask(new ReadSegment(SEGMENT, 0, 100, "", ID));
+        SegmentRead read = (SegmentRead) client.call(new ReadSegment(SEGMENT, 0, 100, "", ID));
         assertThat(ByteBufUtil.hexDump(read.data())).isEqualTo("0000000000000004636f6e64");
     }
 
     @Test
-    void aWriterThatWasTakenOverIsToldSoAndClosed() {
-        begin();
+    void rejectsAndDisconnectsSupersededWriter() {
+        setUpWriter();
         try (WireClient successor = store.connect()) {
             successor.setUp(WRITER, SEGMENT, ID + 1, Long.MIN_VALUE);
             client.append(WRITER, 1, 1, DATA, ID);
@@ -127,17 +127,17 @@ final class WireAppendsTest {
             successor.append(WRITER, 1, 1, DATA, ID + 1);
             assertThat(successor.read()).isEqualTo(new DataAppended(WRITER, 1, Long.MIN_VALUE, ID + 1, 4));
         }
-        try (WireClient back = store.connect()) {
-            back.setUp(WRITER, SEGMENT, ID, 1);
-            back.append(WRITER, 2, 1, DATA, ID);
-            assertThat(back.read()).isEqualTo(new DataAppended(WRITER, 2, 1, ID, 8));
+        try (WireClient reconnected = store.connect()) {
+            reconnected.setUp(WRITER, SEGMENT, ID, 1);
+            reconnected.append(WRITER, 2, 1, DATA, ID);
+            assertThat(reconnected.read()).isEqualTo(new DataAppended(WRITER, 2, 1, ID, 8));
         }
         assertThat(store.node.counters().closedByError()).isZero();
     }
 
     @Test
-    void anEventNumberIsNotStoredTwice() {
-        begin();
+    void rejectsDuplicateEventNumber() {
+        setUpWriter();
         client.append(WRITER, 1, 1, DATA, ID).read(DataAppended.class);
         client.append(WRITER, 1, 1, DATA, ID);
         assertThat(client.read()).isEqualTo(new InvalidEventNumber(WRITER, ID, 1));
@@ -145,28 +145,29 @@ final class WireAppendsTest {
     }
 
     @Test
-    void sealedAndMissingSegmentsKeepTheConnection() {
-        begin();
+    void keepsConnectionOpenForSealedOrMissingSegment() {
+        setUpWriter();
         client.append(WRITER, 1, 1, DATA, ID).read(DataAppended.class);
-        client.ask(new SealSegment(ID, SEGMENT, ""));
+        client.call(new SealSegment(ID, SEGMENT, ""));
         client.append(WRITER, 2, 1, DATA, ID);
         assertThat(client.read()).isEqualTo(new SegmentIsSealed(ID, SEGMENT, 2));
         client.setUp(WRITER, SEGMENT, ID, 1);
-        client.ask(new DeleteSegment(ID, SEGMENT, ""));
+        client.call(new DeleteSegment(ID, SEGMENT, ""));
         client.append(WRITER, 3, 1, DATA, ID);
         assertThat(client.read()).isEqualTo(new NoSuchSegment(ID, SEGMENT, -1));
     }
 
     @Test
-    void largeAppendsAreReadBackAsWritten() {
-        begin();
+    void roundTripsLargeAppend() {
+        setUpWriter();
         byte[] large = new byte[8 << 20];
         new Random(7).nextBytes(large);
         client.append(WRITER, 1, 1, large, ID);
         assertThat(client.read(DataAppended.class).currentSegmentWriteOffset()).isEqualTo(large.length);
         ByteBuf all = Unpooled.buffer();
         while (all.readableBytes() < large.length) {
-            SegmentRead read = (SegmentRead) client.ask(new ReadSegment(SEGMENT, all.readableBytes(), 4 << 20, "", ID));
+            SegmentRead read =
+                    (SegmentRead) client.call(new ReadSegment(SEGMENT, all.readableBytes(), 4 << 20, "", ID));
             assertThat(read.data().readableBytes()).isBetween(1, 2 << 20);
             all.writeBytes(read.data());
         }
@@ -175,11 +176,11 @@ final class WireAppendsTest {
 
     /** The test store checks for buffer leaks on close. */
     @Test
-    void buffersOfLargeAppendsReturnToThePoolHoweverTheseEnd() {
+    void releasesLargeAppendBuffersOnAllPaths() {
         byte[] large = new byte[1 << 20];
         new Random(7).nextBytes(large);
-        begin();
-        store.logs.hold();
+        setUpWriter();
+        store.logs.holdAcks();
         client.append(WRITER, 1, 1, large, ID);
         // Send an unterminated block and half a frame.
         client.send(new AppendBlock(WRITER, Unpooled.wrappedBuffer(large)));
@@ -187,47 +188,47 @@ final class WireAppendsTest {
         client.close();
         eventually(
                 "the connection is closed", () -> store.node.counters().closed.sum() == 1);
-        store.logs.letGo();
+        store.logs.releaseAcks();
 
-        try (WireClient again = store.connect()) {
-            again.setUp(WRITER, SEGMENT, ID, 1);
-            SegmentRead read = (SegmentRead) again.ask(new ReadSegment(SEGMENT, 0, large.length, "", ID));
+        try (WireClient reconnected = store.connect()) {
+            reconnected.setUp(WRITER, SEGMENT, ID, 1);
+            SegmentRead read = (SegmentRead) reconnected.call(new ReadSegment(SEGMENT, 0, large.length, "", ID));
             assertThat(ByteBufUtil.getBytes(read.data())).isEqualTo(large);
-            store.partitions.place(store.partitions.indexOf(SEGMENT), null);
-            again.append(WRITER, 2, 1, large, ID).read(WrongHost.class);
+            store.partitions.setLocal(store.partitions.indexOf(SEGMENT), null);
+            reconnected.append(WRITER, 2, 1, large, ID).read(WrongHost.class);
         }
     }
 
     /** Fails the segment's partition and prevents it from reopening until {@code failOpens(0)} is called. */
-    private void loseThePartition() {
+    private void failPartition() {
         store.logs.failOpens(Integer.MAX_VALUE);
         store.logs.failIdle(store.partitionOf(SEGMENT), LogException.Kind.UNAVAILABLE);
         HostedPartition<?, ?> partition =
-                Objects.requireNonNull(store.partitions.at(store.partitions.indexOf(SEGMENT)));
+                Objects.requireNonNull(store.partitions.getLocal(store.partitions.indexOf(SEGMENT)));
         eventually("the partition is reopening", () -> partition.state() == HostedPartition.State.OPENING);
     }
 
     @Test
-    void anAppendToAPartitionThatIsBeingOpenedEndsItsConnectionAtOnce() {
-        begin();
-        loseThePartition();
+    void closesConnectionOnAppendToRecoveringPartition() {
+        setUpWriter();
+        failPartition();
         client.append(WRITER, 1, 1, DATA, ID).assertClosed();
         assertThat(store.node.counters().closedByError()).isZero();
         store.logs.failOpens(0);
-        try (WireClient again = store.connect()) {
-            again.setUp(WRITER, SEGMENT, ID, Long.MIN_VALUE);
-            again.append(WRITER, 1, 1, DATA, ID).read(DataAppended.class);
+        try (WireClient reconnected = store.connect()) {
+            reconnected.setUp(WRITER, SEGMENT, ID, Long.MIN_VALUE);
+            reconnected.append(WRITER, 1, 1, DATA, ID).read(DataAppended.class);
         }
     }
 
     @Test
-    void aClientThatGoesBeforeThePartitionServesChangesNothing() {
-        begin();
-        loseThePartition();
+    void dropsRequestIfClientDisconnectsDuringRecovery() {
+        setUpWriter();
+        failPartition();
         client.send(new SealSegment(ID, SEGMENT, ""));
         eventually("the request is received", () -> store.node.requestBytes().inFlight() > 0);
         client.close();
-        eventually("the connection is closed", () -> store.node.counters().open() == 0);
+        eventually("the connection is closed", () -> store.node.counters().openConnections() == 0);
         store.logs.failOpens(0);
         try (WireClient other = store.connect()) {
             other.setUp(WRITER, SEGMENT, ID, Long.MIN_VALUE);
@@ -236,18 +237,18 @@ final class WireAppendsTest {
     }
 
     @Test
-    void aLostPartitionClosesItsConnectionsAndRecovers() {
-        begin();
+    void closesConnectionsAndRecoversAfterPartitionFailure() {
+        setUpWriter();
         client.append(WRITER, 1, 1, DATA, ID).read(DataAppended.class);
         store.logs.breakLog(store.partitionOf(SEGMENT), LogException.Kind.UNAVAILABLE);
         client.append(WRITER, 2, 1, DATA, ID);
         client.assertClosed();
-        try (WireClient again = store.connect()) {
+        try (WireClient reconnected = store.connect()) {
             // The setup waits for recovery instead of failing.
-            again.setUp(WRITER, SEGMENT, ID, 1);
-            again.append(WRITER, 2, 1, DATA, ID);
-            assertThat(again.read()).isEqualTo(new DataAppended(WRITER, 2, 1, ID, 8));
-            StreamSegmentInfo info = (StreamSegmentInfo) again.ask(new GetStreamSegmentInfo(ID, SEGMENT, ""));
+            reconnected.setUp(WRITER, SEGMENT, ID, 1);
+            reconnected.append(WRITER, 2, 1, DATA, ID);
+            assertThat(reconnected.read()).isEqualTo(new DataAppended(WRITER, 2, 1, ID, 8));
+            StreamSegmentInfo info = (StreamSegmentInfo) reconnected.call(new GetStreamSegmentInfo(ID, SEGMENT, ""));
             assertThat(info.writeOffset()).isEqualTo(8);
         }
     }

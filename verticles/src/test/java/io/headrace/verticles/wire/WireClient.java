@@ -108,12 +108,12 @@ final class WireClient implements AutoCloseable {
     }
 
     /** Sends a request and reads one command. */
-    WireCommand ask(WireCommand request) {
+    WireCommand call(WireCommand request) {
         return send(request).read();
     }
 
-    void assertAnswer(WireCommand request, WireCommand answer) {
-        assertThat(ask(request)).isEqualTo(answer);
+    void assertReply(WireCommand request, WireCommand expected) {
+        assertThat(call(request)).isEqualTo(expected);
     }
 
     /** Asserts that the server closes the connection without sending more data. */
@@ -129,11 +129,11 @@ final class WireClient implements AutoCloseable {
     }
 
     void createSegment(String segment) {
-        assertAnswer(new CreateSegment(1, segment, 0, 0, "", 0), new SegmentCreated(1, segment));
+        assertReply(new CreateSegment(1, segment, 0, 0, "", 0), new SegmentCreated(1, segment));
     }
 
     void setUp(UUID writer, String segment, long requestId, long lastEventNumber) {
-        assertAnswer(
+        assertReply(
                 new SetupAppend(requestId, writer, segment, ""),
                 new AppendSetup(requestId, segment, writer, lastEventNumber));
     }

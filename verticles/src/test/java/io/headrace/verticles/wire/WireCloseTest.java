@@ -18,15 +18,15 @@ final class WireCloseTest {
     }
 
     @Test
-    void timersOfOthersGoOn() {
+    void doesNotCancelUnrelatedTimers() {
         try (WireClient client = store.connect()) {
-            client.assertAnswer(Hello.CURRENT, Hello.CURRENT);
+            client.assertReply(Hello.CURRENT, Hello.CURRENT);
         }
         eventually(
                 "the connection is closed", () -> store.node.counters().closed.sum() == 1);
         assertTicking();
         try (WireClient client = store.connect()) {
-            client.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
+            client.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
             client.sendBytes(new byte[] {1, 2, 3, 4, 5, 6, 7, 8}).assertClosed();
         }
         eventually(

@@ -29,7 +29,7 @@ final class WireQuotaTest {
     private static final byte[] EVENT = new byte[100_000];
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private TestAccess access;
     private TestStore store;
@@ -37,8 +37,8 @@ final class WireQuotaTest {
 
     @BeforeEach
     void open() {
-        access = new TestAccess(folder);
-        store = new TestStore(WireOptions.DEFAULT.listeningOn("127.0.0.1", 0), 64 << 20, access.control);
+        access = new TestAccess(directory);
+        store = new TestStore(WireOptions.DEFAULT.withAddress("127.0.0.1", 0), 64 << 20, access.control);
         store.create(SEGMENT);
         access.add("anna", "prn::/scope:s/stream:t,READ_UPDATE");
         token = access.token("anna", "s", "t", Level.READ_UPDATE);
@@ -51,13 +51,13 @@ final class WireQuotaTest {
     }
 
     private static void setUp(WireClient client, UUID writer, String token) {
-        client.assertAnswer(
+        client.assertReply(
                 new SetupAppend(1, writer, SEGMENT, token), new AppendSetup(1, SEGMENT, writer, Long.MIN_VALUE));
     }
 
     @Test
-    void whoSendsTooFastIsNotReadFrom() {
-        access.limit("anna: in=100B/s\n");
+    void pausesWriterOverInboundQuota() {
+        access.setQuotas("anna: in=100B/s\n");
         UUID id = new UUID(1, 2);
         UUID other = new UUID(3, 4);
         try (WireClient client = store.connect();
@@ -72,14 +72,14 @@ final class WireQuotaTest {
                             .eventNumber())
                     .as("other principals are not throttled")
                     .isEqualTo(1);
-            access.limit("anna: in=1GB/s\n");
+            access.setQuotas("anna: in=1GB/s\n");
             assertThat(client.read(DataAppended.class).eventNumber()).isEqualTo(2);
         }
     }
 
     @Test
-    void whoReadsTooFastWaitsAndMayWriteMeanwhile() {
-        access.limit("anna: out=100B/s\n");
+    void throttlesOnlyReadsOverOutboundQuota() {
+        access.setQuotas("anna: out=100B/s\n");
         UUID id = new UUID(1, 2);
         try (WireClient writer = store.connect();
                 WireClient reader = store.connect()) {
@@ -90,28 +90,28 @@ final class WireQuotaTest {
             reader.send(new ReadSegment(SEGMENT, 0, EVENT.length, token, 2));
             eventually("the reader is paused", () -> store.node.counters().pauses() > 0);
             writer.append(id, 2, 1, EVENT, 1).read(DataAppended.class);
-            access.limit("");
+            access.setQuotas("");
             assertThat(reader.read(SegmentRead.class).requestId()).isEqualTo(2);
         }
     }
 
     @Test
-    void tooManyConnectionsAreRefusedWithTheQuota() {
-        access.limit("*: connections=1\n");
-        GetStreamSegmentInfo question = new GetStreamSegmentInfo(1, SEGMENT, token);
+    void rejectsConnectionsOverQuota() {
+        access.setQuotas("*: connections=1\n");
+        GetStreamSegmentInfo request = new GetStreamSegmentInfo(1, SEGMENT, token);
         try (WireClient first = store.connect()) {
-            assertThat(first.ask(question)).isInstanceOf(StreamSegmentInfo.class);
+            assertThat(first.call(request)).isInstanceOf(StreamSegmentInfo.class);
             try (WireClient second = store.connect()) {
-                second.send(question);
+                second.send(request);
                 assertThat(second.read(ErrorMessage.class).message())
                         .isEqualTo("connection quota exceeded for user:anna (limit: 1)");
                 second.assertClosed();
             }
-            assertThat(first.ask(question)).isInstanceOf(StreamSegmentInfo.class);
+            assertThat(first.call(request)).isInstanceOf(StreamSegmentInfo.class);
         }
-        eventually("the first connection is closed", () -> store.node.counters().open() == 0);
+        eventually("the first connection is closed", () -> store.node.counters().openConnections() == 0);
         try (WireClient third = store.connect()) {
-            assertThat(third.ask(question)).isInstanceOf(StreamSegmentInfo.class);
+            assertThat(third.call(request)).isInstanceOf(StreamSegmentInfo.class);
         }
     }
 }

@@ -75,196 +75,196 @@ final class WireRequestsTest {
     }
 
     private void seal(String segment) {
-        client.assertAnswer(new SealSegment(ID, segment, ""), new SegmentSealed(ID, segment));
+        client.assertReply(new SealSegment(ID, segment, ""), new SegmentSealed(ID, segment));
     }
 
     @Test
-    void helloAndKeepAliveAreMirrored() {
-        client.assertAnswer(new Hello(16, 5), Hello.CURRENT);
-        client.assertAnswer(new Hello(17, 5), Hello.CURRENT);
-        client.assertAnswer(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
+    void repliesToHelloAndKeepAlive() {
+        client.assertReply(new Hello(16, 5), Hello.CURRENT);
+        client.assertReply(new Hello(17, 5), Hello.CURRENT);
+        client.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
     }
 
     @Test
-    void createTwice() {
-        client.assertAnswer(new CreateSegment(ID, SEGMENT, 0, 0, "", 0), new SegmentAlreadyExists(ID, SEGMENT));
+    void rejectsDuplicateCreate() {
+        client.assertReply(new CreateSegment(ID, SEGMENT, 0, 0, "", 0), new SegmentAlreadyExists(ID, SEGMENT));
     }
 
     @Test
-    void sealAndSealAgain() {
+    void sealsSegmentOnlyOnce() {
         seal(SEGMENT);
-        client.assertAnswer(new SealSegment(ID, SEGMENT, ""), new SegmentIsSealed(ID, SEGMENT, -1));
-        client.assertAnswer(new SealSegment(ID, MISSING, ""), new NoSuchSegment(ID, MISSING, -1));
-        client.assertAnswer(new UpdateSegmentPolicy(ID, SEGMENT, 1, 1, ""), new SegmentIsSealed(ID, SEGMENT, -1));
+        client.assertReply(new SealSegment(ID, SEGMENT, ""), new SegmentIsSealed(ID, SEGMENT, -1));
+        client.assertReply(new SealSegment(ID, MISSING, ""), new NoSuchSegment(ID, MISSING, -1));
+        client.assertReply(new UpdateSegmentPolicy(ID, SEGMENT, 1, 1, ""), new SegmentIsSealed(ID, SEGMENT, -1));
     }
 
     @Test
-    void deleteAndDeleteAgain() {
-        client.assertAnswer(new DeleteSegment(ID, SEGMENT, ""), new SegmentDeleted(ID, SEGMENT));
-        client.assertAnswer(new DeleteSegment(ID, SEGMENT, ""), new NoSuchSegment(ID, SEGMENT, -1));
-        client.assertAnswer(new SetupAppend(ID, WRITER, SEGMENT, ""), new NoSuchSegment(ID, SEGMENT, -1));
+    void deletesSegmentOnlyOnce() {
+        client.assertReply(new DeleteSegment(ID, SEGMENT, ""), new SegmentDeleted(ID, SEGMENT));
+        client.assertReply(new DeleteSegment(ID, SEGMENT, ""), new NoSuchSegment(ID, SEGMENT, -1));
+        client.assertReply(new SetupAppend(ID, WRITER, SEGMENT, ""), new NoSuchSegment(ID, SEGMENT, -1));
     }
 
     @Test
-    void truncate() {
+    void truncatesSegment() {
         write(SEGMENT, 100);
-        client.assertAnswer(new TruncateSegment(ID, SEGMENT, 40, ""), new SegmentTruncated(ID, SEGMENT));
-        client.assertAnswer(new TruncateSegment(ID, SEGMENT, 40, ""), new SegmentTruncated(ID, SEGMENT));
-        client.assertAnswer(new TruncateSegment(ID, SEGMENT, 39, ""), new SegmentIsTruncated(ID, SEGMENT, 40, 39));
-        client.assertAnswer(new TruncateSegment(ID, SEGMENT, 101, ""), new SegmentIsTruncated(ID, SEGMENT, 40, 101));
-        client.assertAnswer(new TruncateSegment(ID, MISSING, 5, ""), new NoSuchSegment(ID, MISSING, 5));
-        client.assertAnswer(new ReadSegment(SEGMENT, 39, 10, "", ID), new SegmentIsTruncated(ID, SEGMENT, 40, 39));
+        client.assertReply(new TruncateSegment(ID, SEGMENT, 40, ""), new SegmentTruncated(ID, SEGMENT));
+        client.assertReply(new TruncateSegment(ID, SEGMENT, 40, ""), new SegmentTruncated(ID, SEGMENT));
+        client.assertReply(new TruncateSegment(ID, SEGMENT, 39, ""), new SegmentIsTruncated(ID, SEGMENT, 40, 39));
+        client.assertReply(new TruncateSegment(ID, SEGMENT, 101, ""), new SegmentIsTruncated(ID, SEGMENT, 40, 101));
+        client.assertReply(new TruncateSegment(ID, MISSING, 5, ""), new NoSuchSegment(ID, MISSING, 5));
+        client.assertReply(new ReadSegment(SEGMENT, 39, 10, "", ID), new SegmentIsTruncated(ID, SEGMENT, 40, 39));
     }
 
     @Test
-    void policy() {
-        client.assertAnswer(new UpdateSegmentPolicy(ID, SEGMENT, 10, 2, ""), new SegmentPolicyUpdated(ID, SEGMENT));
-        client.assertAnswer(new UpdateSegmentPolicy(ID, MISSING, 10, 2, ""), new NoSuchSegment(ID, MISSING, -1));
+    void updatesSegmentPolicy() {
+        client.assertReply(new UpdateSegmentPolicy(ID, SEGMENT, 10, 2, ""), new SegmentPolicyUpdated(ID, SEGMENT));
+        client.assertReply(new UpdateSegmentPolicy(ID, MISSING, 10, 2, ""), new NoSuchSegment(ID, MISSING, -1));
     }
 
     @Test
-    void info() {
+    void returnsSegmentInfo() {
         write(SEGMENT, 30);
-        StreamSegmentInfo info = (StreamSegmentInfo) client.ask(new GetStreamSegmentInfo(ID, SEGMENT, ""));
+        StreamSegmentInfo info = (StreamSegmentInfo) client.call(new GetStreamSegmentInfo(ID, SEGMENT, ""));
         assertThat(info).isEqualTo(new StreamSegmentInfo(ID, SEGMENT, true, false, false, info.lastModified(), 30, 0));
         assertThat(info.lastModified()).isPositive();
-        client.assertAnswer(new GetStreamSegmentInfo(ID, MISSING, ""), new NoSuchSegment(ID, MISSING, -1));
+        client.assertReply(new GetStreamSegmentInfo(ID, MISSING, ""), new NoSuchSegment(ID, MISSING, -1));
     }
 
     @Test
-    void attributes() {
+    void readsAndUpdatesAttributes() {
         UUID attribute = new UUID(3, 4);
-        client.assertAnswer(
+        client.assertReply(
                 new GetSegmentAttribute(ID, SEGMENT, attribute, ""), new SegmentAttribute(ID, Long.MIN_VALUE));
-        client.assertAnswer(
+        client.assertReply(
                 new UpdateSegmentAttribute(ID, SEGMENT, attribute, 5, Long.MIN_VALUE, ""),
                 new SegmentAttributeUpdated(ID, true));
-        client.assertAnswer(
+        client.assertReply(
                 new UpdateSegmentAttribute(ID, SEGMENT, attribute, 6, 4, ""), new SegmentAttributeUpdated(ID, false));
-        client.assertAnswer(new GetSegmentAttribute(ID, SEGMENT, attribute, ""), new SegmentAttribute(ID, 5));
+        client.assertReply(new GetSegmentAttribute(ID, SEGMENT, attribute, ""), new SegmentAttribute(ID, 5));
         seal(SEGMENT);
-        client.assertAnswer(
+        client.assertReply(
                 new UpdateSegmentAttribute(ID, SEGMENT, attribute, 6, 5, ""), new SegmentIsSealed(ID, SEGMENT, -1));
-        client.assertAnswer(new GetSegmentAttribute(ID, MISSING, attribute, ""), new NoSuchSegment(ID, MISSING, -1));
+        client.assertReply(new GetSegmentAttribute(ID, MISSING, attribute, ""), new NoSuchSegment(ID, MISSING, -1));
     }
 
     @Test
-    void mergeNamesItsSource() {
+    void namesSourceInMergeReplies() {
         String source = SEGMENT + "#transaction.00000000000000000000000000000001";
         client.createSegment(source);
         write(source, 25);
-        client.assertAnswer(
+        client.assertReply(
                 new MergeSegments(ID, SEGMENT, source, "", List.of()), new SegmentsMerged(ID, SEGMENT, source, 25));
-        client.assertAnswer(new MergeSegments(ID, SEGMENT, source, "", List.of()), new NoSuchSegment(ID, source, -1));
+        client.assertReply(new MergeSegments(ID, SEGMENT, source, "", List.of()), new NoSuchSegment(ID, source, -1));
         client.createSegment(source);
         seal(SEGMENT);
-        client.assertAnswer(new MergeSegments(ID, SEGMENT, source, "", List.of()), new SegmentIsSealed(ID, source, -1));
+        client.assertReply(new MergeSegments(ID, SEGMENT, source, "", List.of()), new SegmentIsSealed(ID, source, -1));
     }
 
     @Test
-    void mergeIntoNothingNamesTheSource() {
+    void namesSourceWhenMergeTargetIsMissing() {
         String source = MISSING + "#transaction.00000000000000000000000000000001";
         client.createSegment(source);
-        client.assertAnswer(new MergeSegments(ID, MISSING, source, "", List.of()), new NoSuchSegment(ID, source, -1));
+        client.assertReply(new MergeSegments(ID, MISSING, source, "", List.of()), new NoSuchSegment(ID, source, -1));
     }
 
     @Test
-    void mergeUnderACondition() {
+    void mergesOnlyIfAttributeConditionHolds() {
         String source = SEGMENT + "#transaction.00000000000000000000000000000001";
         UUID attribute = new UUID(3, 4);
         client.createSegment(source);
-        client.assertAnswer(
+        client.assertReply(
                 new MergeSegments(ID, SEGMENT, source, "", List.of(new AttributeUpdate(attribute, 4, 2, 1))),
                 new SegmentAttributeUpdated(ID, false));
-        client.assertAnswer(
+        client.assertReply(
                 new MergeSegments(
                         ID, SEGMENT, source, "", List.of(new AttributeUpdate(attribute, 4, 2, Long.MIN_VALUE))),
                 new SegmentsMerged(ID, SEGMENT, source, 0));
     }
 
     @Test
-    void mergeBatch() {
+    void mergesBatch() {
         String first = SEGMENT + "#transaction.00000000000000000000000000000001";
         String second = SEGMENT + "#transaction.00000000000000000000000000000002";
         client.createSegment(second);
         write(second, 10);
-        client.assertAnswer(
+        client.assertReply(
                 new MergeSegmentsBatch(ID, SEGMENT, List.of(first, second), ""),
                 new SegmentsBatchMerged(
                         ID, SEGMENT, List.of(new MergedSource(first, 0), new MergedSource(second, 10))));
-        client.assertAnswer(
+        client.assertReply(
                 new MergeSegmentsBatch(ID, SEGMENT, List.of(), ""), new SegmentsBatchMerged(ID, SEGMENT, List.of()));
-        client.assertAnswer(new MergeSegmentsBatch(ID, MISSING, List.of(), ""), new NoSuchSegment(ID, MISSING, -1));
+        client.assertReply(new MergeSegmentsBatch(ID, MISSING, List.of(), ""), new NoSuchSegment(ID, MISSING, -1));
         seal(SEGMENT);
-        client.assertAnswer(
+        client.assertReply(
                 new MergeSegmentsBatch(ID, SEGMENT, List.of(first), ""), new SegmentIsSealed(ID, SEGMENT, -1));
     }
 
     @Test
-    void segmentsOfDifferentPartitionsAreNotMerged() {
-        String stranger = strangerTo(SEGMENT);
-        assertThat(client.ask(new MergeSegments(ID, SEGMENT, stranger, "", List.of())))
+    void rejectsMergeAcrossPartitions() {
+        String otherSegment = segmentInOtherPartition(SEGMENT);
+        assertThat(client.call(new MergeSegments(ID, SEGMENT, otherSegment, "", List.of())))
                 .isInstanceOfSatisfying(ErrorMessage.class, error -> {
                     assertThat(error.requestId()).isEqualTo(ID);
-                    assertThat(error.segment()).isEqualTo(stranger);
+                    assertThat(error.segment()).isEqualTo(otherSegment);
                     assertThat(error.errorCode()).isEqualTo(ErrorMessage.ILLEGAL_ARGUMENT);
                 });
-        assertThat(client.ask(new MergeSegmentsBatch(ID, SEGMENT, List.of(stranger), "")))
+        assertThat(client.call(new MergeSegmentsBatch(ID, SEGMENT, List.of(otherSegment), "")))
                 .isInstanceOf(ErrorMessage.class);
     }
 
     @Test
-    void transientSegmentsEndWithTheirConnection() {
+    void deletesTransientSegmentsOnDisconnect() {
         String name;
         try (WireClient other = store.connect()) {
-            name = ((SegmentCreated) other.ask(new CreateTransientSegment(ID, WRITER, SEGMENT, ""))).segment();
+            name = ((SegmentCreated) other.call(new CreateTransientSegment(ID, WRITER, SEGMENT, ""))).segment();
             assertThat(name)
                     .matches("s/a/0\\.#epoch\\.0#transient\\." + "00000000000000010000000000000002\\.[0-9a-f]{32}");
-            SegmentCreated another = (SegmentCreated) other.ask(new CreateTransientSegment(ID, WRITER, SEGMENT, ""));
+            SegmentCreated another = (SegmentCreated) other.call(new CreateTransientSegment(ID, WRITER, SEGMENT, ""));
             assertThat(another.segment()).isNotEqualTo(name);
-            assertThat(client.ask(new GetStreamSegmentInfo(ID, name, ""))).isInstanceOf(StreamSegmentInfo.class);
+            assertThat(client.call(new GetStreamSegmentInfo(ID, name, ""))).isInstanceOf(StreamSegmentInfo.class);
         }
         eventually(
                 "the transient segment is deleted",
-                () -> client.ask(new GetStreamSegmentInfo(ID, name, "")) instanceof NoSuchSegment);
+                () -> client.call(new GetStreamSegmentInfo(ID, name, "")) instanceof NoSuchSegment);
     }
 
     @Test
-    void reads() {
+    void readsSegment() {
         client.setUp(WRITER, SEGMENT, ID, Long.MIN_VALUE);
         byte[] data = "0123456789".getBytes(StandardCharsets.US_ASCII);
         client.append(WRITER, 1, 1, data, ID).read(DataAppended.class);
         assertRead(new ReadSegment(SEGMENT, 2, 5, "", ID), "23456");
         assertRead(new ReadSegment(SEGMENT, 2, 100, "", ID), "23456789");
         assertRead(new ReadSegment(SEGMENT, 2, 0, "", ID), "23456789");
-        client.assertAnswer(new ReadSegment(MISSING, 9, 5, "", ID), new NoSuchSegment(ID, MISSING, 9));
-        assertThat(client.ask(new ReadSegment(SEGMENT, -1, 5, "", ID))).isInstanceOf(ErrorMessage.class);
+        client.assertReply(new ReadSegment(MISSING, 9, 5, "", ID), new NoSuchSegment(ID, MISSING, 9));
+        assertThat(client.call(new ReadSegment(SEGMENT, -1, 5, "", ID))).isInstanceOf(ErrorMessage.class);
         seal(SEGMENT);
-        SegmentRead end = (SegmentRead) client.ask(new ReadSegment(SEGMENT, 10, 5, "", ID));
+        SegmentRead end = (SegmentRead) client.call(new ReadSegment(SEGMENT, 10, 5, "", ID));
         assertThat(end.endOfSegment()).isTrue();
         assertThat(end.data().isReadable()).isFalse();
     }
 
     @Test
-    void segmentsOfOtherNodes() {
-        store.partitions.place(store.partitions.indexOf(SEGMENT), null);
+    void returnsWrongHostForRemoteSegment() {
+        store.partitions.setLocal(store.partitions.indexOf(SEGMENT), null);
         WrongHost wrongHost = new WrongHost(ID, SEGMENT);
-        client.assertAnswer(new GetStreamSegmentInfo(ID, SEGMENT, ""), wrongHost);
-        client.assertAnswer(new ReadSegment(SEGMENT, 0, 1, "", ID), wrongHost);
-        client.assertAnswer(new SetupAppend(ID, WRITER, SEGMENT, ""), wrongHost);
+        client.assertReply(new GetStreamSegmentInfo(ID, SEGMENT, ""), wrongHost);
+        client.assertReply(new ReadSegment(SEGMENT, 0, 1, "", ID), wrongHost);
+        client.assertReply(new SetupAppend(ID, WRITER, SEGMENT, ""), wrongHost);
         client.append(WRITER, 1, 1, new byte[1], ID);
         assertThat(client.read()).isEqualTo(wrongHost);
     }
 
     @Test
-    void writersHearThatTheirSegmentHasMoved() {
+    void notifiesWritersWhenSegmentMoves() {
         client.setUp(WRITER, SEGMENT, ID, Long.MIN_VALUE);
-        store.partitions.place(store.partitions.indexOf(SEGMENT), null);
+        store.partitions.setLocal(store.partitions.indexOf(SEGMENT), null);
         assertThat(client.read()).isEqualTo(new WrongHost(ID, SEGMENT));
     }
 
     private void assertRead(ReadSegment request, String expected) {
-        WireCommand reply = client.ask(request);
+        WireCommand reply = client.call(request);
         assertThat(reply).isInstanceOfSatisfying(SegmentRead.class, read -> {
             assertThat(read.data().toString(StandardCharsets.US_ASCII)).isEqualTo(expected);
             assertThat(read.segment()).isEqualTo(request.segment());
@@ -274,7 +274,7 @@ final class WireRequestsTest {
         });
     }
 
-    private String strangerTo(String segment) {
+    private String segmentInOtherPartition(String segment) {
         int owner = store.partitions.indexOf(segment);
         for (int i = 0; ; i++) {
             String candidate = "s/b/" + i + ".#epoch.0";

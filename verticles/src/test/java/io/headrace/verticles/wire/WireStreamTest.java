@@ -62,13 +62,13 @@ final class WireStreamTest {
 
     @ParameterizedTest
     @MethodSource("sequences")
-    void inOnePiece(Sequence sequence) {
+    void parsesUnfragmentedInput(Sequence sequence) {
         check(sequence, (client, bytes) -> client.sendBytes(bytes));
     }
 
     @ParameterizedTest
     @MethodSource("sequences")
-    void byteByByte(Sequence sequence) {
+    void parsesInputByteByByte(Sequence sequence) {
         check(sequence, (client, bytes) -> {
             for (byte b : bytes) {
                 client.sendBytes(new byte[] {b});
@@ -78,13 +78,13 @@ final class WireStreamTest {
 
     @ParameterizedTest
     @MethodSource("sequences")
-    void inRandomPieces(Sequence sequence) {
+    void parsesRandomlyFragmentedInput(Sequence sequence) {
         Random random = new Random(sequence.name().hashCode());
         check(sequence, (client, bytes) -> {
-            for (int at = 0; at < bytes.length; ) {
-                int size = Math.min(bytes.length - at, 1 + random.nextInt(60));
-                client.sendBytes(Arrays.copyOfRange(bytes, at, at + size));
-                at += size;
+            for (int offset = 0; offset < bytes.length; ) {
+                int size = Math.min(bytes.length - offset, 1 + random.nextInt(60));
+                client.sendBytes(Arrays.copyOfRange(bytes, offset, offset + size));
+                offset += size;
             }
         });
     }
@@ -125,7 +125,7 @@ final class WireStreamTest {
     }
 
     private static String content(WireClient client, String segment) {
-        WireCommand info = client.ask(new GetStreamSegmentInfo(5, segment, ""));
+        WireCommand info = client.call(new GetStreamSegmentInfo(5, segment, ""));
         while (!(info instanceof StreamSegmentInfo)) {
             // A keep-alive may still be in flight.
             info = client.read();
@@ -133,7 +133,7 @@ final class WireStreamTest {
         if (((StreamSegmentInfo) info).writeOffset() == 0) {
             return "";
         }
-        SegmentRead read = (SegmentRead) client.ask(new ReadSegment(segment, 0, 1 << 20, "", 6));
+        SegmentRead read = (SegmentRead) client.call(new ReadSegment(segment, 0, 1 << 20, "", 6));
         return ByteBufUtil.hexDump(read.data());
     }
 }

@@ -74,14 +74,14 @@ final class WireTablesTest {
 
     @BeforeEach
     void create() {
-        client.assertAnswer(new CreateTableSegment(ID, FIXED, "", false, 3, 0), new SegmentCreated(ID, FIXED));
-        client.assertAnswer(new CreateTableSegment(ID, HASHED, "", true, 0, 0), new SegmentCreated(ID, HASHED));
+        client.assertReply(new CreateTableSegment(ID, FIXED, "", false, 3, 0), new SegmentCreated(ID, FIXED));
+        client.assertReply(new CreateTableSegment(ID, HASHED, "", true, 0, 0), new SegmentCreated(ID, HASHED));
     }
 
     @AfterEach
     void close() {
         client.close();
-        store.logs.letGo();
+        store.logs.releaseAcks();
         store.close();
     }
 
@@ -119,11 +119,11 @@ final class WireTablesTest {
     }
 
     private void put(String table, TableEntry... entries) {
-        assertThat(client.ask(update(table, entries))).isInstanceOf(TableEntriesUpdated.class);
+        assertThat(client.call(update(table, entries))).isInstanceOf(TableEntriesUpdated.class);
     }
 
-    private void assertRefused(WireCommand request) {
-        assertThat(client.ask(request)).isInstanceOfSatisfying(ErrorMessage.class, error -> {
+    private void assertRejected(WireCommand request) {
+        assertThat(client.call(request)).isInstanceOfSatisfying(ErrorMessage.class, error -> {
             assertThat(error.requestId()).isEqualTo(ID);
             assertThat(error.errorCode()).isEqualTo(ErrorMessage.ILLEGAL_ARGUMENT);
             assertThat(error.message()).isNotEmpty();
@@ -131,133 +131,133 @@ final class WireTablesTest {
     }
 
     @Test
-    void creation() {
-        client.assertAnswer(new CreateTableSegment(ID, FIXED, "", false, 3, 0), new SegmentAlreadyExists(ID, FIXED));
-        assertRefused(new CreateTableSegment(ID, MISSING, "", false, 8193, 0));
-        assertRefused(new CreateTableSegment(ID, MISSING, "", false, -1, 0));
-        client.assertAnswer(new GetTableSegmentInfo(ID, MISSING, ""), new NoSuchSegment(ID, MISSING, -1));
+    void rejectsDuplicateOrInvalidCreate() {
+        client.assertReply(new CreateTableSegment(ID, FIXED, "", false, 3, 0), new SegmentAlreadyExists(ID, FIXED));
+        assertRejected(new CreateTableSegment(ID, MISSING, "", false, 8193, 0));
+        assertRejected(new CreateTableSegment(ID, MISSING, "", false, -1, 0));
+        client.assertReply(new GetTableSegmentInfo(ID, MISSING, ""), new NoSuchSegment(ID, MISSING, -1));
     }
 
     @Test
-    void deletion() {
+    void deletesTable() {
         put(HASHED, entry("k", ANY, "v"));
-        client.assertAnswer(new DeleteTableSegment(ID, HASHED, true, ""), new TableSegmentNotEmpty(ID, HASHED));
-        client.assertAnswer(
+        client.assertReply(new DeleteTableSegment(ID, HASHED, true, ""), new TableSegmentNotEmpty(ID, HASHED));
+        client.assertReply(
                 new DeleteTableSegment(ID, FIXED, true, ""), new OperationUnsupported(ID, "deleteTableSegment"));
-        client.assertAnswer(remove(HASHED, key("k", ANY)), new TableKeysRemoved(ID, HASHED));
-        client.assertAnswer(new DeleteTableSegment(ID, HASHED, true, ""), new SegmentDeleted(ID, HASHED));
-        client.assertAnswer(new DeleteTableSegment(ID, HASHED, false, ""), new NoSuchSegment(ID, HASHED, -1));
-        client.assertAnswer(new DeleteSegment(ID, FIXED, ""), new SegmentDeleted(ID, FIXED));
+        client.assertReply(remove(HASHED, key("k", ANY)), new TableKeysRemoved(ID, HASHED));
+        client.assertReply(new DeleteTableSegment(ID, HASHED, true, ""), new SegmentDeleted(ID, HASHED));
+        client.assertReply(new DeleteTableSegment(ID, HASHED, false, ""), new NoSuchSegment(ID, HASHED, -1));
+        client.assertReply(new DeleteSegment(ID, FIXED, ""), new SegmentDeleted(ID, FIXED));
         client.createSegment(FIXED);
-        assertRefused(new DeleteTableSegment(ID, FIXED, false, ""));
+        assertRejected(new DeleteTableSegment(ID, FIXED, false, ""));
     }
 
     @Test
-    void updatesAndReads() {
-        client.assertAnswer(
+    void updatesAndReadsEntries() {
+        client.assertReply(
                 update(FIXED, entry("abc", ABSENT, "de"), entry("abd", ANY, "")),
                 new TableEntriesUpdated(ID, List.of(0L, 22L)));
-        client.assertAnswer(
+        client.assertReply(
                 read(FIXED, "abd", "xyz", "abc"),
                 new TableRead(
                         ID, FIXED, List.of(entry("abd", 22, ""), entry("xyz", ABSENT, ""), entry("abc", 0, "de"))));
-        client.assertAnswer(update(FIXED, entry("abc", 0, "f")), new TableEntriesUpdated(ID, List.of(42L)));
-        client.assertAnswer(remove(FIXED, key("abc", 42), key("abd", 22)), new TableKeysRemoved(ID, FIXED));
-        client.assertAnswer(read(FIXED, "abc"), new TableRead(ID, FIXED, List.of(entry("abc", ABSENT, ""))));
+        client.assertReply(update(FIXED, entry("abc", 0, "f")), new TableEntriesUpdated(ID, List.of(42L)));
+        client.assertReply(remove(FIXED, key("abc", 42), key("abd", 22)), new TableKeysRemoved(ID, FIXED));
+        client.assertReply(read(FIXED, "abc"), new TableRead(ID, FIXED, List.of(entry("abc", ABSENT, ""))));
     }
 
     @Test
-    void conditions() {
+    void enforcesUpdateConditions() {
         put(FIXED, entry("abc", ANY, "1"));
-        client.assertAnswer(update(FIXED, entry("abc", ABSENT, "2")), new TableKeyBadVersion(ID, FIXED));
-        client.assertAnswer(update(FIXED, entry("abc", 7, "2")), new TableKeyBadVersion(ID, FIXED));
-        client.assertAnswer(update(FIXED, entry("abd", 0, "2")), new TableKeyDoesNotExist(ID, FIXED));
-        client.assertAnswer(remove(FIXED, key("abc", 7)), new TableKeyBadVersion(ID, FIXED));
-        client.assertAnswer(remove(FIXED, key("abc", ABSENT)), new TableKeyBadVersion(ID, FIXED));
-        client.assertAnswer(remove(FIXED, key("abd", 7)), new TableKeyDoesNotExist(ID, FIXED));
-        client.assertAnswer(remove(FIXED, key("abd", ABSENT)), new TableKeysRemoved(ID, FIXED));
-        client.assertAnswer(
+        client.assertReply(update(FIXED, entry("abc", ABSENT, "2")), new TableKeyBadVersion(ID, FIXED));
+        client.assertReply(update(FIXED, entry("abc", 7, "2")), new TableKeyBadVersion(ID, FIXED));
+        client.assertReply(update(FIXED, entry("abd", 0, "2")), new TableKeyDoesNotExist(ID, FIXED));
+        client.assertReply(remove(FIXED, key("abc", 7)), new TableKeyBadVersion(ID, FIXED));
+        client.assertReply(remove(FIXED, key("abc", ABSENT)), new TableKeyBadVersion(ID, FIXED));
+        client.assertReply(remove(FIXED, key("abd", 7)), new TableKeyDoesNotExist(ID, FIXED));
+        client.assertReply(remove(FIXED, key("abd", ABSENT)), new TableKeysRemoved(ID, FIXED));
+        client.assertReply(
                 update(FIXED, entry("aba", ABSENT, "2"), entry("abc", 7, "2")), new TableKeyBadVersion(ID, FIXED));
-        assertRefused(update(FIXED, entry("abc", -2, "2")));
-        client.assertAnswer(
+        assertRejected(update(FIXED, entry("abc", -2, "2")));
+        client.assertReply(
                 new UpdateTableEntries(ID, FIXED, "", List.of(entry("abc", ANY, "2")), 20),
                 new SegmentIsTruncated(ID, FIXED, 21, 20));
-        client.assertAnswer(
+        client.assertReply(
                 new RemoveTableKeys(ID, FIXED, "", List.of(key("abc", ANY)), 22),
                 new SegmentIsTruncated(ID, FIXED, 21, 22));
-        client.assertAnswer(
+        client.assertReply(
                 read(FIXED, "abc", "aba"),
                 new TableRead(ID, FIXED, List.of(entry("abc", 0, "1"), entry("aba", ABSENT, ""))));
-        client.assertAnswer(
+        client.assertReply(
                 new UpdateTableEntries(ID, FIXED, "", List.of(entry("abc", ANY, "2")), 21),
                 new TableEntriesUpdated(ID, List.of(21L)));
     }
 
     @Test
-    void missingAndSealedTables() {
+    void handlesMissingAndSealedTables() {
         List<TableEntry> entries = List.of(entry("abc", ANY, "1"));
-        client.assertAnswer(new UpdateTableEntries(ID, MISSING, "", entries, 5), new NoSuchSegment(ID, MISSING, 5));
-        client.assertAnswer(remove(MISSING, key("abc", ANY)), new NoSuchSegment(ID, MISSING, -1));
-        client.assertAnswer(read(MISSING, "abc"), new NoSuchSegment(ID, MISSING, -1));
-        client.assertAnswer(new ReadTableKeys(ID, MISSING, "", 9, range("", "")), new NoSuchSegment(ID, MISSING, -1));
-        client.assertAnswer(new SealSegment(ID, FIXED, ""), new SegmentSealed(ID, FIXED));
-        client.assertAnswer(new UpdateTableEntries(ID, FIXED, "", entries, 5), new SegmentIsSealed(ID, FIXED, 5));
-        client.assertAnswer(remove(FIXED, key("abc", ANY)), new SegmentIsSealed(ID, FIXED, -1));
-        client.assertAnswer(read(FIXED, "abc"), new TableRead(ID, FIXED, List.of(entry("abc", ABSENT, ""))));
+        client.assertReply(new UpdateTableEntries(ID, MISSING, "", entries, 5), new NoSuchSegment(ID, MISSING, 5));
+        client.assertReply(remove(MISSING, key("abc", ANY)), new NoSuchSegment(ID, MISSING, -1));
+        client.assertReply(read(MISSING, "abc"), new NoSuchSegment(ID, MISSING, -1));
+        client.assertReply(new ReadTableKeys(ID, MISSING, "", 9, range("", "")), new NoSuchSegment(ID, MISSING, -1));
+        client.assertReply(new SealSegment(ID, FIXED, ""), new SegmentSealed(ID, FIXED));
+        client.assertReply(new UpdateTableEntries(ID, FIXED, "", entries, 5), new SegmentIsSealed(ID, FIXED, 5));
+        client.assertReply(remove(FIXED, key("abc", ANY)), new SegmentIsSealed(ID, FIXED, -1));
+        client.assertReply(read(FIXED, "abc"), new TableRead(ID, FIXED, List.of(entry("abc", ABSENT, ""))));
     }
 
     @Test
-    void badInputChangesNothing() {
+    void leavesTableUnchangedOnInvalidInput() {
         put(FIXED, entry("abc", ANY, "1"));
         put(HASHED, entry("k", ANY, "1"));
-        assertRefused(update(FIXED, entry("abc", ANY, "2"), entry("abcd", ANY, "2")));
-        assertRefused(remove(FIXED, key("abc", ANY), key("ab", ANY)));
-        assertRefused(read(FIXED, "abc", "ab"));
-        assertRefused(update(HASHED, entry("k", ANY, "2"), entry("k".repeat(8193), ANY, "2")));
-        assertRefused(update(HASHED, entry("k", ANY, "2"), entry("l", ANY, "v".repeat(MIB - 17))));
-        assertRefused(update(HASHED, entry("k", ANY, "2"), entry("", ANY, "2")));
-        client.assertAnswer(read(FIXED, "abc"), new TableRead(ID, FIXED, List.of(entry("abc", 0, "1"))));
-        client.assertAnswer(read(HASHED, "k"), new TableRead(ID, HASHED, List.of(entry("k", 0, "1"))));
+        assertRejected(update(FIXED, entry("abc", ANY, "2"), entry("abcd", ANY, "2")));
+        assertRejected(remove(FIXED, key("abc", ANY), key("ab", ANY)));
+        assertRejected(read(FIXED, "abc", "ab"));
+        assertRejected(update(HASHED, entry("k", ANY, "2"), entry("k".repeat(8193), ANY, "2")));
+        assertRejected(update(HASHED, entry("k", ANY, "2"), entry("l", ANY, "v".repeat(MIB - 17))));
+        assertRejected(update(HASHED, entry("k", ANY, "2"), entry("", ANY, "2")));
+        client.assertReply(read(FIXED, "abc"), new TableRead(ID, FIXED, List.of(entry("abc", 0, "1"))));
+        client.assertReply(read(HASHED, "k"), new TableRead(ID, HASHED, List.of(entry("k", 0, "1"))));
     }
 
     @Test
-    void tablesAndBytesAreTwoThings() {
+    void rejectsRequestsForWrongSegmentType() {
         client.createSegment(MISSING);
-        assertRefused(update(MISSING, entry("abc", ANY, "1")));
-        assertRefused(read(MISSING, "abc"));
-        assertRefused(new GetTableSegmentInfo(ID, MISSING, ""));
-        assertRefused(new SetupAppend(ID, new UUID(1, 2), FIXED, ""));
-        assertRefused(new ReadSegment(FIXED, 0, 10, "", ID));
-        client.assertAnswer(new CreateSegment(ID, FIXED, 0, 0, "", 0), new SegmentAlreadyExists(ID, FIXED));
+        assertRejected(update(MISSING, entry("abc", ANY, "1")));
+        assertRejected(read(MISSING, "abc"));
+        assertRejected(new GetTableSegmentInfo(ID, MISSING, ""));
+        assertRejected(new SetupAppend(ID, new UUID(1, 2), FIXED, ""));
+        assertRejected(new ReadSegment(FIXED, 0, 10, "", ID));
+        client.assertReply(new CreateSegment(ID, FIXED, 0, 0, "", 0), new SegmentAlreadyExists(ID, FIXED));
     }
 
     @Test
-    void info() {
+    void returnsTableInfo() {
         put(FIXED, entry("abc", ANY, "1"), entry("abd", ANY, "2"));
         put(FIXED, entry("abc", ANY, "3"));
-        client.assertAnswer(new GetTableSegmentInfo(ID, FIXED, ""), new TableSegmentInfo(ID, FIXED, 0, 63, 2, 3));
-        client.assertAnswer(new GetTableSegmentInfo(ID, HASHED, ""), new TableSegmentInfo(ID, HASHED, 0, 0, 0, 0));
-        assertThat(client.ask(new GetStreamSegmentInfo(ID, FIXED, "")))
+        client.assertReply(new GetTableSegmentInfo(ID, FIXED, ""), new TableSegmentInfo(ID, FIXED, 0, 63, 2, 3));
+        client.assertReply(new GetTableSegmentInfo(ID, HASHED, ""), new TableSegmentInfo(ID, HASHED, 0, 0, 0, 0));
+        assertThat(client.call(new GetStreamSegmentInfo(ID, FIXED, "")))
                 .isInstanceOfSatisfying(StreamSegmentInfo.class, info -> assertThat(info.writeOffset())
                         .isEqualTo(63));
     }
 
     @Test
-    void walkingWithBounds() {
+    void iteratesKeyRange() {
         put(FIXED, entry("abc", ANY, "1"), entry("b\u00ffz", ANY, "2"), entry("b\u0000a", ANY, "3"));
-        TableEntriesRead all = (TableEntriesRead) client.ask(new ReadTableEntries(ID, FIXED, "", 9, range("", "")));
+        TableEntriesRead all = (TableEntriesRead) client.call(new ReadTableEntries(ID, FIXED, "", 9, range("", "")));
         assertThat(all.entries())
                 .containsExactly(entry("abc", 0, "1"), entry("b\u0000a", 42, "3"), entry("b\u00ffz", 21, "2"));
-        TableKeysRead some =
-                (TableKeysRead) client.ask(new ReadTableKeys(ID, FIXED, "", 9, range("b\u0000a", "b\u00ffz")));
-        assertThat(some.keys()).containsExactly(key("b\u0000a", 42), key("b\u00ffz", 21));
-        client.assertAnswer(
+        TableKeysRead subset =
+                (TableKeysRead) client.call(new ReadTableKeys(ID, FIXED, "", 9, range("b\u0000a", "b\u00ffz")));
+        assertThat(subset.keys()).containsExactly(key("b\u0000a", 42), key("b\u00ffz", 21));
+        client.assertReply(
                 new ReadTableKeys(ID, FIXED, "", 9, range("c", "")), new TableKeysRead(ID, FIXED, List.of(), NONE));
-        assertRefused(new ReadTableKeys(ID, FIXED, "", 9, after(some.continuationToken())));
+        assertRejected(new ReadTableKeys(ID, FIXED, "", 9, after(subset.continuationToken())));
     }
 
     @Test
-    void walkingWithTokens() {
+    void iteratesWithContinuationTokens() {
         for (int i = 10; i < 35; i++) {
             put(HASHED, entry("k" + i, ANY, "v" + i));
         }
@@ -265,7 +265,7 @@ final class WireTablesTest {
         ByteBuf token = NONE;
         while (true) {
             TableEntriesRead page =
-                    (TableEntriesRead) client.ask(new ReadTableEntries(ID, HASHED, "", 10, after(token)));
+                    (TableEntriesRead) client.call(new ReadTableEntries(ID, HASHED, "", 10, after(token)));
             token = page.continuationToken();
             if (page.entries().isEmpty()) {
                 break;
@@ -274,53 +274,53 @@ final class WireTablesTest {
         }
         assertThat(token.isReadable()).isFalse();
         assertThat(found).hasSize(25).doesNotHaveDuplicates();
-        assertRefused(new ReadTableEntries(ID, HASHED, "", 10, after(text("nonsense"))));
-        assertRefused(new ReadTableKeys(ID, HASHED, "", 10, range("k", "")));
+        assertRejected(new ReadTableEntries(ID, HASHED, "", 10, after(text("nonsense"))));
+        assertRejected(new ReadTableKeys(ID, HASHED, "", 10, range("k", "")));
     }
 
     @Test
-    void changes() {
+    void readsEntryDeltas() {
         put(HASHED, entry("a", ANY, "1"), entry("b", ANY, "2"));
         put(HASHED, entry("a", ANY, "3"));
-        client.assertAnswer(
+        client.assertReply(
                 new ReadTableEntriesDelta(ID, HASHED, "", 0, 1),
                 new TableEntriesDeltaRead(ID, HASHED, List.of(entry("b", 19, "2")), false, false, 38));
-        client.assertAnswer(
+        client.assertReply(
                 new ReadTableEntriesDelta(ID, HASHED, "", 38, 9),
                 new TableEntriesDeltaRead(ID, HASHED, List.of(entry("a", 38, "3")), false, true, 57));
-        client.assertAnswer(
+        client.assertReply(
                 new ReadTableEntriesDelta(ID, HASHED, "", 57, 9),
                 new TableEntriesDeltaRead(ID, HASHED, List.of(), false, true, 0));
-        assertRefused(new ReadTableEntriesDelta(ID, HASHED, "", 58, 9));
-        client.assertAnswer(
+        assertRejected(new ReadTableEntriesDelta(ID, HASHED, "", 58, 9));
+        client.assertReply(
                 new ReadTableEntriesDelta(ID, FIXED, "", 0, 9), new OperationUnsupported(ID, "readTableEntriesDelta"));
     }
 
     @Test
-    void tablesOfOtherNodes() {
-        store.partitions.place(store.partitions.indexOf(FIXED), null);
+    void returnsWrongHostForRemoteTable() {
+        store.partitions.setLocal(store.partitions.indexOf(FIXED), null);
         WrongHost wrongHost = new WrongHost(ID, FIXED);
-        client.assertAnswer(update(FIXED, entry("abc", ANY, "1")), wrongHost);
-        client.assertAnswer(read(FIXED, "abc"), wrongHost);
-        client.assertAnswer(new DeleteTableSegment(ID, FIXED, false, ""), wrongHost);
+        client.assertReply(update(FIXED, entry("abc", ANY, "1")), wrongHost);
+        client.assertReply(read(FIXED, "abc"), wrongHost);
+        client.assertReply(new DeleteTableSegment(ID, FIXED, false, ""), wrongHost);
     }
 
     @Test
-    void theLargestRequestsAndReplies() {
+    void handlesMaximumSizeRequestsAndReplies() {
         String large = "v".repeat(1_040_384);
         for (int i = 10; i < 25; i++) {
             put(FIXED, entry("k" + i, ANY, large));
         }
         String[] keys = new String[15];
         Arrays.setAll(keys, i -> "k" + (10 + i));
-        TableRead reply = (TableRead) client.ask(read(FIXED, keys));
+        TableRead reply = (TableRead) client.call(read(FIXED, keys));
         assertThat(reply.entries()).hasSize(15).allSatisfy(entry -> assertThat(entry.value())
                 .isEqualTo(text(large)));
         TableEntry[] batch = new TableEntry[16];
         Arrays.setAll(batch, i -> entry("m" + (10 + i), ABSENT, large));
-        TableEntriesUpdated stored = (TableEntriesUpdated) client.ask(update(FIXED, batch));
+        TableEntriesUpdated stored = (TableEntriesUpdated) client.call(update(FIXED, batch));
         assertThat(stored.updatedVersions()).hasSize(16).isSorted();
-        client.assertAnswer(update(FIXED, batch), new TableKeyBadVersion(ID, FIXED));
+        client.assertReply(update(FIXED, batch), new TableKeyBadVersion(ID, FIXED));
     }
 
     private void restart(int bytes) {
@@ -333,9 +333,9 @@ final class WireTablesTest {
     }
 
     @Test
-    void updatesCountLikeAppends() {
+    void chargesUpdatesToRequestBudget() {
         restart(MIB);
-        store.logs.hold();
+        store.logs.holdAcks();
         String value = "v".repeat(64 << 10);
         int updates = 200;
         CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> {
@@ -345,7 +345,7 @@ final class WireTablesTest {
         });
         eventually("the socket is paused", () -> store.node.counters().pauses() > 0);
         assertThat(store.node.requestBytes().inFlight()).isBetween((long) MIB, (long) MIB + (256 << 10));
-        store.logs.letGo();
+        store.logs.releaseAcks();
         for (int i = 0; i < updates; i++) {
             client.read(TableEntriesUpdated.class);
         }
@@ -356,14 +356,14 @@ final class WireTablesTest {
     }
 
     @Test
-    void anUpdateOfAPeerThatHasGoneCountsUntilItIsAnswered() {
-        store.logs.hold();
+    void countsUpdateOfDisconnectedPeerUntilComplete() {
+        store.logs.holdAcks();
         client.send(update(FIXED, entry("abc", ANY, "v".repeat(64 << 10))));
         eventually("the update is received", () -> store.node.requestBytes().inFlight() > 64 << 10);
         client.close();
-        eventually("the connection is closed", () -> store.node.counters().open() == 0);
+        eventually("the connection is closed", () -> store.node.counters().openConnections() == 0);
         long counted = store.node.requestBytes().inFlight();
-        store.logs.letGo();
+        store.logs.releaseAcks();
         assertThat(counted).isGreaterThan(64 << 10);
         eventually(
                 "the request budget is released",
@@ -371,21 +371,21 @@ final class WireTablesTest {
     }
 
     @Test
-    void aLookAtManyKeysCountsForMore() {
+    void chargesReadsPerKey() {
         String[] keys = new String[15];
         Arrays.setAll(keys, i -> "k" + (10 + i));
-        store.logs.hold();
+        store.logs.holdAcks();
         client.send(update(FIXED, entry("abc", ANY, "1")), read(FIXED, keys));
         eventually(
                 "the read is charged for all keys",
                 () -> store.node.requestBytes().inFlight() >= 15L * (256 << 10));
-        store.logs.letGo();
+        store.logs.releaseAcks();
         client.read(TableEntriesUpdated.class);
         assertThat(client.read(TableRead.class).entries()).hasSize(keys.length);
     }
 
     @Test
-    void answersThatAreHeldBackAreReleasedWithTheirConnection() {
+    void releasesDeferredRepliesOnDisconnect() {
         restart(4 * MIB);
         put(FIXED, entry("abc", ANY, "v".repeat(MIB - 100)));
         for (int i = 0; i < 100; i++) {
@@ -393,18 +393,18 @@ final class WireTablesTest {
         }
         eventually("unsent replies accumulate", () -> store.node.unsent().inFlight() > 2 * MIB);
         client.close();
-        eventually("the connection is closed", () -> store.node.counters().open() == 0);
+        eventually("the connection is closed", () -> store.node.counters().openConnections() == 0);
         eventually(
                 "the request budget is released",
                 () -> store.node.requestBytes().inFlight() == 0);
     }
 
     @Test
-    void aPeerThatDoesNotReadItsRepliesHoldsLittle() {
+    void pausesPeerThatDoesNotReadReplies() {
         restart(4 * MIB);
         put(FIXED, entry("abc", ANY, "v".repeat(MIB - 100)));
         int reads = 100;
-        CompletableFuture<Void> asking = CompletableFuture.runAsync(() -> {
+        CompletableFuture<Void> sending = CompletableFuture.runAsync(() -> {
             for (int i = 0; i < reads; i++) {
                 client.send(read(FIXED, "abc"));
             }
@@ -413,7 +413,7 @@ final class WireTablesTest {
         for (int i = 0; i < reads; i++) {
             assertThat(client.read(TableRead.class).entries()).hasSize(1);
         }
-        asking.join();
+        sending.join();
         eventually(
                 "the request budget is released",
                 () -> store.node.requestBytes().inFlight() == 0);

@@ -1,18 +1,18 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.zookeeper;
 
-import static io.headrace.verticles.cluster.Nodes.node;
+import static io.headrace.verticles.cluster.NodeInfoFixtures.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.persistence.bookkeeper.LossyProxy;
 import io.headrace.persistence.ensemble.BookieMember;
 import io.headrace.persistence.ensemble.TestEnsemble;
-import io.headrace.verticles.cluster.ClusterFacts;
+import io.headrace.verticles.cluster.ClusterMetadata;
+import io.headrace.verticles.cluster.ClusterRegistry;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
-import io.headrace.verticles.cluster.Registry;
-import io.headrace.verticles.host.Partitions;
+import io.headrace.verticles.host.PartitionRouter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,9 +39,9 @@ final class ZooKeeperRegistryTest {
 
     private static TestEnsemble ensemble;
 
-    private final Told told = new Told();
-    private final Told toldOther = new Told();
-    private final List<ZooKeeperRegistry> begun = new ArrayList<>();
+    private final RecordingListener listener = new RecordingListener();
+    private final RecordingListener otherListener = new RecordingListener();
+    private final List<ZooKeeperRegistry> registries = new ArrayList<>();
 
     @BeforeAll
     static void start() throws InterruptedException {
@@ -53,70 +53,70 @@ final class ZooKeeperRegistryTest {
         ensemble.close();
     }
 
-    private ZooKeeperRegistry begin(String file, Told told) throws Exception {
-        return begin(ensemble.connectString(), file, told);
+    private ZooKeeperRegistry startRegistry(String file, RecordingListener listener) throws Exception {
+        return startRegistry(ensemble.connectString(), file, listener);
     }
 
-    private ZooKeeperRegistry begin(String servers, String file, Told told) throws Exception {
+    private ZooKeeperRegistry startRegistry(String servers, String file, RecordingListener listener) throws Exception {
         ZooKeeperRegistry registry =
                 ZooKeeperRegistry.start(servers, SESSION_MILLIS, new SessionFile(directory.resolve("session-" + file)));
-        begun.add(registry);
-        registry.listen(told);
+        registries.add(registry);
+        registry.listen(listener);
         return registry;
     }
 
-    private void announce(ZooKeeperRegistry registry, ZooKeeperRegistry other) throws Exception {
-        registry.announce(node("a", 1));
-        other.announce(node("b", 1));
-        told.await(view -> view.nodes().size() == 2);
-        toldOther.await(view -> view.nodes().size() == 2);
+    private void registerBoth(ZooKeeperRegistry registry, ZooKeeperRegistry other) throws Exception {
+        registry.register(node("a", 1));
+        other.register(node("b", 1));
+        listener.await(view -> view.nodes().size() == 2);
+        otherListener.await(view -> view.nodes().size() == 2);
     }
 
     @AfterEach
     void close() {
-        begun.forEach(ZooKeeperRegistry::close);
+        registries.forEach(ZooKeeperRegistry::close);
     }
 
     @Test
-    void whatOneNodeDoesOthersSee() throws Exception {
-        ZooKeeperRegistry registry = begin("a", told);
-        ZooKeeperRegistry other = begin("b", toldOther);
-        announce(registry, other);
-        assertThat(claim(registry, told, "segments-0")).isTrue();
-        toldOther.await(view -> view.owners().equals(Map.of("segments-0", "a")));
-        assertThat(claim(other, toldOther, "segments-0")).isFalse();
-        assertThat(toldOther.view().ownerOf("segments-0")).contains(node("a", 1));
+    void propagatesClaimsAndReleasesToOtherNodes() throws Exception {
+        ZooKeeperRegistry registry = startRegistry("a", listener);
+        ZooKeeperRegistry other = startRegistry("b", otherListener);
+        registerBoth(registry, other);
+        assertThat(claim(registry, listener, "segments-0")).isTrue();
+        otherListener.await(view -> view.owners().equals(Map.of("segments-0", "a")));
+        assertThat(claim(other, otherListener, "segments-0")).isFalse();
+        assertThat(otherListener.view().ownerOf("segments-0")).contains(node("a", 1));
         CompletableFuture<Void> released = new CompletableFuture<>();
-        registry.release(told.view().session(), "segments-0", () -> released.complete(null));
+        registry.release(listener.view().session(), "segments-0", () -> released.complete(null));
         released.get();
-        toldOther.await(view -> view.owners().isEmpty());
-        assertThat(claim(other, toldOther, "segments-0")).isTrue();
+        otherListener.await(view -> view.owners().isEmpty());
+        assertThat(claim(other, otherListener, "segments-0")).isTrue();
     }
 
     @Test
-    void whatANodeHasGoesWithItsSession() throws Exception {
-        ZooKeeperRegistry registry = begin("a", told);
-        ZooKeeperRegistry other = begin("b", toldOther);
-        announce(registry, other);
-        assertThat(claim(registry, told, "segments-1")).isTrue();
+    void removesNodeAndClaimsWhenSessionCloses() throws Exception {
+        ZooKeeperRegistry registry = startRegistry("a", listener);
+        ZooKeeperRegistry other = startRegistry("b", otherListener);
+        registerBoth(registry, other);
+        assertThat(claim(registry, listener, "segments-1")).isTrue();
         registry.close();
-        toldOther.await(view -> view.nodes().size() == 1 && view.owners().isEmpty());
+        otherListener.await(view -> view.nodes().size() == 1 && view.owners().isEmpty());
     }
 
     /** The previous owner misses the response to its release and retries it. */
     @Test
-    void whatAnotherNodeHasTakenSinceIsNotReleased() throws Exception {
+    void doesNotReleasePartitionClaimedByAnotherNode() throws Exception {
         try (LossyProxy proxy = LossyProxy.to(ensemble.connectString())) {
-            ZooKeeperRegistry registry = begin(proxy.address(), "a", told);
-            ZooKeeperRegistry other = begin("b", toldOther);
-            announce(registry, other);
-            assertThat(claim(registry, told, "segments-4")).isTrue();
-            toldOther.await(view -> view.owners().containsKey("segments-4"));
-            proxy.lose(LossyProxy.Loss.ANSWER);
+            ZooKeeperRegistry registry = startRegistry(proxy.address(), "a", listener);
+            ZooKeeperRegistry other = startRegistry("b", otherListener);
+            registerBoth(registry, other);
+            assertThat(claim(registry, listener, "segments-4")).isTrue();
+            otherListener.await(view -> view.owners().containsKey("segments-4"));
+            proxy.dropNext(LossyProxy.Loss.RESPONSE);
             CompletableFuture<Void> released = new CompletableFuture<>();
-            registry.release(told.view().session(), "segments-4", () -> released.complete(null));
-            toldOther.await(view -> !view.owners().containsKey("segments-4"));
-            assertThat(claim(other, toldOther, "segments-4")).isTrue();
+            registry.release(listener.view().session(), "segments-4", () -> released.complete(null));
+            otherListener.await(view -> !view.owners().containsKey("segments-4"));
+            assertThat(claim(other, otherListener, "segments-4")).isTrue();
             released.get();
             try (ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), SESSION_MILLIS)) {
                 assertThat(admin.view().owners()).containsExactly(Map.entry("segments-4", "b"));
@@ -126,107 +126,107 @@ final class ZooKeeperRegistryTest {
     }
 
     @Test
-    void aSessionThatIsOverIsToldAndANewOneIsBegun() throws Exception {
-        ZooKeeperRegistry registry = begin("a", told);
-        ZooKeeperRegistry other = begin("b", toldOther);
-        announce(registry, other);
-        assertThat(claim(registry, told, "segments-2")).isTrue();
-        toldOther.await(view -> view.owners().containsKey("segments-2"));
-        long session = told.view().session();
+    void reportsExpiryAndStartsNewSession() throws Exception {
+        ZooKeeperRegistry registry = startRegistry("a", listener);
+        ZooKeeperRegistry other = startRegistry("b", otherListener);
+        registerBoth(registry, other);
+        assertThat(claim(registry, listener, "segments-2")).isTrue();
+        otherListener.await(view -> view.owners().containsKey("segments-2"));
+        long session = listener.view().session();
         // Simulate a restart of the node with the same ID.
-        new SessionFile(directory.resolve("session-a")).endFormer(ensemble.connectString(), SESSION_MILLIS);
-        told.await(view -> view.session() > session && view.nodes().size() == 2);
-        assertThat(told.lost).isEqualTo(1);
-        toldOther.await(view -> view.nodes().size() == 2 && !view.owners().containsKey("segments-2"));
+        new SessionFile(directory.resolve("session-a")).closePreviousSession(ensemble.connectString(), SESSION_MILLIS);
+        listener.await(view -> view.session() > session && view.nodes().size() == 2);
+        assertThat(listener.lostSessions).isEqualTo(1);
+        otherListener.await(view -> view.nodes().size() == 2 && !view.owners().containsKey("segments-2"));
         CompletableFuture<Boolean> late = new CompletableFuture<>();
         registry.claim(session, "segments-2", late::complete);
         assertThat(late.get()).as("claim in an expired session").isFalse();
-        assertThat(claim(other, toldOther, "segments-2")).isTrue();
+        assertThat(claim(other, otherListener, "segments-2")).isTrue();
         CompletableFuture<Void> released = new CompletableFuture<>();
         registry.release(session, "segments-2", () -> released.complete(null));
         released.get();
-        assertThat(claim(registry, told, "segments-2"))
+        assertThat(claim(registry, listener, "segments-2"))
                 .as("claim while the other node still owns the partition")
                 .isFalse();
     }
 
     @Test
-    void aNodeWaitsForAnotherOfItsName() throws Exception {
-        ZooKeeperRegistry registry = begin("a", told);
-        registry.announce(node("a", 1));
-        registry.announced().toCompletableFuture().get();
-        ZooKeeperRegistry other = begin("elsewhere", toldOther);
-        toldOther.await(view -> view.nodes().containsKey("a"));
-        other.announce(node("a", 1));
-        assertThat(claim(other, toldOther, "segments-3")).isTrue();
-        assertThat(other.announced().toCompletableFuture()).isNotDone();
+    void delaysRegistrationWhileNodeIdIsInUse() throws Exception {
+        ZooKeeperRegistry registry = startRegistry("a", listener);
+        registry.register(node("a", 1));
+        registry.registered().toCompletableFuture().get();
+        ZooKeeperRegistry other = startRegistry("elsewhere", otherListener);
+        otherListener.await(view -> view.nodes().containsKey("a"));
+        other.register(node("a", 1));
+        assertThat(claim(other, otherListener, "segments-3")).isTrue();
+        assertThat(other.registered().toCompletableFuture()).isNotDone();
         registry.close();
-        other.announced().toCompletableFuture().get();
+        other.registered().toCompletableFuture().get();
     }
 
     @Test
-    void theCommandLineSeesAndChangesIt() throws Exception {
-        ZooKeeperRegistry registry = begin("a", told);
-        ZooKeeperRegistry other = begin("b", toldOther);
-        announce(registry, other);
-        assertThat(claim(registry, told, "streams-0")).isTrue();
+    void letsAdminReadViewAndSetWeight() throws Exception {
+        ZooKeeperRegistry registry = startRegistry("a", listener);
+        ZooKeeperRegistry other = startRegistry("b", otherListener);
+        registerBoth(registry, other);
+        assertThat(claim(registry, listener, "streams-0")).isTrue();
         try (ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), SESSION_MILLIS)) {
             assertThat(admin.view().nodes()).containsOnlyKeys("a", "b");
             assertThat(admin.view().owners()).containsExactly(Map.entry("streams-0", "a"));
-            assertThat(admin.weigh("a", 0)).isTrue();
-            toldOther.await(view -> node("a", 0).equals(view.nodes().get("a")));
-            assertThat(admin.weigh("nobody", 0)).isFalse();
+            assertThat(admin.setWeight("a", 0)).isTrue();
+            otherListener.await(view -> node("a", 0).equals(view.nodes().get("a")));
+            assertThat(admin.setWeight("nobody", 0)).isFalse();
         }
     }
 
     /** The node may not have received its new weight yet. */
     @Test
-    void whatANodeRefusesLeavesItsWeightAsItIs() throws Exception {
-        ZooKeeperRegistry registry = begin("a", told);
-        ZooKeeperRegistry other = begin("b", toldOther);
-        announce(registry, other);
+    void preservesWeightWhenRejectingPartitions() throws Exception {
+        ZooKeeperRegistry registry = startRegistry("a", listener);
+        ZooKeeperRegistry other = startRegistry("b", otherListener);
+        registerBoth(registry, other);
         try (ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), SESSION_MILLIS)) {
-            assertThat(admin.weigh("a", 3)).isTrue();
+            assertThat(admin.setWeight("a", 3)).isTrue();
         }
-        registry.refuse(Set.of("segments-0"));
-        NodeInfo refusing = node("a", 3).refusing(Set.of("segments-0"));
-        toldOther.await(view -> refusing.equals(view.nodes().get("a")));
+        registry.reject(Set.of("segments-0"));
+        NodeInfo expected = node("a", 3).withRejected(Set.of("segments-0"));
+        otherListener.await(view -> expected.equals(view.nodes().get("a")));
     }
 
     /** Connection loss is more common than session expiry. */
     @Test
-    void whatIsSaidOfANodeStaysWhenItConnectsAgain() throws Exception {
+    void preservesOperatorChangesAfterReconnect() throws Exception {
         try (LossyProxy proxy = LossyProxy.to(ensemble.connectString());
                 ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), SESSION_MILLIS)) {
-            ZooKeeperRegistry registry = begin(proxy.address(), "a", told);
-            ZooKeeperRegistry other = begin("b", toldOther);
-            announce(registry, other);
-            proxy.shut();
-            assertThat(admin.weigh("a", 0)).isTrue();
-            proxy.open();
-            told.await(view -> node("a", 0).equals(view.nodes().get("a")));
+            ZooKeeperRegistry registry = startRegistry(proxy.address(), "a", listener);
+            ZooKeeperRegistry other = startRegistry("b", otherListener);
+            registerBoth(registry, other);
+            proxy.block();
+            assertThat(admin.setWeight("a", 0)).isTrue();
+            proxy.unblock();
+            listener.await(view -> node("a", 0).equals(view.nodes().get("a")));
             // Rewriting the old weight would take three sequential requests, the first of which would already have been
             // sent.
             for (String partition : List.of("segments-5", "segments-6", "segments-7")) {
-                assertThat(claim(registry, told, partition)).isTrue();
+                assertThat(claim(registry, listener, partition)).isTrue();
             }
             assertThat(admin.view().nodes()).containsEntry("a", node("a", 0));
 
-            proxy.lose(LossyProxy.Loss.REQUEST);
-            registry.announce(node("a", 2));
-            toldOther.await(view -> node("a", 2).equals(view.nodes().get("a")));
+            proxy.dropNext(LossyProxy.Loss.REQUEST);
+            registry.register(node("a", 2));
+            otherListener.await(view -> node("a", 2).equals(view.nodes().get("a")));
             registry.close();
         }
     }
 
     @Test
-    void whatTheFirstNodeDecidesHoldsForAll() throws Exception {
-        ClusterFacts first = facts("first", 4);
+    void keepsMetadataAndStorageOfFirstNode() throws Exception {
+        ClusterMetadata first = metadata("first", 4);
         try (ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), SESSION_MILLIS)) {
-            assertThat(admin.facts()).isEmpty();
-            assertThat(admin.factsOr(first)).isEqualTo(first);
-            assertThat(admin.factsOr(facts("second", 8))).isEqualTo(first);
-            assertThat(admin.facts()).contains(first);
+            assertThat(admin.metadata()).isEmpty();
+            assertThat(admin.getOrCreateMetadata(first)).isEqualTo(first);
+            assertThat(admin.getOrCreateMetadata(metadata("second", 8))).isEqualTo(first);
+            assertThat(admin.metadata()).contains(first);
             admin.verifyStorage("shared");
             admin.verifyStorage("shared");
             assertThatThrownBy(() -> admin.verifyStorage("unmounted"))
@@ -236,7 +236,7 @@ final class ZooKeeperRegistryTest {
     }
 
     @Test
-    void aBookieThatHasGoneIsMissed() throws Exception {
+    void reportsStoppedBookieAsMissing() throws Exception {
         try (ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), SESSION_MILLIS)) {
             try (BookieMember bookie = ensemble.startBookie(directory.resolve("bookie"))) {
                 assertThat(bookie).isNotNull();
@@ -247,38 +247,39 @@ final class ZooKeeperRegistryTest {
     }
 
     @Test
-    void anEnsembleThatIsNotThereIsNamed() {
+    void namesUnreachableEnsembleInError() {
         assertThatThrownBy(() -> ClusterAdmin.connect("127.0.0.1:1", 300))
                 .isInstanceOf(ClusterException.class)
                 .hasMessageContaining("127.0.0.1:1");
     }
 
-    private static ClusterFacts facts(String id, int partitions) {
+    private static ClusterMetadata metadata(String id, int partitions) {
         List<Integer> table =
-                Arrays.stream(Partitions.evenTable(partitions)).boxed().toList();
-        return new ClusterFacts(id, table, table);
+                Arrays.stream(PartitionRouter.evenTable(partitions)).boxed().toList();
+        return new ClusterMetadata(id, table, table);
     }
 
-    private static boolean claim(ZooKeeperRegistry by, Told told, String partition) throws Exception {
+    private static boolean claim(ZooKeeperRegistry registry, RecordingListener listener, String partition)
+            throws Exception {
         CompletableFuture<Boolean> claimed = new CompletableFuture<>();
-        by.claim(told.view().session(), partition, claimed::complete);
+        registry.claim(listener.view().session(), partition, claimed::complete);
         return claimed.get(60, TimeUnit.SECONDS);
     }
 
     /** Records registry notifications. */
-    private static final class Told implements Registry.Listener {
+    private static final class RecordingListener implements ClusterRegistry.Listener {
         private @Nullable ClusterView view;
-        private int lost;
+        private int lostSessions;
 
         @Override
-        public synchronized void changed(ClusterView newView) {
+        public synchronized void onViewChanged(ClusterView newView) {
             view = newView;
             notifyAll();
         }
 
         @Override
-        public synchronized void sessionLost() {
-            lost++;
+        public synchronized void onSessionLost() {
+            lostSessions++;
             view = null;
         }
 

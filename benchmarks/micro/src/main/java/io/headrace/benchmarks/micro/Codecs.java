@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.benchmarks.micro;
 
-import io.headrace.codecs.wire.AppendBlocks;
+import io.headrace.codecs.wire.AppendBlockEncoder;
 import io.headrace.codecs.wire.AppendCommand;
 import io.headrace.codecs.wire.AppendStream;
 import io.headrace.codecs.wire.FrameHeader;
@@ -38,12 +38,12 @@ public class Codecs {
     private final List<ByteBuf> events = IntStream.range(0, EVENTS)
             .mapToObj(number -> Unpooled.directBuffer().writeZero(1_024))
             .toList();
-    private final ByteBuf block = AppendBlocks.encode(PooledByteBufAllocator.DEFAULT, writer, events, EVENTS, 1);
+    private final ByteBuf block = AppendBlockEncoder.encode(PooledByteBufAllocator.DEFAULT, writer, events, EVENTS, 1);
     private final AppendStream stream = new AppendStream();
 
     @Benchmark
     public int encodeBlock() {
-        ByteBuf encoded = AppendBlocks.encode(PooledByteBufAllocator.DEFAULT, writer, events, EVENTS, 1);
+        ByteBuf encoded = AppendBlockEncoder.encode(PooledByteBufAllocator.DEFAULT, writer, events, EVENTS, 1);
         int bytes = encoded.readableBytes();
         encoded.release();
         return bytes;
@@ -53,13 +53,13 @@ public class Codecs {
     @Benchmark
     public AppendStream.@Nullable Append decodeBlock() {
         stream.accept(new AppendCommand.SetupAppend(1, writer, "scope/stream/0.#epoch.0", ""));
-        int at = 0;
+        int offset = 0;
         AppendStream.Append append = null;
-        while (at < block.readableBytes()) {
-            int length = block.getInt(at + FrameHeader.LENGTH_OFFSET);
-            ByteBuf payload = block.slice(at + FrameHeader.BYTES, length);
-            append = stream.accept((AppendCommand) WireDecoder.decode(block.getInt(at), payload));
-            at += FrameHeader.BYTES + length;
+        while (offset < block.readableBytes()) {
+            int length = block.getInt(offset + FrameHeader.LENGTH_OFFSET);
+            ByteBuf payload = block.slice(offset + FrameHeader.BYTES, length);
+            append = stream.accept((AppendCommand) WireDecoder.decode(block.getInt(offset), payload));
+            offset += FrameHeader.BYTES + length;
         }
         return append;
     }

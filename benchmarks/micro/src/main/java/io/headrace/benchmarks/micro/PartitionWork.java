@@ -47,25 +47,25 @@ public class PartitionWork {
     private static final int CONNECTION = 1;
 
     /** The segment is truncated after this many blocks to keep its piece list bounded. */
-    private static final int BLOCKS_KEPT = 64;
+    private static final int RETAINED_BLOCKS = 64;
 
     @Param({"1024", "65536"})
     public int bytes;
 
     private final Deque<Runnable> tasks = new ArrayDeque<>();
-    private final Answer answer = new Answer();
+    private final ReplyCaptor captor = new ReplyCaptor();
     private final Partition<SegmentCommand, SegmentReply> partition = partition();
     private ByteBuf data = Unpooled.EMPTY_BUFFER;
     private long number;
     private long length;
 
     /** Captures the most recent reply. */
-    private static final class Answer implements ReplyTo<SegmentReply> {
+    private static final class ReplyCaptor implements ReplyTo<SegmentReply> {
         private SegmentReply reply = new SegmentReply.Ok();
 
         @Override
-        public void reply(SegmentReply given) {
-            reply = given;
+        public void reply(SegmentReply value) {
+            reply = value;
         }
 
         @Override
@@ -75,7 +75,7 @@ public class PartitionWork {
     }
 
     private Partition<SegmentCommand, SegmentReply> partition() {
-        InstantLog log = new InstantLog();
+        DiscardingLog log = new DiscardingLog();
         Loop loop = new Loop() {
             @Override
             public void execute(Runnable task) {
@@ -87,12 +87,12 @@ public class PartitionWork {
                 return true;
             }
         };
-        PartitionOptions usual = PartitionOptions.DEFAULT;
+        PartitionOptions defaults = PartitionOptions.DEFAULT;
         PartitionOptions withoutCheckpoints = new PartitionOptions(
-                usual.maxFramesInFlight(),
-                usual.tailCacheBytes(),
+                defaults.maxFramesInFlight(),
+                defaults.tailCacheBytes(),
                 MemoryBudget.NONE,
-                usual.readCacheBytes(),
+                defaults.readCacheBytes(),
                 Long.MAX_VALUE,
                 Long.MAX_VALUE,
                 Long.MAX_VALUE,
@@ -119,38 +119,38 @@ public class PartitionWork {
     }
 
     @Setup(Level.Trial)
-    public void begin() {
+    public void setUp() {
         data = Unpooled.directBuffer(bytes).writeZero(bytes);
         partition.start();
         runTasks();
-        ask(new SegmentCommand.Create(SEGMENT, 0, 0, 0));
-        ask(new SegmentCommand.SetupAppend(SEGMENT, WRITER, CONNECTION));
+        submit(new SegmentCommand.Create(SEGMENT, 0, 0, 0));
+        submit(new SegmentCommand.SetupAppend(SEGMENT, WRITER, CONNECTION));
         append();
     }
 
     @Benchmark
     public SegmentReply append() {
         length += bytes;
-        if (++number % BLOCKS_KEPT == 0) {
-            ask(new SegmentCommand.Truncate(SEGMENT, length - bytes));
+        if (++number % RETAINED_BLOCKS == 0) {
+            submit(new SegmentCommand.Truncate(SEGMENT, length - bytes));
         }
-        return ask(
+        return submit(
                 new SegmentCommand.Append(SEGMENT, WRITER, CONNECTION, number, 1, SegmentCommand.UNCONDITIONAL, data));
     }
 
     @Benchmark
     public int readAtTail() {
         SegmentReply.Data read =
-                (SegmentReply.Data) ask(new SegmentCommand.Read(SEGMENT, length - bytes, bytes, CONNECTION));
+                (SegmentReply.Data) submit(new SegmentCommand.Read(SEGMENT, length - bytes, bytes, CONNECTION));
         int readable = read.data().readableBytes();
         read.data().release();
         return readable;
     }
 
-    private SegmentReply ask(SegmentCommand command) {
-        partition.submit(command, answer);
+    private SegmentReply submit(SegmentCommand command) {
+        partition.submit(command, captor);
         runTasks();
-        return answer.reply;
+        return captor.reply;
     }
 
     private void runTasks() {

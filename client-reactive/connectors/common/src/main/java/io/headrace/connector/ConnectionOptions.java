@@ -38,7 +38,7 @@ public record ConnectionOptions(String controller, String user, String passwordF
         if (!user.isEmpty() && !tokenFile.isEmpty()) {
             throw new IllegalArgumentException("user and token file are mutually exclusive");
         }
-        ClientOptions.of(addresses(controller));
+        ClientOptions.of(parseAddresses(controller));
     }
 
     /**
@@ -56,23 +56,23 @@ public record ConnectionOptions(String controller, String user, String passwordF
      * @throws UncheckedIOException if a file cannot be read on this host
      */
     ClientOptions toClientOptions() {
-        ClientOptions options = ClientOptions.of(addresses(controller));
+        ClientOptions options = ClientOptions.of(parseAddresses(controller));
         if (!trust.isEmpty()) {
             options = options.withTrust(Path.of(trust));
         }
         if (!user.isEmpty()) {
-            return options.withCredentials(Credentials.password(user, firstLine(passwordFile)));
+            return options.withCredentials(Credentials.password(user, readFirstLine(passwordFile)));
         }
         return tokenFile.isEmpty()
                 ? options
-                : options.withCredentials(Credentials.accessToken(() -> firstLine(tokenFile)));
+                : options.withCredentials(Credentials.accessToken(() -> readFirstLine(tokenFile)));
     }
 
     /**
      * Parses an address list. Addresses without a scheme inherit the first one's, so the list printed by a cluster is
      * accepted.
      */
-    private static URI[] addresses(String controller) {
+    private static URI[] parseAddresses(String controller) {
         String first = controller.strip();
         String scheme = first.substring(0, first.indexOf("://") + 1);
         List<URI> all = Arrays.stream(controller.split(","))
@@ -83,7 +83,7 @@ public record ConnectionOptions(String controller, String user, String passwordF
         return all.toArray(new URI[0]);
     }
 
-    private static String firstLine(String file) {
+    private static String readFirstLine(String file) {
         try {
             return Files.readAllLines(Path.of(file)).stream().findFirst().orElse("");
         } catch (IOException e) {

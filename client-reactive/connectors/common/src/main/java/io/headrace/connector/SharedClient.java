@@ -20,9 +20,9 @@ public final class SharedClient implements AutoCloseable {
 
     private static final class Entry {
         private final HeadraceClient client;
-        private int users;
+        private int refCount;
         /** Incremented whenever the client becomes idle, so that a stale timeout does not close a reused client. */
-        private int idleTimes;
+        private int idleGeneration;
 
         Entry(HeadraceClient client) {
             this.client = client;
@@ -31,13 +31,13 @@ public final class SharedClient implements AutoCloseable {
 
     private final ConnectionOptions options;
     private final Entry entry;
-    private final Duration idle;
+    private final Duration idleTimeout;
     private boolean isClosed;
 
-    private SharedClient(ConnectionOptions options, Entry entry, Duration idle) {
+    private SharedClient(ConnectionOptions options, Entry entry, Duration idleTimeout) {
         this.options = options;
         this.entry = entry;
-        this.idle = idle;
+        this.idleTimeout = idleTimeout;
     }
 
     /**
@@ -52,15 +52,15 @@ public final class SharedClient implements AutoCloseable {
     /**
      * Acquires a handle, creating the client if necessary.
      *
-     * @param idle how long to keep the client open for reuse if this is the last handle to be closed
+     * @param idleTimeout how long to keep the client open for reuse if this is the last handle to be closed
      * @throws java.io.UncheckedIOException if the password file cannot be read
      */
-    public static SharedClient of(ConnectionOptions options, Duration idle) {
+    public static SharedClient of(ConnectionOptions options, Duration idleTimeout) {
         synchronized (CLIENTS) {
             Entry entry = CLIENTS.computeIfAbsent(options, absent -> new Entry(connect(options)));
-            entry.users++;
+            entry.refCount++;
             CLIENTS.notifyAll();
-            return new SharedClient(options, entry, idle);
+            return new SharedClient(options, entry, idleTimeout);
         }
     }
 
@@ -71,7 +71,7 @@ public final class SharedClient implements AutoCloseable {
     public static void closeUnused() {
         List<HeadraceClient> unused = new ArrayList<>();
         synchronized (CLIENTS) {
-            CLIENTS.values().removeIf(entry -> entry.users == 0 && unused.add(entry.client));
+            CLIENTS.values().removeIf(entry -> entry.refCount == 0 && unused.add(entry.client));
             CLIENTS.notifyAll();
         }
         unused.forEach(HeadraceClient::close);
@@ -83,12 +83,12 @@ public final class SharedClient implements AutoCloseable {
      */
     private static HeadraceClient connect(ConnectionOptions options) {
         Thread thread = Thread.currentThread();
-        ClassLoader before = thread.getContextClassLoader();
+        ClassLoader previous = thread.getContextClassLoader();
         thread.setContextClassLoader(SharedClient.class.getClassLoader());
         try {
             return HeadraceClient.connect(options.toClientOptions());
         } finally {
-            thread.setContextClassLoader(before);
+            thread.setContextClassLoader(previous);
         }
     }
 
@@ -100,38 +100,40 @@ public final class SharedClient implements AutoCloseable {
     /** Releases this handle. Idempotent. */
     @Override
     public void close() {
-        int idleTime;
+        int generation;
         synchronized (CLIENTS) {
             if (isClosed) {
                 return;
             }
             isClosed = true;
-            if (--entry.users > 0) {
+            if (--entry.refCount > 0) {
                 return;
             }
-            idleTime = ++entry.idleTimes;
+            generation = ++entry.idleGeneration;
         }
-        if (idle.isZero()) {
-            closeAfter(idleTime, Duration.ZERO);
+        if (idleTimeout.isZero()) {
+            closeAfter(generation, Duration.ZERO);
         } else {
             // Use a dedicated thread: a JVM-wide timer thread would leak the job's class loader.
-            Thread waiting = new Thread(() -> closeAfter(idleTime, idle), "headrace-idle-client");
-            waiting.setDaemon(true);
-            waiting.start();
+            Thread closer = new Thread(() -> closeAfter(generation, idleTimeout), "headrace-idle-client");
+            closer.setDaemon(true);
+            closer.start();
         }
     }
 
-    private void closeAfter(int idleTime, Duration wait) {
-        long end = System.nanoTime() + wait.toNanos();
+    private void closeAfter(int generation, Duration wait) {
+        long deadline = System.nanoTime() + wait.toNanos();
         synchronized (CLIENTS) {
-            for (long left = wait.toNanos(); left > 0 && isIdleSince(idleTime); left = end - System.nanoTime()) {
+            for (long remaining = wait.toNanos();
+                    remaining > 0 && isIdleSince(generation);
+                    remaining = deadline - System.nanoTime()) {
                 try {
-                    TimeUnit.NANOSECONDS.timedWait(CLIENTS, left);
+                    TimeUnit.NANOSECONDS.timedWait(CLIENTS, remaining);
                 } catch (InterruptedException e) {
                     break; // treat an interrupt as a request to close now
                 }
             }
-            if (!isIdleSince(idleTime)) {
+            if (!isIdleSince(generation)) {
                 return;
             }
             CLIENTS.remove(options);
@@ -143,7 +145,7 @@ public final class SharedClient implements AutoCloseable {
      * Returns whether the client is still open and unused since the given idle generation. The caller must hold the
      * lock.
      */
-    private boolean isIdleSince(int idleTime) {
-        return CLIENTS.get(options) == entry && entry.users == 0 && entry.idleTimes == idleTime;
+    private boolean isIdleSince(int generation) {
+        return CLIENTS.get(options) == entry && entry.refCount == 0 && entry.idleGeneration == generation;
     }
 }

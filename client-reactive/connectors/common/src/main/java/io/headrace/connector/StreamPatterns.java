@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 
 /** Finds streams by matching a regular expression against {@code scope/stream}. */
 public final class StreamPatterns {
-    private static final Pattern PLAIN_SCOPE = Pattern.compile("([\\w-]+)/(?![?*{])");
+    private static final Pattern LITERAL_SCOPE = Pattern.compile("([\\w-]+)/(?![?*{])");
 
     private StreamPatterns() {}
 
@@ -19,7 +19,7 @@ public final class StreamPatterns {
      * skipped if the pattern starts with a literal scope.
      */
     public static Flowable<StreamName> find(Administration administration, Pattern pattern) {
-        Flowable<String> scopes = onlyScope(pattern.pattern())
+        Flowable<String> scopes = literalScope(pattern.pattern())
                 .map(scope -> administration
                         .scopeExists(scope)
                         .filter(exists -> exists)
@@ -32,8 +32,8 @@ public final class StreamPatterns {
     }
 
     /** Returns the expression's literal scope prefix, or empty if it may match more than one scope. */
-    static Optional<String> onlyScope(String expression) {
-        Matcher scope = PLAIN_SCOPE.matcher(expression);
+    static Optional<String> literalScope(String expression) {
+        Matcher scope = LITERAL_SCOPE.matcher(expression);
         return scope.lookingAt() && !hasAlternatives(expression) ? Optional.of(scope.group(1)) : Optional.empty();
     }
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 final class ConnectionOptionsTest {
     @Test
-    void theSchemeOfTheFirstAddressHoldsForAll() {
+    void inheritsSchemeFromFirstAddress() {
         assertThat(ConnectionOptions.of("tls://a:9090,b:9091, tls://c:9092")
                         .toClientOptions()
                         .controllers())
@@ -17,7 +17,7 @@ final class ConnectionOptionsTest {
     }
 
     @Test
-    void anAddressNeedsAScheme() {
+    void rejectsAddressWithoutScheme() {
         assertThatThrownBy(() -> ConnectionOptions.of("a:9090")).hasMessageContaining("tcp://");
     }
 }

@@ -25,58 +25,58 @@ public final class HeadraceServer implements AutoCloseable {
             Path.of(System.getProperty("headrace.distribution")).resolve("headrace");
     private static final Pattern ADDRESS = Pattern.compile("\"(\\w+)\":\"([^\"]*)\"");
 
-    private final Path folder;
+    private final Path directory;
     private final List<String> options;
     private Process process;
-    private String ready;
-    private Duration clockAhead = Duration.ZERO;
+    private String readyLine;
+    private Duration clockOffset = Duration.ZERO;
 
-    private HeadraceServer(Path folder, List<String> options) {
-        this.folder = folder;
+    private HeadraceServer(Path directory, List<String> options) {
+        this.directory = directory;
         this.options = options;
         this.process = launch("0", "0", "0");
-        this.ready = awaitReady();
+        this.readyLine = awaitReady();
     }
 
     /**
      * Starts a server.
      *
-     * @param folder the directory for data and logs
+     * @param directory the directory for data and logs
      * @param options additional command-line options, excluding data directory and ports
      */
-    public static HeadraceServer start(Path folder, String... options) {
-        return new HeadraceServer(folder, List.of(options));
+    public static HeadraceServer start(Path directory, String... options) {
+        return new HeadraceServer(directory, List.of(options));
     }
 
     /** Returns the controller URI, which is stable across {@link #restart}. */
     public String controller() {
-        String address = said("controller");
+        String address = readyField("controller");
         return address.startsWith("tls://") ? address : "tcp://" + address;
     }
 
     /** Returns a field of the server's READY line, such as {@code trust}, {@code user} or {@code passwordFile}. */
-    public String said(String name) {
-        Matcher matcher = ADDRESS.matcher(ready);
+    public String readyField(String name) {
+        Matcher matcher = ADDRESS.matcher(readyLine);
         while (matcher.find()) {
             if (matcher.group(1).equals(name)) {
                 return matcher.group(2);
             }
         }
-        throw new IllegalStateException("field " + name + " not found in: " + ready);
+        throw new IllegalStateException("field " + name + " not found in: " + readyLine);
     }
 
     /** Connects as the administrator to a server started with {@code --security on}. */
     public HeadraceClient connectAsAdministrator() throws IOException {
-        String password = Files.readString(Path.of(said("passwordFile"))).strip();
+        String password = Files.readString(Path.of(readyField("passwordFile"))).strip();
         return HeadraceClient.connect(ClientOptions.of(URI.create(controller()))
-                .withTrust(Path.of(said("trust")))
-                .withCredentials(Credentials.password(said("user"), password)));
+                .withTrust(Path.of(readyField("trust")))
+                .withCredentials(Credentials.password(readyField("user"), password)));
     }
 
     /** Returns the server log. */
-    public String logged() {
+    public String readLog() {
         try {
-            return Files.readString(log());
+            return Files.readString(logFile());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -90,16 +90,16 @@ public final class HeadraceServer implements AutoCloseable {
     /** Restarts the server after {@link #kill}, with the same data and ports. */
     public void restart() {
         process = launch(port("controller"), port("store"), port("http"));
-        ready = awaitReady();
+        readyLine = awaitReady();
     }
 
     /**
      * Kills the server and restarts it with its clock advanced by the given offset. Requires the Debian package
      * {@code libfaketime}.
      */
-    public void setClock(Duration ahead) {
+    public void restartWithClockOffset(Duration offset) {
         kill();
-        clockAhead = ahead;
+        clockOffset = offset;
         restart();
     }
 
@@ -108,29 +108,29 @@ public final class HeadraceServer implements AutoCloseable {
         kill();
     }
 
-    private Path log() {
-        return folder.resolve("server.log");
+    private Path logFile() {
+        return directory.resolve("server.log");
     }
 
-    private String port(String face) {
-        String address = said(face);
+    private String port(String listener) {
+        String address = readyField(listener);
         return address.substring(address.lastIndexOf(':') + 1);
     }
 
     private Process launch(String controller, String store, String http) {
         List<String> command = new ArrayList<>(List.of(LAUNCHER.toString(), "standalone"));
-        command.addAll(List.of("--data", folder.resolve("data").toString()));
+        command.addAll(List.of("--data", directory.resolve("data").toString()));
         command.addAll(List.of("--controller-port", controller, "--store-port", store, "--http-port", http));
         command.addAll(options);
-        ProcessBuilder builder =
-                new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.appendTo(log().toFile()));
+        ProcessBuilder builder = new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.appendTo(logFile().toFile()));
         // The process is too short-lived to benefit from C2.
         builder.environment()
                 .put("HEADRACE_JAVA_OPTS", "-Xms64m -Xmx512m -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true");
-        if (!clockAhead.isZero()) {
+        if (!clockOffset.isZero()) {
             // Fake only the wall clock: JVM timers need the real monotonic clock.
             builder.environment().put("LD_PRELOAD", "/usr/$LIB/faketime/libfaketimeMT.so.1");
-            builder.environment().put("FAKETIME", "+" + clockAhead.toSeconds());
+            builder.environment().put("FAKETIME", "+" + clockOffset.toSeconds());
             builder.environment().put("FAKETIME_DONT_FAKE_MONOTONIC", "1");
             builder.environment().put("FAKETIME_FORCE_MONOTONIC_FIX", "0");
         }
@@ -156,7 +156,7 @@ public final class HeadraceServer implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        String told = logged().lines().collect(Collectors.joining("\n"));
-        throw new IllegalStateException("server exited before becoming ready:\n" + told);
+        String logText = readLog().lines().collect(Collectors.joining("\n"));
+        throw new IllegalStateException("server exited before becoming ready:\n" + logText);
     }
 }

@@ -34,14 +34,14 @@ public final class OpenIdProvider implements AutoCloseable {
         generator.initialize(2048);
         keys = generator.generateKeyPair();
         RSAPublicKey key = (RSAPublicKey) keys.getPublic();
-        byte[] published = """
-                {"keys":[{"kty":"RSA","use":"sig","alg":"RS256","kid":"only","n":"%s","e":"%s"}]}""".formatted(number(key.getModulus()), number(key.getPublicExponent()))
+        byte[] jwks = """
+                {"keys":[{"kty":"RSA","use":"sig","alg":"RS256","kid":"only","n":"%s","e":"%s"}]}""".formatted(encodeUnsigned(key.getModulus()), encodeUnsigned(key.getPublicExponent()))
                 .getBytes(US_ASCII);
         http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         http.createContext("/keys", exchange -> {
             exchange.getResponseHeaders().set("Content-Type", "application/json");
-            exchange.sendResponseHeaders(200, published.length);
-            exchange.getResponseBody().write(published);
+            exchange.sendResponseHeaders(200, jwks.length);
+            exchange.getResponseBody().write(jwks);
             exchange.close();
         });
         http.start();
@@ -51,31 +51,31 @@ public final class OpenIdProvider implements AutoCloseable {
      * Starts a server with {@code --security on} that accepts this provider's tokens as well as the administrator
      * password.
      */
-    public HeadraceServer startServer(Path folder, String... options) throws IOException {
-        Path rules = Files.writeString(folder.resolve("oidc-rules"), "role=job:prn::*,READ_UPDATE\n");
+    public HeadraceServer startServer(Path directory, String... options) throws IOException {
+        Path rules = Files.writeString(directory.resolve("oidc-rules"), "role=job:prn::*,READ_UPDATE\n");
         List<String> all = new ArrayList<>(List.of("--security", "on", "--oidc-rules", rules.toString()));
         all.addAll(List.of("--oidc-issuer", ISSUER, "--oidc-audience", "headrace"));
         all.addAll(
                 List.of("--oidc-keys", "http://127.0.0.1:" + http.getAddress().getPort() + "/keys"));
         all.addAll(List.of(options));
-        return HeadraceServer.start(folder, all.toArray(new String[0]));
+        return HeadraceServer.start(directory, all.toArray(new String[0]));
     }
 
     /** Issues a token that is valid for one hour. */
     public String token() throws GeneralSecurityException {
-        String head = """
+        String header = """
                 {"alg":"RS256","kid":"only","typ":"JWT"}""";
         String claims =
                 """
                 {"iss":"%s","aud":"headrace","sub":"job","role":"job","exp":%d}""".formatted(ISSUER, Instant.now().plus(Duration.ofHours(1)).getEpochSecond());
-        String text = base64(head.getBytes(US_ASCII)) + "." + base64(claims.getBytes(US_ASCII));
+        String text = base64(header.getBytes(US_ASCII)) + "." + base64(claims.getBytes(US_ASCII));
         Signature signature = Signature.getInstance("SHA256withRSA");
         signature.initSign(keys.getPrivate());
         signature.update(text.getBytes(US_ASCII));
         return text + "." + base64(signature.sign());
     }
 
-    private static String number(BigInteger value) {
+    private static String encodeUnsigned(BigInteger value) {
         byte[] bytes = value.toByteArray();
         return base64(Arrays.copyOfRange(bytes, bytes[0] == 0 ? 1 : 0, bytes.length));
     }

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /** Kills a process and its descendants. */
 public final class ProcessTree {
-    private static final long END_SECONDS = 30;
+    private static final long EXIT_TIMEOUT_SECONDS = 30;
 
     private ProcessTree() {}
 
@@ -16,6 +16,8 @@ public final class ProcessTree {
         List<ProcessHandle> all = Stream.concat(Stream.of(process.toHandle()), process.descendants())
                 .toList();
         all.forEach(ProcessHandle::destroyForcibly);
-        all.forEach(one -> one.onExit().orTimeout(END_SECONDS, TimeUnit.SECONDS).join());
+        all.forEach(handle -> handle.onExit()
+                .orTimeout(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .join());
     }
 }

@@ -14,19 +14,19 @@ import org.junit.jupiter.api.io.TempDir;
 final class SharedClientIT {
 
     @Test
-    void usesHaveOneClientUntilTheLastIsClosed(@TempDir Path folder) {
-        try (HeadraceServer server = HeadraceServer.start(folder)) {
+    void sharesClientUntilLastHandleIsClosed(@TempDir Path directory) {
+        try (HeadraceServer server = HeadraceServer.start(directory)) {
             ConnectionOptions options = ConnectionOptions.of(server.controller());
-            SharedClient one = SharedClient.of(options);
-            SharedClient other = SharedClient.of(options);
-            assertThat(other.client()).isSameAs(one.client());
-            one.close();
-            one.close();
-            assertThat(other.client().administration().createScope("s").blockingGet())
+            SharedClient first = SharedClient.of(options);
+            SharedClient second = SharedClient.of(options);
+            assertThat(second.client()).isSameAs(first.client());
+            first.close();
+            first.close();
+            assertThat(second.client().administration().createScope("s").blockingGet())
                     .isTrue();
-            other.close();
+            second.close();
             try (SharedClient next = SharedClient.of(options)) {
-                assertThat(next.client()).isNotSameAs(one.client());
+                assertThat(next.client()).isNotSameAs(first.client());
                 assertThat(next.client().administration().scopeExists("s").blockingGet())
                         .isTrue();
             }
@@ -34,8 +34,8 @@ final class SharedClientIT {
     }
 
     @Test
-    void aClientThatStaysForTheNextUserIsClosedWithItsClasses(@TempDir Path folder) {
-        try (HeadraceServer server = HeadraceServer.start(folder)) {
+    void reusesIdleClientUntilCloseUnused(@TempDir Path directory) {
+        try (HeadraceServer server = HeadraceServer.start(directory)) {
             ConnectionOptions options = ConnectionOptions.of(server.controller());
             SharedClient first = SharedClient.of(options, Duration.ofHours(1));
             HeadraceClient client = first.client();

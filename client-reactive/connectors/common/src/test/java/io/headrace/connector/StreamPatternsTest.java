@@ -10,13 +10,13 @@ final class StreamPatternsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"shop/.*", "shop/(orders|returns)", "shop/orders-\\d+"})
-    void aScopeThatIsNamedIsTheOnlyOneToLookAt(String expression) {
-        assertThat(StreamPatterns.onlyScope(expression)).hasValue("shop");
+    void extractsLiteralScope(String expression) {
+        assertThat(StreamPatterns.literalScope(expression)).hasValue("shop");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"shop/a|bank/b", "shop/(a|b)|bank/c", "shop.*", "(shop|bank)/a", "shop/?.*", "sho./a"})
-    void otherPatternsMayMatchInAnyScope(String expression) {
-        assertThat(StreamPatterns.onlyScope(expression)).isEmpty();
+    void returnsEmptyWithoutSingleLiteralScope(String expression) {
+        assertThat(StreamPatterns.literalScope(expression)).isEmpty();
     }
 }

@@ -2,7 +2,7 @@
 package io.headrace.flink;
 
 import io.headrace.flink.sink.EventEncoder;
-import io.headrace.flink.sink.EventsWriter;
+import io.headrace.flink.sink.HeadraceSinkWriter;
 import io.headrace.flink.sink.PreparedTransaction;
 import io.headrace.flink.sink.PreparedTransactionSerializer;
 import io.headrace.flink.sink.SinkOptions;
@@ -69,15 +69,15 @@ public final class HeadraceSink<T>
 
     /** Creates a subtask's writer. Called by Flink. */
     @Override
-    public EventsWriter<T> createWriter(WriterInitContext context) throws IOException {
+    public HeadraceSinkWriter<T> createWriter(WriterInitContext context) throws IOException {
         return restoreWriter(context, List.of());
     }
 
     /** Restores a subtask's writer from checkpointed state. Called by Flink. */
     @Override
-    public EventsWriter<T> restoreWriter(WriterInitContext context, Collection<WrittenStream> state)
+    public HeadraceSinkWriter<T> restoreWriter(WriterInitContext context, Collection<WrittenStream> state)
             throws IOException {
-        return new EventsWriter<>(options, encoder, context, state);
+        return new HeadraceSinkWriter<>(options, encoder, context, state);
     }
 
     /** Returns the serializer for writer state. Called by Flink. */

@@ -89,8 +89,8 @@ public final class HeadraceSinkBuilder<T> {
      * Sets a function that selects each element's target stream. It runs on the task thread and returns
      * {@code scope/stream}, or null for the default stream.
      */
-    public HeadraceSinkBuilder<T> streamOf(SerializableFunction<T, @Nullable String> other) {
-        this.streamOf = other;
+    public HeadraceSinkBuilder<T> streamOf(SerializableFunction<T, @Nullable String> selector) {
+        this.streamOf = selector;
         return this;
     }
 
@@ -113,8 +113,8 @@ public final class HeadraceSinkBuilder<T> {
     }
 
     /** Sets the delivery guarantee. Defaults to {@link DeliveryGuarantee#AT_LEAST_ONCE}. */
-    public HeadraceSinkBuilder<T> deliveryGuarantee(DeliveryGuarantee other) {
-        this.guarantee = other;
+    public HeadraceSinkBuilder<T> deliveryGuarantee(DeliveryGuarantee deliveryGuarantee) {
+        this.guarantee = deliveryGuarantee;
         return this;
     }
 
@@ -123,10 +123,10 @@ public final class HeadraceSinkBuilder<T> {
      * sinks, because a starting sink aborts transactions left under the same name. By default, the name is derived from
      * the job and operator IDs.
      *
-     * @param unique up to 200 letters, digits, dots and hyphens
+     * @param sinkName up to 200 letters, digits, dots and hyphens
      */
-    public HeadraceSinkBuilder<T> name(String unique) {
-        this.name = unique;
+    public HeadraceSinkBuilder<T> name(String sinkName) {
+        this.name = sinkName;
         return this;
     }
 

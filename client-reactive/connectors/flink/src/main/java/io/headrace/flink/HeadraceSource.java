@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import io.headrace.flink.source.HeadraceSourceReader;
 import io.headrace.flink.source.SegmentSplit;
 import io.headrace.flink.source.SegmentSplitSerializer;
-import io.headrace.flink.source.SegmentsReader;
 import io.headrace.flink.source.SourceEnumerator;
 import io.headrace.flink.source.SourceLineage;
 import io.headrace.flink.source.SourceSettings;
@@ -91,7 +91,7 @@ public final class HeadraceSource<T>
                 return context.getUserCodeClassLoader();
             }
         });
-        return SegmentsReader.start(settings, deserializer, context);
+        return HeadraceSourceReader.start(settings, deserializer, context);
     }
 
     @Override

@@ -123,8 +123,8 @@ public final class HeadraceSourceBuilder<T> {
      * Sets a deserializer that also has access to each event's stream and position. A deserialization error fails the
      * job.
      */
-    public HeadraceSourceBuilder<T> deserializer(EventDeserializer<T> events) {
-        deserializer = events;
+    public HeadraceSourceBuilder<T> deserializer(EventDeserializer<T> eventDeserializer) {
+        deserializer = eventDeserializer;
         return this;
     }
 
@@ -154,8 +154,8 @@ public final class HeadraceSourceBuilder<T> {
      * <p>Must not be negative; zero disables the wait. Defaults to one minute, or to zero for bounded jobs without
      * checkpointing.
      */
-    public HeadraceSourceBuilder<T> handOverWait(Duration longest) {
-        handOverWait = longest;
+    public HeadraceSourceBuilder<T> handOverWait(Duration maxWait) {
+        handOverWait = maxWait;
         return this;
     }
 
@@ -186,8 +186,8 @@ public final class HeadraceSourceBuilder<T> {
      * @throws IllegalArgumentException if settings are missing, invalid or conflicting
      */
     public HeadraceSource<T> build() {
-        EventDeserializer<T> events = deserializer;
-        if (events == null) {
+        EventDeserializer<T> eventDeserializer = deserializer;
+        if (eventDeserializer == null) {
             throw new IllegalArgumentException("deserializer(...) is required, for example new SimpleStringSchema()");
         }
         if (controller.isBlank()) {
@@ -210,7 +210,7 @@ public final class HeadraceSourceBuilder<T> {
                 handOverWait,
                 watermarksFromWriters,
                 retentionGroup);
-        return new HeadraceSource<>(settings, events);
+        return new HeadraceSource<>(settings, eventDeserializer);
     }
 
     private void checkStreams() {

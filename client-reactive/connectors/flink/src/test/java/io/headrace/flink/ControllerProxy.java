@@ -17,7 +17,7 @@ final class ControllerProxy implements AutoCloseable {
     private final String stream;
     private final int port;
     private volatile CompletableFuture<Boolean> released = CompletableFuture.completedFuture(true);
-    private volatile boolean wasAsked;
+    private volatile boolean receivedRequest;
 
     /**
      * Starts the proxy.
@@ -45,28 +45,28 @@ final class ControllerProxy implements AutoCloseable {
                 .onSuccess(server -> {
                     var unused = server.pipeTo(source);
                     source.closeHandler(closed -> server.close());
-                    source.handler(bytes -> pass(bytes, source, server)).resume();
+                    source.handler(bytes -> relay(bytes, source, server)).resume();
                 });
     }
 
-    private void pass(Buffer bytes, NetSocket source, NetSocket server) {
+    private void relay(Buffer bytes, NetSocket source, NetSocket server) {
         source.pause();
         Runnable forward = () -> server.write(bytes).onComplete(written -> source.resume());
         if (bytes.toString(StandardCharsets.ISO_8859_1).contains(stream)) {
-            wasAsked = true;
+            receivedRequest = true;
             var unused = released.thenRun(forward);
         } else {
             forward.run();
         }
     }
 
-    /** Resets {@link #wasAsked()}. */
-    void watch() {
-        wasAsked = false;
+    /** Resets {@link #receivedRequest()}. */
+    void reset() {
+        receivedRequest = false;
     }
 
-    boolean wasAsked() {
-        return wasAsked;
+    boolean receivedRequest() {
+        return receivedRequest;
     }
 
     /** Delays requests until {@link #release} is called. */

@@ -26,7 +26,7 @@ final class CopyJob {
     private CopyJob() {}
 
     /** Slows down the source subtask without blocking its checkpoints. */
-    private record Brake(String file) implements MapFunction<String, String> {
+    private record Throttler(String file) implements MapFunction<String, String> {
         @Override
         public String map(String event) {
             if (keyOf(event).equals(SLOW) && Files.exists(Path.of(file))) {
@@ -37,7 +37,7 @@ final class CopyJob {
     }
 
     /** Deletes the marker file and halts the JVM if the file exists, simulating {@code kill -9}. */
-    private record Mortal(String file) implements MapFunction<String, String> {
+    private record CrashInjector(String file) implements MapFunction<String, String> {
         @Override
         public String map(String event) throws IOException {
             if (Files.deleteIfExists(Path.of(file))) {
@@ -73,10 +73,10 @@ final class CopyJob {
                 .build();
         env.fromSource(source, WatermarkStrategy.noWatermarks(), "source")
                 .uid("source")
-                .map(new Brake(arguments[9]))
+                .map(new Throttler(arguments[9]))
                 .uid("brake")
                 .keyBy(CopyJob::keyOf)
-                .map(new Mortal(arguments[6]))
+                .map(new CrashInjector(arguments[6]))
                 .uid("mortal")
                 .sinkTo(sink)
                 .uid("sink");

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import static io.headrace.flink.Jobs.PATIENCE_SECONDS;
+import static io.headrace.flink.FlinkJobUtils.TIMEOUT_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,7 +11,7 @@ import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
-import io.headrace.connector.Logged;
+import io.headrace.connector.ConnectorLogCapture;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -19,11 +19,11 @@ import org.apache.flink.core.execution.JobClient;
 import org.junit.jupiter.api.Test;
 
 /** Tests the source with truncated, sealed and deleted streams. */
-final class DeletedDataIT extends SourceJobs {
+final class DeletedDataIT extends FlinkSourceTestBase {
 
     @Test
-    void retentionIsToldHowFarAJobIs() throws Exception {
-        StreamName stream = stream("a", 2);
+    void reportsPositionToRetentionGroup() throws Exception {
+        StreamName stream = createStream("a", 2);
         client.readerGroups(scope)
                 .create("group", ReaderGroupConfiguration.of(stream).withRetention(Retention.BY_CHECKPOINT))
                 .ignoreElement()
@@ -37,8 +37,8 @@ final class DeletedDataIT extends SourceJobs {
     }
 
     @Test
-    void whatRetentionHasDeletedIsAnErrorOrSkipped() throws Exception {
-        StreamName stream = stream("a", 1);
+    void failsOnOrSkipsTruncatedData() throws Exception {
+        StreamName stream = createStream("a", 1);
         String savepoint = savepointAfterFirstEvents(stream);
         long read = length(stream);
         write(stream, 1);
@@ -50,10 +50,10 @@ final class DeletedDataIT extends SourceJobs {
                 .rootCause()
                 .hasMessageContaining("was deleted before the job read it: " + deleted + " bytes")
                 .hasMessageContaining("failOnDataLoss(false)");
-        try (Logged logged = new Logged()) {
+        try (ConnectorLogCapture logged = new ConnectorLogCapture()) {
             JobClient skipping = start(source(stream).failOnDataLoss(false), 1, savepoint);
-            eventually(() -> Kept.of(scope).size() == 2 * KEYS);
-            assertThat(Kept.of(scope)).contains("0/0", "0/2").doesNotContain("0/1");
+            eventually(() -> JobOutputCollector.records(scope).size() == 2 * KEYS);
+            assertThat(JobOutputCollector.records(scope)).contains("0/0", "0/2").doesNotContain("0/1");
             assertThat(metrics.sum(skipping, "truncatedBytes")).isEqualTo(deleted);
             assertThat(metrics.sum(skipping, "truncatedSegments")).isZero();
             assertThat(logged.text()).containsPattern("WARN .*: " + deleted + " bytes of segment " + stream);
@@ -61,8 +61,8 @@ final class DeletedDataIT extends SourceJobs {
     }
 
     @Test
-    void segmentsThatRetentionHasDeletedAreAnErrorOrCounted() throws Exception {
-        StreamName stream = stream("a", 1);
+    void failsOnOrCountsDeletedSegments() throws Exception {
+        StreamName stream = createStream("a", 1);
         String begin = admin.tail(stream).blockingGet().toText();
         String savepoint = savepointAfterFirstEvents(stream);
         write(stream, 1);
@@ -78,10 +78,10 @@ final class DeletedDataIT extends SourceJobs {
                 .rootCause()
                 .hasMessageContaining("was deleted before the job read it: all of segment " + stream)
                 .hasMessageContaining("failOnDataLoss(false)");
-        try (Logged logged = new Logged()) {
+        try (ConnectorLogCapture logged = new ConnectorLogCapture()) {
             JobClient skipping = start(source(stream).failOnDataLoss(false), 1, savepoint);
-            eventually(() -> Kept.of(scope).size() == 2 * KEYS);
-            assertThat(Kept.of(scope)).contains("0/0", "0/3").doesNotContain("0/1", "0/2");
+            eventually(() -> JobOutputCollector.records(scope).size() == 2 * KEYS);
+            assertThat(JobOutputCollector.records(scope)).contains("0/0", "0/3").doesNotContain("0/1", "0/2");
             assertThat(metrics.sum(skipping, "truncatedSegments")).isEqualTo(2);
             assertThat(logged.text().lines().filter(line -> line.matches("WARN .*: all of segment " + stream + ".*")))
                     .hasSize(2);
@@ -93,17 +93,17 @@ final class DeletedDataIT extends SourceJobs {
                         .boundedBy(StoppingPosition.cuts(end)),
                 1,
                 "");
-        bounded.getJobExecutionResult().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        bounded.getJobExecutionResult().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertThat(metrics.sum(bounded, "truncatedBytes")).isEqualTo(length);
     }
 
     @Test
-    void aStreamThatWasMadeAnewIsNotTakenForTheFormerOne() throws Exception {
-        StreamName stream = stream("a", 1);
+    void failsOnRecreatedStream() throws Exception {
+        StreamName stream = createStream("a", 1);
         String savepoint = savepointAfterFirstEvents(stream);
         admin.sealStream(stream).blockingAwait();
         admin.deleteStream(stream).ignoreElement().blockingAwait();
-        stream("a", 1);
+        createStream("a", 1);
         write(stream, 1);
         for (boolean failOnDataLoss : List.of(true, false)) {
             JobClient failing = start(source(stream).failOnDataLoss(failOnDataLoss), 1, savepoint);
@@ -115,8 +115,8 @@ final class DeletedDataIT extends SourceJobs {
     }
 
     @Test
-    void aJobGoesOnFromASavepointOfAStreamThatWasSealed() throws Exception {
-        StreamName stream = stream("a", 2);
+    void resumesFromSavepointAfterStreamIsSealed() throws Exception {
+        StreamName stream = createStream("a", 2);
         write(stream, 5);
         JobClient job = start(source(stream), 2, "");
         awaitAll();
@@ -132,28 +132,28 @@ final class DeletedDataIT extends SourceJobs {
     }
 
     @Test
-    void aStreamThatWasMadeAnewAfterItsEndFailsAJobThatNamesIt() throws Exception {
-        StreamName stream = stream("a", 2);
+    void failsWhenFullyReadNamedStreamIsRecreated() throws Exception {
+        StreamName stream = createStream("a", 2);
         HeadraceSourceBuilder<String> source = source(stream).discoveryInterval(Duration.ofMillis(100));
         String savepoint = stopWhenRunning(readSealed(stream, source));
-        replace(stream);
+        recreate(stream);
         admin.sealStream(stream).blockingAwait();
         JobClient failing = start(source, 1, savepoint);
-        assertThatThrownBy(() -> failing.getJobExecutionResult().get(PATIENCE_SECONDS, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> failing.getJobExecutionResult().get(TIMEOUT_SECONDS, TimeUnit.SECONDS))
                 .rootCause()
                 .hasMessageContaining(stream + " was deleted, and possibly recreated, after the job read from it")
                 .hasMessageContaining("a new uid");
     }
 
     @Test
-    void aStreamThatWasMadeAnewAfterItsEndIsANewOneOfAPattern() throws Exception {
-        StreamName stream = stream("a", 2);
+    void rediscoversRecreatedStreamMatchingPattern() throws Exception {
+        StreamName stream = createStream("a", 2);
         HeadraceSourceBuilder<String> source = source(stream)
                 .streams()
                 .streamPattern("elsewhere/a|" + stream)
                 .discoveryInterval(Duration.ofMillis(100));
         JobClient job = readSealed(stream, source);
-        replace(stream);
+        recreate(stream);
         awaitAll();
         start(source, 1, stopWhenRunning(job));
         write(stream, 5);
@@ -171,7 +171,7 @@ final class DeletedDataIT extends SourceJobs {
     private JobClient readSealed(StreamName stream, HeadraceSourceBuilder<String> source) throws Exception {
         write(stream, 5);
         admin.sealStream(stream).blockingAwait();
-        try (Logged logged = new Logged()) {
+        try (ConnectorLogCapture logged = new ConnectorLogCapture()) {
             JobClient job = start(source, 2, "");
             eventually(() -> logged.text().contains(stream + " is sealed and fully read"));
             awaitAll();
@@ -179,8 +179,8 @@ final class DeletedDataIT extends SourceJobs {
         }
     }
 
-    private void replace(StreamName stream) {
+    private void recreate(StreamName stream) {
         admin.deleteStream(stream).ignoreElement().blockingAwait();
-        write(stream(stream.name(), 1), 5);
+        write(createStream(stream.name(), 1), 5);
     }
 }

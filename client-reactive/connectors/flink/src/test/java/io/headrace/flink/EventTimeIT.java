@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.EventWriter;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
-import io.headrace.connector.Logged;
+import io.headrace.connector.ConnectorLogCapture;
 import io.reactivex.rxjava3.core.Flowable;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,10 +22,10 @@ import org.apache.flink.util.Collector;
 import org.junit.jupiter.api.Test;
 
 /** Tests source watermarks. */
-final class EventTimeIT extends SourceJobs {
+final class EventTimeIT extends FlinkSourceTestBase {
 
     /** Emits the current watermark for each event. */
-    private static final class EventTime extends ProcessFunction<String, String> {
+    private static final class WatermarkProbe extends ProcessFunction<String, String> {
         private static final long serialVersionUID = 1L;
 
         @Override
@@ -35,44 +35,44 @@ final class EventTimeIT extends SourceJobs {
     }
 
     @Test
-    void subtasksWithoutSegmentsDoNotHoldBackEventTime() throws Exception {
-        StreamName stream = stream("a", 1);
+    void advancesWatermarkDespiteSubtasksWithoutSegments() throws Exception {
+        StreamName stream = createStream("a", 1);
         StreamExecutionEnvironment env = environment("");
-        env.fromSource(source(stream).build(), times(), "source")
+        env.fromSource(source(stream).build(), watermarkStrategy(), "source")
                 .setParallelism(3)
-                .process(new EventTime())
+                .process(new WatermarkProbe())
                 .setParallelism(1)
-                .map(new Kept(scope))
+                .map(new JobOutputCollector(scope))
                 .sinkTo(new DiscardingSink<>());
         start(env);
         eventually(() -> {
             write(stream, 1);
-            return Kept.of(scope).stream().anyMatch(time -> Long.parseLong(time) > 0);
+            return JobOutputCollector.records(scope).stream().anyMatch(time -> Long.parseLong(time) > 0);
         });
     }
 
     @Test
-    void aSegmentWithoutEventsMayBeIdle() throws Exception {
-        StreamName busy = stream("busy", 1);
-        StreamName empty = stream("empty", 1);
+    void marksEmptySegmentIdle() throws Exception {
+        StreamName busy = createStream("busy", 1);
+        StreamName empty = createStream("empty", 1);
         StreamExecutionEnvironment env = environment("");
         env.setParallelism(1);
         env.fromSource(
                         source(busy).streams(busy.toString(), empty.toString()).build(),
-                        times().withIdleness(Duration.ofMillis(200)),
+                        watermarkStrategy().withIdleness(Duration.ofMillis(200)),
                         "source")
-                .process(new EventTime())
-                .map(new Kept(scope))
+                .process(new WatermarkProbe())
+                .map(new JobOutputCollector(scope))
                 .sinkTo(new DiscardingSink<>());
         start(env);
         eventually(() -> {
             write(busy, 1);
-            return Kept.of(scope).stream().anyMatch(time -> Long.parseLong(time) > 0);
+            return JobOutputCollector.records(scope).stream().anyMatch(time -> Long.parseLong(time) > 0);
         });
     }
 
     /** Marks events at or before the current watermark as late. */
-    private static final class Late extends ProcessFunction<String, String> {
+    private static final class LateEventMarker extends ProcessFunction<String, String> {
         private static final long serialVersionUID = 1L;
 
         @Override
@@ -86,53 +86,53 @@ final class EventTimeIT extends SourceJobs {
         StreamExecutionEnvironment env = environment("");
         env.getConfig().setAutoWatermarkInterval(1);
         env.setParallelism(1);
-        env.fromSource(source(one).streams(one.toString(), other.toString()).build(), times(), "source")
+        env.fromSource(source(one).streams(one.toString(), other.toString()).build(), watermarkStrategy(), "source")
                 .setParallelism(sourceSubtasks)
-                .process(new Late())
-                .map(new Kept(scope))
+                .process(new LateEventMarker())
+                .map(new JobOutputCollector(scope))
                 .sinkTo(new DiscardingSink<>());
         start(env);
     }
 
     @Test
-    void noEventIsLateAfterAScaling() throws Exception {
-        StreamName ahead = stream("ahead", 1);
+    void emitsNoLateEventsAfterScaling() throws Exception {
+        StreamName ahead = createStream("ahead", 1);
         write(ahead, "ahead/1000000");
-        StreamName stream = stream("a", 1);
+        StreamName stream = createStream("a", 1);
         for (int segments : List.of(3, 1, 2, 1)) {
             write(stream, 5);
             scale(stream, segments);
         }
         write(stream, 5);
         startMarkingLate(ahead, stream, 1);
-        eventually(() -> Kept.of(scope).size() == 1 + written * KEYS);
-        assertThat(Kept.of(scope)).noneMatch(event -> event.startsWith("late"));
+        eventually(() -> JobOutputCollector.records(scope).size() == 1 + written * KEYS);
+        assertThat(JobOutputCollector.records(scope)).noneMatch(event -> event.startsWith("late"));
     }
 
     @Test
-    void eventTimeWaitsForASubtaskThatHasNotHadAnEventYet() throws Exception {
-        StreamName ahead = stream("ahead", 1);
-        StreamName behind = stream("behind", 1);
+    void holdsWatermarkUntilSubtaskReceivesFirstEvent() throws Exception {
+        StreamName ahead = createStream("ahead", 1);
+        StreamName behind = createStream("behind", 1);
         startMarkingLate(ahead, behind, 2);
         for (int time = 1000; time < 1005; time++) {
             String event = "ahead/" + time;
             write(ahead, event);
-            eventually(() -> Kept.of(scope).contains(event));
+            eventually(() -> JobOutputCollector.records(scope).contains(event));
         }
         write(behind, "behind/1");
-        eventually(() -> Kept.of(scope).size() == 6);
-        assertThat(Kept.of(scope)).contains("behind/1");
+        eventually(() -> JobOutputCollector.records(scope).size() == 6);
+        assertThat(JobOutputCollector.records(scope)).contains("behind/1");
     }
 
     @Test
-    void eventTimeFollowsWhatWritersNote() throws Exception {
-        StreamName stream = stream("a", 2);
+    void emitsWriterWatermarks() throws Exception {
+        StreamName stream = createStream("a", 2);
         StreamExecutionEnvironment env = environment("");
         env.fromSource(source(stream).watermarksFromWriters(true).build(), WatermarkStrategy.noWatermarks(), "source")
                 .setParallelism(3)
-                .process(new EventTime())
+                .process(new WatermarkProbe())
                 .setParallelism(1)
-                .map(new Kept(scope))
+                .map(new JobOutputCollector(scope))
                 .sinkTo(new DiscardingSink<>());
         start(env);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
@@ -142,14 +142,14 @@ final class EventTimeIT extends SourceJobs {
             writer.writeAll(Flowable.range(0, KEYS).map(i -> i + "/0"), event -> event)
                     .andThen(writer.noteTime(Instant.ofEpochMilli(time[0])))
                     .blockingAwait();
-            return Kept.of(scope).stream().anyMatch(reached -> Long.parseLong(reached) > 0);
+            return JobOutputCollector.records(scope).stream().anyMatch(reached -> Long.parseLong(reached) > 0);
         });
-        assertThat(Kept.of(scope)).allMatch(reached -> Long.parseLong(reached) < time[0]);
+        assertThat(JobOutputCollector.records(scope)).allMatch(reached -> Long.parseLong(reached) < time[0]);
     }
 
     @Test
-    void eventTimeGoesOnWithAStreamThatWasMadeAnew() throws Exception {
-        StreamName stream = stream("a", 1);
+    void advancesWatermarkAfterStreamIsRecreated() throws Exception {
+        StreamName stream = createStream("a", 1);
         StreamExecutionEnvironment env = environment("");
         env.setParallelism(1);
         HeadraceSource<String> source = source(stream)
@@ -159,22 +159,22 @@ final class EventTimeIT extends SourceJobs {
                 .watermarksFromWriters(true)
                 .build();
         env.fromSource(source, WatermarkStrategy.noWatermarks(), "source")
-                .process(new EventTime())
-                .map(new Kept(scope))
+                .process(new WatermarkProbe())
+                .map(new JobOutputCollector(scope))
                 .sinkTo(new DiscardingSink<>());
         JobClient job = start(env);
-        noteTimesUntilReached(stream, 1000);
-        try (Logged logged = new Logged()) {
+        advanceWatermarkTo(stream, 1000);
+        try (ConnectorLogCapture logged = new ConnectorLogCapture()) {
             admin.sealStream(stream).blockingAwait();
             eventually(() -> logged.text().contains(stream + " is sealed"));
         }
         // The savepoint ensures that the subtask has also been notified.
-        Jobs.savepoint(job, folder.resolve("savepoints"));
+        FlinkJobUtils.savepoint(job, directory.resolve("savepoints"));
         admin.deleteStream(stream).ignoreElement().blockingAwait();
-        noteTimesUntilReached(stream("a", 1), 1_000_000);
+        advanceWatermarkTo(createStream("a", 1), 1_000_000);
     }
 
-    private void noteTimesUntilReached(StreamName stream, long fromMillis) {
+    private void advanceWatermarkTo(StreamName stream, long fromMillis) {
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         long[] time = {fromMillis};
         eventually(() -> {
@@ -182,14 +182,15 @@ final class EventTimeIT extends SourceJobs {
                     .ignoreElement()
                     .andThen(writer.noteTime(Instant.ofEpochMilli(++time[0])))
                     .blockingAwait();
-            return Kept.of(scope).stream().anyMatch(reached -> Long.parseLong(reached) >= fromMillis);
+            return JobOutputCollector.records(scope).stream()
+                    .anyMatch(reached -> Long.parseLong(reached) >= fromMillis);
         });
     }
 
     @Test
-    void aFastSegmentWaitsForASlowOne() throws Exception {
-        StreamName fast = stream("fast", 1);
-        StreamName slow = stream("slow", 1);
+    void pausesFastSegmentForWatermarkAlignment() throws Exception {
+        StreamName fast = createStream("fast", 1);
+        StreamName slow = createStream("slow", 1);
         HeadraceSource<String> source = HeadraceSource.<String>builder()
                 .controller(server.controller())
                 .streams(fast.toString(), slow.toString())
@@ -198,10 +199,11 @@ final class EventTimeIT extends SourceJobs {
         StreamExecutionEnvironment env = environment("");
         env.fromSource(
                         source,
-                        times().withWatermarkAlignment("group", Duration.ofMillis(10), Duration.ofMillis(20)),
+                        watermarkStrategy()
+                                .withWatermarkAlignment("group", Duration.ofMillis(10), Duration.ofMillis(20)),
                         "source")
                 .setParallelism(1)
-                .map(new Kept(scope))
+                .map(new JobOutputCollector(scope))
                 .sinkTo(new DiscardingSink<>());
         start(env);
         int[] time = {0};
@@ -212,20 +214,20 @@ final class EventTimeIT extends SourceJobs {
             return heldBack[0] == 10;
         });
         write(slow, "slow/1000000");
-        eventually(() -> Kept.of(scope).contains("fast/" + (100_000 + time[0])));
+        eventually(() -> JobOutputCollector.records(scope).contains("fast/" + (100_000 + time[0])));
     }
 
     private boolean isHeldBack(StreamName fast, StreamName slow, int[] time) {
         time[0]++;
         write(fast, "fast/" + (100_000 + time[0]));
         write(slow, "slow/" + time[0]);
-        eventually(() -> Kept.of(scope).contains("slow/" + time[0]));
-        return !Kept.of(scope).contains("fast/" + (100_000 + time[0]));
+        eventually(() -> JobOutputCollector.records(scope).contains("slow/" + time[0]));
+        return !JobOutputCollector.records(scope).contains("fast/" + (100_000 + time[0]));
     }
 
     /** Uses each event's number as its timestamp. */
-    private static WatermarkStrategy<String> times() {
+    private static WatermarkStrategy<String> watermarkStrategy() {
         return WatermarkStrategy.<String>forMonotonousTimestamps()
-                .withTimestampAssigner((event, none) -> Long.parseLong(event.substring(event.indexOf('/') + 1)));
+                .withTimestampAssigner((event, ignored) -> Long.parseLong(event.substring(event.indexOf('/') + 1)));
     }
 }

@@ -28,33 +28,33 @@ final class HeadraceSourceTest {
     }
 
     @Test
-    void wrongSettingsNameTheRightOnes() {
-        refuses(HeadraceSource.<String>builder(), "deserializer(...)");
-        refuses(HeadraceSource.<String>builder().deserializer(new SimpleStringSchema()), "controller(...)");
-        refuses(orders().streams(), "either streams(...) or streamPattern(...)");
-        refuses(orders().streamPattern("shop/.*"), "either streams(...) or streamPattern(...)");
-        refuses(orders().streams().streamPattern("shop/("), "not a valid regular expression");
-        refuses(orders().streams("orders"), "\"orders\" is not of the form scope/stream");
-        refuses(
+    void rejectsInvalidSettings() {
+        assertRejected(HeadraceSource.<String>builder(), "deserializer(...)");
+        assertRejected(HeadraceSource.<String>builder().deserializer(new SimpleStringSchema()), "controller(...)");
+        assertRejected(orders().streams(), "either streams(...) or streamPattern(...)");
+        assertRejected(orders().streamPattern("shop/.*"), "either streams(...) or streamPattern(...)");
+        assertRejected(orders().streams().streamPattern("shop/("), "not a valid regular expression");
+        assertRejected(orders().streams("orders"), "\"orders\" is not of the form scope/stream");
+        assertRejected(
                 orders().startingAt(StartingPosition.cuts(cut("shop/other"))),
                 "the configured streams are [shop/orders]");
-        refuses(
+        assertRejected(
                 orders().startingAt(StartingPosition.cuts(cut("shop/orders"), cut("shop/orders"))),
                 "multiple cuts for the same stream");
-        refuses(
+        assertRejected(
                 orders().streams("shop/orders", "shop/carts").boundedBy(StoppingPosition.cuts(cut("shop/orders"))),
                 "missing cuts for [shop/carts]");
-        refuses(orders().user("ann", ""), "user and password file must be set together");
+        assertRejected(orders().user("ann", ""), "user and password file must be set together");
     }
 
-    private static void refuses(HeadraceSourceBuilder<String> builder, String message) {
+    private static void assertRejected(HeadraceSourceBuilder<String> builder, String message) {
         assertThatThrownBy(builder::build)
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(message);
     }
 
     @Test
-    void aSourceTravelsAndTellsWhatItReads() throws Exception {
+    void retainsBoundednessAndLineageAfterSerialization() throws Exception {
         HeadraceSource<String> source = orders().startingAt(StartingPosition.cuts(cut("shop/orders")))
                 .boundedBy(StoppingPosition.latest())
                 .build();

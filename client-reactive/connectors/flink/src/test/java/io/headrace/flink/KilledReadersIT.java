@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import static io.headrace.flink.Jobs.awaitLong;
+import static io.headrace.flink.FlinkJobUtils.awaitLong;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
@@ -20,27 +20,28 @@ import org.junit.jupiter.api.io.TempDir;
 final class KilledReadersIT {
 
     @Test
-    void taskManagersAndJobManagersDieWhileAStreamIsScaled(@TempDir Path folder) throws Exception {
-        try (HeadraceServer server = HeadraceServer.start(Files.createDirectory(folder.resolve("server")));
+    void survivesTaskManagerAndJobManagerCrashesDuringScaling(@TempDir Path directory) throws Exception {
+        try (HeadraceServer server = HeadraceServer.start(Files.createDirectory(directory.resolve("server")));
                 HeadraceClient client = HeadraceClient.connect(URI.create(server.controller()));
-                FlinkProcesses flink = FlinkProcesses.start(Files.createDirectory(folder.resolve("flink")))) {
+                FlinkProcessCluster flink =
+                        FlinkProcessCluster.start(Files.createDirectory(directory.resolve("flink")))) {
             StreamName source = StreamName.of("shop/source");
             StreamName target = StreamName.of("shop/target");
-            KeyedEvents events = new KeyedEvents(client, source, 1);
-            KeyedEvents.create(client, target);
-            Path deadly = folder.resolve("deadly");
-            String job = submit(flink, server, deadly, "3", "-");
+            KeyedStreamFixture events = new KeyedStreamFixture(client, source, 1);
+            KeyedStreamFixture.create(client, target);
+            Path crashMarker = directory.resolve("deadly");
+            String job = submit(flink, server, crashMarker, "3", "-");
             for (int segments : List.of(3, 2, 4, 1, 3, 1, 2)) {
                 events.write();
                 events.scale(segments);
-                Files.createFile(deadly);
+                Files.createFile(crashMarker);
                 events.write();
-                events.awaitIn(target);
+                events.awaitCopiedTo(target);
                 if (segments == 4 || segments == 1) {
                     String checkpoint =
                             flink.latestCheckpoint(job).orElseThrow().toUri().toString();
                     flink.replaceJobManager();
-                    job = submit(flink, server, deadly, segments == 4 ? "1" : "4", checkpoint);
+                    job = submit(flink, server, crashMarker, segments == 4 ? "1" : "4", checkpoint);
                 }
             }
             events.assertCopiedTo(target);
@@ -48,43 +49,45 @@ final class KilledReadersIT {
     }
 
     @Test
-    void oneSubtaskDiesWithItsProcessAndTheOtherGoesOn(@TempDir Path folder) throws Exception {
-        try (HeadraceServer server = HeadraceServer.start(Files.createDirectory(folder.resolve("server")));
+    void keepsReadingWhenOneSubtaskCrashes(@TempDir Path directory) throws Exception {
+        try (HeadraceServer server = HeadraceServer.start(Files.createDirectory(directory.resolve("server")));
                 HeadraceClient client = HeadraceClient.connect(URI.create(server.controller()));
-                FlinkProcesses flink = FlinkProcesses.startApart(Files.createDirectory(folder.resolve("flink")), 2)) {
-            KeyedEvents events = new KeyedEvents(client, StreamName.of("shop/source"), 2);
-            Path noted = Files.createFile(folder.resolve("noted"));
-            String job = flink.submit(NotingJob.class, server.controller(), "shop/source", noted.toString());
+                FlinkProcessCluster flink =
+                        FlinkProcessCluster.startIsolated(Files.createDirectory(directory.resolve("flink")), 2)) {
+            KeyedStreamFixture events = new KeyedStreamFixture(client, StreamName.of("shop/source"), 2);
+            Path outputFile = Files.createFile(directory.resolve("noted"));
+            String job = flink.submit(FileAppendJob.class, server.controller(), "shop/source", outputFile.toString());
             events.write();
-            awaitLong(() -> Files.readAllLines(noted).size() == events.count());
+            awaitLong(() -> Files.readAllLines(outputFile).size() == events.count());
             flink.awaitNextCheckpoint(job);
 
-            flink.replaceTaskManagers(false);
+            flink.setRestartTaskManagers(false);
             String killed = flink.killTaskManager() + " ";
-            List<String> ofOther = Files.readAllLines(noted).stream()
+            List<String> survivorLines = Files.readAllLines(outputFile).stream()
                     .filter(line -> !line.startsWith(killed))
                     .toList();
-            assertThat(ofOther).hasSizeBetween(1, KeyedEvents.ROUND - 1);
+            assertThat(survivorLines).hasSizeBetween(1, KeyedStreamFixture.EVENTS_PER_ROUND - 1);
             awaitLong(() -> flink.restarts(job).orElse(0) > 0);
             events.write();
-            awaitLong(() -> Files.readAllLines(noted).size() >= KeyedEvents.ROUND + ofOther.size());
+            awaitLong(() -> Files.readAllLines(outputFile).size()
+                    >= KeyedStreamFixture.EVENTS_PER_ROUND + survivorLines.size());
 
             // The successor must wait for the killed subtask's segment.
             events.scale(1);
             events.write();
-            flink.replaceTaskManagers(true);
-            awaitLong(() -> Files.readAllLines(noted).size() >= events.count());
-            List<String> all = Files.readAllLines(noted).stream()
+            flink.setRestartTaskManagers(true);
+            awaitLong(() -> Files.readAllLines(outputFile).size() >= events.count());
+            List<String> all = Files.readAllLines(outputFile).stream()
                     .map(line -> line.substring(line.indexOf(' ') + 1))
                     .toList();
-            assertThat(Kept.disorder(all))
+            assertThat(JobOutputCollector.findOrderViolation(all))
                     .as("no duplicates, because all events were checkpointed before the kill")
                     .isEmpty();
         }
     }
 
     private static String submit(
-            FlinkProcesses flink, HeadraceServer server, Path deadly, String subtasks, String checkpoint)
+            FlinkProcessCluster flink, HeadraceServer server, Path crashMarker, String subtasks, String checkpoint)
             throws Exception {
         return flink.submit(
                 CopyJob.class,
@@ -92,7 +95,7 @@ final class KilledReadersIT {
                 "shop/source",
                 "shop/target",
                 subtasks,
-                deadly.toString(),
+                crashMarker.toString(),
                 checkpoint,
                 server.controller(),
                 "-");

@@ -50,8 +50,8 @@ final class LargeStreamIT {
             .build());
 
     @Test
-    void thousandsOfSegmentsAreReadAtOnce(@TempDir Path folder) throws Exception {
-        try (HeadraceServer server = HeadraceServer.start(folder);
+    void readsThousandsOfSegmentsConcurrently(@TempDir Path directory) throws Exception {
+        try (HeadraceServer server = HeadraceServer.start(directory);
                 HeadraceClient client = HeadraceClient.connect(URI.create(server.controller()))) {
             StreamName stream = create(client);
             client.writer(stream, Serializers.utf8())
@@ -59,10 +59,10 @@ final class LargeStreamIT {
                     .blockingAwait();
             StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment();
             env.setParallelism(2);
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             List<String> read = env.fromSource(source(server, stream), WatermarkStrategy.noWatermarks(), "source")
                     .executeAndCollect(EVENTS + 1);
-            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
+            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
             assertThat(read).hasSize(EVENTS).doesNotHaveDuplicates();
             System.out.println("Read " + SEGMENTS + " segments in " + millis + " ms");
         }
@@ -88,27 +88,27 @@ final class LargeStreamIT {
     }
 
     @Test
-    void aJobThatIsHeldUpReadsAheadWithinOneBound(@TempDir Path folder) throws Exception {
-        try (HeadraceServer server = HeadraceServer.start(folder);
+    void boundsReadAheadUnderBackpressure(@TempDir Path directory) throws Exception {
+        try (HeadraceServer server = HeadraceServer.start(directory);
                 HeadraceClient client = HeadraceClient.connect(URI.create(server.controller()))) {
             StreamName stream = create(client);
-            String filling = " ".repeat(LARGE_EVENT_BYTES);
+            String padding = " ".repeat(LARGE_EVENT_BYTES);
             client.writer(stream, Serializers.utf8())
-                    .writeAll(Flowable.range(0, EVENTS).map(number -> number + filling), String::strip)
+                    .writeAll(Flowable.range(0, EVENTS).map(number -> number + padding), String::strip)
                     .blockingAwait();
             StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment();
             env.setParallelism(2);
             env.fromSource(source(server, stream), WatermarkStrategy.noWatermarks(), "source")
                     .map(new Gate())
-                    .map(new Kept("large"))
+                    .map(new JobOutputCollector("large"))
                     .sinkTo(new DiscardingSink<>());
             long before = usedBytes();
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             JobClient job = env.executeAsync();
             try {
-                assertThat(Gate.REACHED.await(Jobs.PATIENCE_SECONDS, TimeUnit.SECONDS))
+                assertThat(Gate.REACHED.await(FlinkJobUtils.TIMEOUT_SECONDS, TimeUnit.SECONDS))
                         .isTrue();
-                long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
+                long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
                 // Reading the whole stream gives the job time to buffer everything if its read-ahead is unbounded.
                 assertThat(client.reader(stream, Serializers.bytes())
                                 .until(client.administration().tail(stream).blockingGet())
@@ -123,8 +123,8 @@ final class LargeStreamIT {
             } finally {
                 Gate.OPENED.countDown();
             }
-            job.getJobExecutionResult().get(Jobs.PATIENCE_SECONDS, TimeUnit.SECONDS);
-            assertThat(Kept.of("large")).hasSize(EVENTS).doesNotHaveDuplicates();
+            job.getJobExecutionResult().get(FlinkJobUtils.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            assertThat(JobOutputCollector.records("large")).hasSize(EVENTS).doesNotHaveDuplicates();
         }
     }
 

@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import static io.headrace.flink.Jobs.PATIENCE_SECONDS;
+import static io.headrace.flink.FlinkJobUtils.TIMEOUT_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.StreamName;
-import io.headrace.connector.Logged;
+import io.headrace.connector.ConnectorLogCapture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -32,12 +32,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the source during stream scaling. */
-final class ScalingIT extends SourceJobs {
+final class ScalingIT extends FlinkSourceTestBase {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 8})
-    void eventsComeOnceAndInOrderHoweverTheStreamIsScaled(int parallelism) throws Exception {
-        StreamName stream = stream("a", 2);
+    void readsExactlyOnceInOrderAcrossScaling(int parallelism) throws Exception {
+        StreamName stream = createStream("a", 2);
         start(source(stream), parallelism, "");
         for (int round = 0; round < 10; round++) {
             write(stream, 10);
@@ -48,7 +48,7 @@ final class ScalingIT extends SourceJobs {
     }
 
     /** Fails on selected records, but only once each, so the job makes progress even with infrequent checkpoints. */
-    private static final class FailOften implements MapFunction<String, String> {
+    private static final class FlakyMapper implements MapFunction<String, String> {
         private static final long serialVersionUID = 1L;
         private static final Set<String> FAILED = ConcurrentHashMap.newKeySet();
 
@@ -63,15 +63,15 @@ final class ScalingIT extends SourceJobs {
 
     /** Without a shuffle, Flink restarts only the failed subtask from the last checkpoint. */
     @Test
-    void aSubtaskThatFailsAloneDoesNotBreakTheOrder() throws Exception {
-        StreamName stream = stream("a", 3);
+    void preservesOrderWhenSingleSubtaskRestarts() throws Exception {
+        StreamName stream = createStream("a", 3);
         Configuration settings = settings("");
         settings.set(RestartStrategyOptions.RESTART_STRATEGY_FIXED_DELAY_ATTEMPTS, Integer.MAX_VALUE);
         StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(settings);
         env.setParallelism(3);
         env.fromSource(source(stream).build(), WatermarkStrategy.noWatermarks(), "source")
-                .map(new FailOften())
-                .map(new Kept(scope))
+                .map(new FlakyMapper())
+                .map(new JobOutputCollector(scope))
                 .sinkTo(new DiscardingSink<>());
         start(env);
         for (int segments : List.of(2, 4, 1, 3, 2)) {
@@ -79,26 +79,26 @@ final class ScalingIT extends SourceJobs {
             scale(stream, segments);
         }
         write(stream, 10);
-        eventually(() -> Set.copyOf(Kept.of(scope)).size() == written * KEYS);
+        eventually(() -> Set.copyOf(JobOutputCollector.records(scope)).size() == written * KEYS);
         // Keep only the last occurrence of each replayed event, since that one is never rolled back.
-        List<String> backwards = new ArrayList<>(Kept.of(scope));
-        Collections.reverse(backwards);
-        List<String> lasting = new ArrayList<>(new LinkedHashSet<>(backwards));
-        Collections.reverse(lasting);
-        assertThat(Kept.disorder(lasting)).isEmpty();
+        List<String> reversed = new ArrayList<>(JobOutputCollector.records(scope));
+        Collections.reverse(reversed);
+        List<String> deduplicated = new ArrayList<>(new LinkedHashSet<>(reversed));
+        Collections.reverse(deduplicated);
+        assertThat(JobOutputCollector.findOrderViolation(deduplicated)).isEmpty();
     }
 
     @Test
-    void savepointsAreRightInTheMiddleOfScalings() throws Exception {
-        StreamName stream = stream("a", 1);
+    void restoresSavepointsTakenDuringScaling() throws Exception {
+        StreamName stream = createStream("a", 1);
         String savepoint = "";
         for (int parallelism : List.of(1, 3, 2, 4)) {
             JobClient job = start(source(stream), parallelism, savepoint);
             write(stream, 5);
             scale(stream, 1 + parallelism);
-            int before = Kept.of(scope).size();
+            int before = JobOutputCollector.records(scope).size();
             write(stream, 5);
-            eventually(() -> Kept.of(scope).size() > before);
+            eventually(() -> JobOutputCollector.records(scope).size() > before);
             savepoint = stop(job);
             write(stream, 5);
             scale(stream, parallelism);
@@ -109,8 +109,8 @@ final class ScalingIT extends SourceJobs {
     }
 
     @Test
-    void aMergedSegmentGetsItsCheckpointAtOnce() throws Exception {
-        StreamName stream = streamOfTwoSubtasks();
+    void triggersEarlyCheckpointForMergedSegment() throws Exception {
+        StreamName stream = createTwoSegmentStream();
         start(rarelyCheckpointed(source(stream).handOverWait(Duration.ofDays(1)), Duration.ZERO));
         awaitAll();
         scale(stream, 1);
@@ -119,9 +119,8 @@ final class ScalingIT extends SourceJobs {
     }
 
     @Test
-    void aMergedSegmentIsUnassignedUntilTheJobMayTakeACheckpoint(@InjectMiniCluster MiniCluster cluster)
-            throws Exception {
-        StreamName stream = streamOfTwoSubtasks();
+    void leavesMergedSegmentUnassignedUntilCheckpoint(@InjectMiniCluster MiniCluster cluster) throws Exception {
+        StreamName stream = createTwoSegmentStream();
         JobClient job = start(rarelyCheckpointed(source(stream).handOverWait(Duration.ofDays(1)), Duration.ofDays(1)));
         awaitAll();
         // The minimum pause applies only after the first checkpoint.
@@ -140,7 +139,7 @@ final class ScalingIT extends SourceJobs {
     }
 
     /** Blocks until both subtasks have an event. Otherwise one could read all segments before the other starts. */
-    private static final class WithAnother extends SimpleStringSchema {
+    private static final class RendezvousSchema extends SimpleStringSchema {
         private static final long serialVersionUID = 1L;
         private static final CountDownLatch BOTH = new CountDownLatch(2);
 
@@ -153,24 +152,24 @@ final class ScalingIT extends SourceJobs {
     }
 
     @Test
-    void aBoundedJobWaitsForItsCheckpointToo() throws Exception {
-        StreamName stream = streamOfTwoSubtasks();
+    void waitsForCheckpointAfterMergeInBoundedJob() throws Exception {
+        StreamName stream = createTwoSegmentStream();
         scale(stream, 1);
         write(stream, 5);
-        try (Logged logged = new Logged()) {
+        try (ConnectorLogCapture logged = new ConnectorLogCapture()) {
             start(rarelyCheckpointed(
-                            source(stream).deserializer(new WithAnother()).boundedBy(StoppingPosition.latest()),
+                            source(stream).deserializer(new RendezvousSchema()).boundedBy(StoppingPosition.latest()),
                             Duration.ZERO))
                     .getJobExecutionResult()
-                    .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             assertThat(logged.text()).contains("early checkpoint for 1 merged segment(s)");
         }
         awaitAll();
     }
 
     /** Creates a stream with events in two segments. */
-    private StreamName streamOfTwoSubtasks() {
-        StreamName stream = stream("a", 2);
+    private StreamName createTwoSegmentStream() {
+        StreamName stream = createStream("a", 2);
         // Truncate the predecessor, or its reader would be assigned both segments.
         admin.truncate(admin.tail(stream).blockingGet()).blockingAwait();
         write(stream, 5);
@@ -185,7 +184,7 @@ final class ScalingIT extends SourceJobs {
         StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(settings);
         env.setParallelism(2);
         env.fromSource(source.build(), WatermarkStrategy.noWatermarks(), "source")
-                .map(new Kept(scope))
+                .map(new JobOutputCollector(scope))
                 .sinkTo(new DiscardingSink<>());
         return env;
     }

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import static io.headrace.flink.Jobs.awaitLong;
+import static io.headrace.flink.FlinkJobUtils.awaitLong;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
@@ -48,12 +48,12 @@ final class ScalingStepsIT {
 
     private final HeadraceServer server;
     private final HeadraceClient client;
-    private final FlinkProcesses flink;
+    private final FlinkProcessCluster flink;
 
-    ScalingStepsIT(@TempDir Path folder) throws IOException {
-        server = HeadraceServer.start(Files.createDirectory(folder.resolve("server")));
+    ScalingStepsIT(@TempDir Path directory) throws IOException {
+        server = HeadraceServer.start(Files.createDirectory(directory.resolve("server")));
         client = HeadraceClient.connect(URI.create(server.controller()));
-        flink = FlinkProcesses.start(Files.createDirectory(folder.resolve("flink")));
+        flink = FlinkProcessCluster.start(Files.createDirectory(directory.resolve("flink")));
     }
 
     @AfterAll
@@ -63,47 +63,47 @@ final class ScalingStepsIT {
         server.close();
     }
 
-    static Stream<Arguments> all() {
-        return Arrays.stream(Step.values())
-                .flatMap(step -> Arrays.stream(Interruption.values()).map(how -> Arguments.of(step, how)));
+    static Stream<Arguments> scenarios() {
+        return Arrays.stream(Step.values()).flatMap(step -> Arrays.stream(Interruption.values())
+                .map(interruption -> Arguments.of(step, interruption)));
     }
 
     @ParameterizedTest
-    @MethodSource("all")
-    void eachEventComesOnceAndInOrder(Step step, Interruption how, @TempDir Path folder) throws Exception {
-        String scope =
-                "steps-" + step.name().replace('_', '-') + "-" + how.name().replace('_', '-');
-        try (Copying copying = new Copying(scope, folder.resolve("brake"))) {
-            copying.submit("2", "-");
-            copying.reach(step);
-            flink.awaitNextCheckpoint(copying.job);
-            if (how == Interruption.TASK_MANAGER_KILLED) {
+    @MethodSource("scenarios")
+    void copiesExactlyOnceInOrder(Step step, Interruption interruption, @TempDir Path directory) throws Exception {
+        String scope = "steps-" + step.name().replace('_', '-') + "-"
+                + interruption.name().replace('_', '-');
+        try (CopyScenario scenario = new CopyScenario(scope, directory.resolve("brake"))) {
+            scenario.submit("2", "-");
+            scenario.advanceTo(step);
+            flink.awaitNextCheckpoint(scenario.job);
+            if (interruption == Interruption.TASK_MANAGER_KILLED) {
                 flink.killTaskManager();
-                copying.letGo(step);
+                scenario.resume(step);
             } else {
-                String savepoint = flink.stop(copying.job);
-                copying.letGo(step);
-                copying.submit(how == Interruption.SAVEPOINT_THEN_ONE_SUBTASK ? "1" : "4", savepoint);
+                String savepoint = flink.stop(scenario.job);
+                scenario.resume(step);
+                scenario.submit(interruption == Interruption.SAVEPOINT_THEN_ONE_SUBTASK ? "1" : "4", savepoint);
             }
-            copying.finish();
+            scenario.finish();
         }
     }
 
     /** A copy job and its streams. */
-    private final class Copying implements AutoCloseable {
+    private final class CopyScenario implements AutoCloseable {
         private final StreamName source;
         private final StreamName target;
-        private final Path brake;
-        private final KeyedEvents events;
+        private final Path throttleMarker;
+        private final KeyedStreamFixture events;
         private final ControllerProxy controller;
         private String job = "";
 
-        Copying(String scope, Path brake) throws IOException {
+        CopyScenario(String scope, Path throttleMarker) throws IOException {
             this.source = new StreamName(scope, "source");
             this.target = new StreamName(scope, "target");
-            this.brake = Files.createFile(brake);
-            this.events = new KeyedEvents(client, source, 2);
-            KeyedEvents.create(client, target);
+            this.throttleMarker = Files.createFile(throttleMarker);
+            this.events = new KeyedStreamFixture(client, source, 2);
+            KeyedStreamFixture.create(client, target);
             this.controller = new ControllerProxy(server.controller(), source.name());
         }
 
@@ -117,31 +117,31 @@ final class ScalingStepsIT {
                     "-",
                     savepoint,
                     controller.address(),
-                    brake.toString());
+                    throttleMarker.toString());
         }
 
-        void reach(Step step) {
+        void advanceTo(Step step) {
             events.write();
-            events.awaitIn(target);
+            events.awaitCopiedTo(target);
             // Once it is reading, the source calls the controller only to look up successors.
-            controller.watch();
+            controller.reset();
             switch (step) {
                 case BEFORE -> {}
                 case SEALED -> {
                     controller.hold();
                     merge();
-                    awaitLong(controller::wasAsked);
+                    awaitLong(controller::receivedRequest);
                 }
                 case HALF_READ -> {
                     events.write(CopyJob.SLOW, SLOW_EVENTS);
                     // Some of these follow the throttled events and must not be overtaken by the successor.
                     events.write();
                     merge();
-                    awaitLong(controller::wasAsked);
+                    awaitLong(controller::receivedRequest);
                 }
                 case AFTER -> {
                     merge();
-                    events.awaitIn(target);
+                    events.awaitCopiedTo(target);
                 }
             }
         }
@@ -151,12 +151,12 @@ final class ScalingStepsIT {
             events.write();
         }
 
-        void letGo(Step step) throws IOException {
-            int copied = events.in(target).size();
+        void resume(Step step) throws IOException {
+            int copied = events.readAll(target).size();
             switch (step) {
                 case BEFORE -> merge();
                 case SEALED ->
-                    assertThat(copied).as("no successor events copied").isEqualTo(KeyedEvents.ROUND);
+                    assertThat(copied).as("no successor events copied").isEqualTo(KeyedStreamFixture.EVENTS_PER_ROUND);
                 case HALF_READ ->
                     assertThat(copied)
                             .as("throttled segment only partially copied")
@@ -164,7 +164,7 @@ final class ScalingStepsIT {
                 case AFTER -> {}
             }
             controller.release();
-            Files.delete(brake);
+            Files.delete(throttleMarker);
         }
 
         /**
@@ -173,7 +173,7 @@ final class ScalingStepsIT {
         void finish() throws InterruptedException {
             events.scale(3);
             events.write();
-            events.awaitIn(target);
+            events.awaitCopiedTo(target);
             flink.awaitNextCheckpoint(job);
             flink.stop(job);
             awaitLong(() -> client.transactions(target)

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import static io.headrace.connector.Seconds.nextSecond;
-import static io.headrace.flink.Jobs.PATIENCE_SECONDS;
+import static io.headrace.connector.SecondBoundary.awaitNextSecond;
+import static io.headrace.flink.FlinkJobUtils.TIMEOUT_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
-import io.headrace.connector.Logged;
+import io.headrace.connector.ConnectorLogCapture;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -43,11 +43,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests starting and stopping positions, stream discovery and source metrics. */
-final class SourceIT extends SourceJobs {
+final class SourceIT extends FlinkSourceTestBase {
 
     @Test
-    void boundedJobsEnd() throws Exception {
-        StreamName stream = stream("a", 3);
+    void stopsAtStoppingPosition() throws Exception {
+        StreamName stream = createStream("a", 3);
         write(stream, 5);
         scale(stream, 2);
         write(stream, 5);
@@ -87,12 +87,12 @@ final class SourceIT extends SourceJobs {
     }
 
     @Test
-    void aBatchJobReadsFromOneTimeToAnother() throws Exception {
-        StreamName stream = stream("a", 2);
+    void readsTimeRangeInBatchMode() throws Exception {
+        StreamName stream = createStream("a", 2);
         write(stream, 1);
-        Instant from = nextSecond();
+        Instant from = awaitNextSecond();
         write(stream, 2);
-        Instant until = nextSecond();
+        Instant until = awaitNextSecond();
         write(stream, 4);
         StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment()
                 .setRuntimeMode(RuntimeExecutionMode.BATCH)
@@ -111,7 +111,7 @@ final class SourceIT extends SourceJobs {
 
     /** Runs the example from the Flink guide and compares its output with the guide. */
     @Test
-    void aJobRunsAsPrinted(@TempDir Path classes) throws Exception {
+    void runsDocumentedExample(@TempDir Path classes) throws Exception {
         admin.createScope("demo").ignoreElement().blockingAwait();
         StreamName words = new StreamName("demo", "words");
         admin.createStream(words, StreamConfiguration.fixed(1)).ignoreElement().blockingAwait();
@@ -122,14 +122,14 @@ final class SourceIT extends SourceJobs {
                 .run(null, null, null, "-proc:none", "-d", classes.toString(), job.toString());
         assertThat(compiled).isZero();
         ByteArrayOutputStream output = new ByteArrayOutputStream();
-        PrintStream before = System.out;
+        PrintStream originalOut = System.out;
         System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
         try (URLClassLoader loader =
                 new URLClassLoader(new URL[] {classes.toUri().toURL()})) {
             loader.loadClass("ReadWords").getMethod("main", String[].class).invoke(null, (Object)
                     new String[] {server.controller()});
         } finally {
-            System.setOut(before);
+            System.setOut(originalOut);
         }
         String source = Files.readString(job);
         assertThat(Files.readString(root.resolve("docs/guides/flink.md")))
@@ -151,7 +151,7 @@ final class SourceIT extends SourceJobs {
         @Override
         public String map(String record) {
             if (FAILED.add(name)) {
-                new Kept(name + "-first").map(record);
+                new JobOutputCollector(name + "-first").map(record);
                 throw new IllegalStateException("injected failure");
             }
             return record;
@@ -159,8 +159,8 @@ final class SourceIT extends SourceJobs {
     }
 
     @Test
-    void nothingIsSkippedIfTheJobFailsBeforeItsFirstCheckpoint() throws Exception {
-        StreamName stream = stream("a", 1);
+    void skipsNoEventsOnFailureBeforeFirstCheckpoint() throws Exception {
+        StreamName stream = createStream("a", 1);
         write(stream, 1);
         Configuration settings = settings("");
         settings.set(CheckpointingOptions.CHECKPOINTING_INTERVAL, Duration.ofHours(1));
@@ -171,19 +171,20 @@ final class SourceIT extends SourceJobs {
                         WatermarkStrategy.noWatermarks(),
                         "source")
                 .map(new FailOnce(scope))
-                .map(new Kept(scope))
+                .map(new JobOutputCollector(scope))
                 .sinkTo(new DiscardingSink<>());
         start(env);
         eventually(() -> {
             write(stream, 1);
-            return !Kept.of(scope).isEmpty();
+            return !JobOutputCollector.records(scope).isEmpty();
         });
-        assertThat(Kept.of(scope).get(0)).isEqualTo(Kept.of(scope + "-first").get(0));
+        assertThat(JobOutputCollector.records(scope).get(0))
+                .isEqualTo(JobOutputCollector.records(scope + "-first").get(0));
     }
 
     @Test
-    void newStreamsOfAPatternAreReadFromTheirBeginningAndOnce() throws Exception {
-        StreamName first = stream("found-1", 1);
+    void readsDiscoveredStreamsFromHeadExactlyOnce() throws Exception {
+        StreamName first = createStream("found-1", 1);
         write(first, "before/0");
         HeadraceSourceBuilder<String> source = source(first)
                 .streams()
@@ -191,18 +192,18 @@ final class SourceIT extends SourceJobs {
                 .startingAt(StartingPosition.latest())
                 .discoveryInterval(Duration.ofMillis(100));
         JobClient job;
-        try (Logged logged = new Logged()) {
+        try (ConnectorLogCapture logged = new ConnectorLogCapture()) {
             job = start(source, 2, "");
             eventually(() -> logged.text().contains("Starting to read " + first));
         }
-        write(stream("other", 1), "other/0");
+        write(createStream("other", 1), "other/0");
         write(first, 5);
         awaitAll();
-        write(stream("found-2", 3), 5);
+        write(createStream("found-2", 3), 5);
         awaitAll();
         String savepoint = stopWhenRunning(job);
         // This stream is guaranteed to have events before it is discovered.
-        write(stream("found-3", 2), 5);
+        write(createStream("found-3", 2), 5);
         job = start(source, 3, savepoint);
         awaitAll();
         write(first, 5);
@@ -224,8 +225,8 @@ final class SourceIT extends SourceJobs {
     }
 
     @Test
-    void whatWasNotReadIsPending() throws Exception {
-        StreamName stream = stream("a", 1);
+    void reportsUnreadDataAsPending() throws Exception {
+        StreamName stream = createStream("a", 1);
         // More than the buffers between the client and the task can hold.
         write(stream, "x".repeat(100_000), 160);
         StreamExecutionEnvironment env = environment("");
@@ -242,7 +243,7 @@ final class SourceIT extends SourceJobs {
         eventually(() -> metrics.sum(job, "numBytesIn") >= length(stream));
     }
 
-    private static final class Unreadable extends AbstractDeserializationSchema<String> {
+    private static final class FailingSchema extends AbstractDeserializationSchema<String> {
         private static final long serialVersionUID = 1L;
 
         @Override
@@ -252,11 +253,11 @@ final class SourceIT extends SourceJobs {
     }
 
     @Test
-    void anEventThatCannotBeReadIsNamedAndCounted() throws Exception {
-        StreamName stream = stream("a", 1);
+    void reportsAndCountsDeserializationErrors() throws Exception {
+        StreamName stream = createStream("a", 1);
         write(stream, "event");
-        JobClient job = start(source(stream).deserializer(new Unreadable()), 1, "");
-        assertThatThrownBy(() -> job.getJobExecutionResult().get(PATIENCE_SECONDS, TimeUnit.SECONDS))
+        JobClient job = start(source(stream).deserializer(new FailingSchema()), 1, "");
+        assertThatThrownBy(() -> job.getJobExecutionResult().get(TIMEOUT_SECONDS, TimeUnit.SECONDS))
                 .hasStackTraceContaining("the event at " + stream)
                 .hasStackTraceContaining("could not be deserialized");
         // One error for each of the job's two attempts.

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs Flink's source test suite. Each test split is a single-segment stream. */
 final class SourceSuiteIT extends SourceTestSuiteBase<String> {
     private static final int MIN_EVENTS = 200;
-    private static final int MORE_EVENTS = 100;
+    private static final int MAX_EXTRA_EVENTS = 100;
 
     @TestSemantics
     CheckpointingMode[] semantics = {CheckpointingMode.EXACTLY_ONCE, CheckpointingMode.AT_LEAST_ONCE};
@@ -50,7 +50,7 @@ final class SourceSuiteIT extends SourceTestSuiteBase<String> {
     ServerResource server = new ServerResource();
 
     @TestContext
-    ExternalContextFactory<Scope> contexts = test -> new Scope(server.controller());
+    ExternalContextFactory<ScopeContext> contexts = test -> new ScopeContext(server.controller());
 
     /** The server shared by all test cases. */
     static final class ServerResource implements TestResource {
@@ -77,13 +77,13 @@ final class SourceSuiteIT extends SourceTestSuiteBase<String> {
     }
 
     /** Creates a test case's streams in a dedicated scope. */
-    static final class Scope implements DataStreamSourceExternalContext<String> {
+    static final class ScopeContext implements DataStreamSourceExternalContext<String> {
         private final String controller;
         private final String name = "s" + UUID.randomUUID();
         private final HeadraceClient client;
         private int streams;
 
-        Scope(String controller) {
+        ScopeContext(String controller) {
             this.controller = controller;
             this.client = HeadraceClient.connect(URI.create(controller));
             client.administration().createScope(name).ignoreElement().blockingAwait();
@@ -125,7 +125,7 @@ final class SourceSuiteIT extends SourceTestSuiteBase<String> {
 
         @Override
         public List<String> generateTestData(TestingSourceSettings settings, int split, long seed) {
-            int events = MIN_EVENTS + new Random(seed).nextInt(MORE_EVENTS);
+            int events = MIN_EVENTS + new Random(seed).nextInt(MAX_EXTRA_EVENTS);
             return IntStream.range(0, events)
                     .mapToObj(i -> split + "-" + seed + "-" + i)
                     .toList();

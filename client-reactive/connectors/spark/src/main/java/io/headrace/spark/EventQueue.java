@@ -22,12 +22,12 @@ final class EventQueue<T> implements FlowableSubscriber<T>, AutoCloseable {
     private @Nullable Subscription subscription;
 
     /** Confined to the consumer thread. */
-    private Deque<T> taken = new ArrayDeque<>();
+    private Deque<T> drained = new ArrayDeque<>();
 
     // Guarded by this.
-    private Deque<T> waiting = new ArrayDeque<>();
-    private long waitingBytes;
-    private boolean hasEnded;
+    private Deque<T> queued = new ArrayDeque<>();
+    private long queuedBytes;
+    private boolean isDone;
     private @Nullable Throwable failure;
 
     /**
@@ -40,21 +40,21 @@ final class EventQueue<T> implements FlowableSubscriber<T>, AutoCloseable {
     }
 
     @Override
-    public void onSubscribe(Subscription to) {
-        subscription = to;
-        to.request(1);
+    public void onSubscribe(Subscription upstream) {
+        subscription = upstream;
+        upstream.request(1);
     }
 
     @Override
     public void onNext(T event) {
-        boolean wantsMore;
+        boolean hasCapacity;
         synchronized (this) {
-            waiting.add(event);
-            waitingBytes += size.applyAsInt(event);
-            wantsMore = waitingBytes < MAX_BYTES;
+            queued.add(event);
+            queuedBytes += size.applyAsInt(event);
+            hasCapacity = queuedBytes < MAX_BYTES;
             notifyAll();
         }
-        if (wantsMore) {
+        if (hasCapacity) {
             request();
         }
     }
@@ -62,20 +62,20 @@ final class EventQueue<T> implements FlowableSubscriber<T>, AutoCloseable {
     @Override
     public synchronized void onError(Throwable cause) {
         failure = cause;
-        hasEnded = true;
+        isDone = true;
         notifyAll();
     }
 
     @Override
     public synchronized void onComplete() {
-        hasEnded = true;
+        isDone = true;
         notifyAll();
     }
 
     private void request() {
-        Subscription to = subscription;
-        if (to != null) {
-            to.request(1);
+        Subscription upstream = subscription;
+        if (upstream != null) {
+            upstream.request(1);
         }
     }
 
@@ -88,44 +88,44 @@ final class EventQueue<T> implements FlowableSubscriber<T>, AutoCloseable {
     /** Like {@link #next()}, but also returns null after a timeout in milliseconds. */
     @Nullable
     T next(long millis) throws IOException {
-        if (taken.isEmpty()) {
+        if (drained.isEmpty()) {
             try {
-                takeWaiting(TimeUnit.MILLISECONDS.toNanos(millis));
+                drain(TimeUnit.MILLISECONDS.toNanos(millis));
             } catch (InterruptedException e) {
-                throw Answers.interrupted();
+                throw InterruptibleCalls.interrupted();
             }
         }
-        return taken.poll();
+        return drained.poll();
     }
 
-    private void takeWaiting(long nanos) throws IOException, InterruptedException {
-        boolean hasStopped;
+    private void drain(long nanos) throws IOException, InterruptedException {
+        boolean wasFull;
         long begin = System.nanoTime();
         synchronized (this) {
-            long left = nanos;
-            while (waiting.isEmpty() && !hasEnded && left > 0) {
-                TimeUnit.NANOSECONDS.timedWait(this, left);
-                left = nanos - (System.nanoTime() - begin);
+            long remaining = nanos;
+            while (queued.isEmpty() && !isDone && remaining > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, remaining);
+                remaining = nanos - (System.nanoTime() - begin);
             }
-            if (waiting.isEmpty() && failure != null) {
-                throw Answers.failed(failure);
+            if (queued.isEmpty() && failure != null) {
+                throw InterruptibleCalls.wrapFailure(failure);
             }
-            Deque<T> empty = taken;
-            taken = waiting;
-            waiting = empty;
-            hasStopped = waitingBytes >= MAX_BYTES;
-            waitingBytes = 0;
+            Deque<T> empty = drained;
+            drained = queued;
+            queued = empty;
+            wasFull = queuedBytes >= MAX_BYTES;
+            queuedBytes = 0;
         }
-        if (hasStopped) {
+        if (wasFull) {
             request();
         }
     }
 
     @Override
     public void close() {
-        Subscription to = subscription;
-        if (to != null) {
-            to.cancel();
+        Subscription upstream = subscription;
+        if (upstream != null) {
+            upstream.cancel();
         }
     }
 }

@@ -28,7 +28,7 @@ public final class HeadraceProvider implements TableProvider, DataSourceRegister
 
     @Override
     public Table getTable(StructType schema, Transform[] partitioning, Map<String, String> properties) {
-        Options options = new Options(properties);
+        SparkConnectorOptions options = new SparkConnectorOptions(properties);
         options.connection(); // fail fast on invalid options
         return new StreamTable(options);
     }

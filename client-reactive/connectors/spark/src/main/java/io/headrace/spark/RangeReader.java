@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /** Reads a segment range as rows. Confined to one executor thread. */
 final class RangeReader implements PartitionReader<InternalRow> {
     private final SegmentRange range;
-    private final EventRows rows;
-    private final SharedClient use;
+    private final EventRowConverter rows;
+    private final SharedClient sharedClient;
     private final EventQueue<Event<byte[]>> events =
             new EventQueue<>(event -> event.pointer().length());
 
@@ -27,10 +27,11 @@ final class RangeReader implements PartitionReader<InternalRow> {
 
     RangeReader(ReaderFactory settings, SegmentRange range) {
         this.range = range;
-        this.rows = new EventRows(settings, range.stream());
+        this.rows = new EventRowConverter(settings, range.stream());
         this.offset = range.fromOffset();
-        this.use = Clients.use(settings.connection());
-        use.client()
+        this.sharedClient = SparkClientProvider.acquire(settings.connection());
+        sharedClient
+                .client()
                 .reader(range.stream(), Serializers.bytes())
                 .with(ReaderOptions.defaults().withSkipTruncated(true))
                 .events(range)
@@ -46,7 +47,7 @@ final class RangeReader implements PartitionReader<InternalRow> {
         }
         rows.checkGap(range.segmentId(), offset, event.pointer().offset());
         offset = event.pointer().offset() + event.pointer().length();
-        row = rows.of(event, range.segmentId());
+        row = rows.toRow(event, range.segmentId());
         return true;
     }
 
@@ -58,6 +59,6 @@ final class RangeReader implements PartitionReader<InternalRow> {
     @Override
     public void close() {
         events.close();
-        use.close();
+        sharedClient.close();
     }
 }

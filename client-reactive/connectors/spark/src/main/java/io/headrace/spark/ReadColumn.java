@@ -23,10 +23,10 @@ enum ReadColumn {
     /** The event pointer, a permanent reference in the format used by all clients. */
     POINTER("pointer");
 
-    private final String title;
+    private final String columnName;
 
-    ReadColumn(String title) {
-        this.title = title;
+    ReadColumn(String columnName) {
+        this.columnName = columnName;
     }
 
     private DataType type() {
@@ -39,7 +39,7 @@ enum ReadColumn {
 
     static Column[] columns() {
         return Arrays.stream(values())
-                .map(column -> Column.create(column.title, column.type(), false))
+                .map(column -> Column.create(column.columnName, column.type(), false))
                 .toArray(Column[]::new);
     }
 
@@ -51,16 +51,16 @@ enum ReadColumn {
     static StructType schema(List<ReadColumn> columns) {
         StructType schema = new StructType();
         for (ReadColumn column : columns) {
-            schema = schema.add(column.title, column.type(), false);
+            schema = schema.add(column.columnName, column.type(), false);
         }
         return schema;
     }
 
     /** Returns the columns of a projection of {@link #schema()}, in projection order. */
-    static List<ReadColumn> of(StructType part) {
-        return Arrays.stream(part.fieldNames())
+    static List<ReadColumn> of(StructType projection) {
+        return Arrays.stream(projection.fieldNames())
                 .map(name -> Arrays.stream(values())
-                        .filter(column -> column.title.equals(name))
+                        .filter(column -> column.columnName.equals(name))
                         .findFirst()
                         .orElseThrow())
                 .toList();

@@ -10,12 +10,14 @@ import org.apache.spark.sql.connector.read.PartitionReader;
 import org.apache.spark.sql.connector.read.PartitionReaderFactory;
 
 /** Creates partition readers. Serialized to the executors. */
-record ReaderFactory(ConnectionOptions connection, List<ReadColumn> columns, DataLoss loss)
+record ReaderFactory(ConnectionOptions connection, List<ReadColumn> columns, DataLossPolicy loss)
         implements PartitionReaderFactory {
 
     @Override
     public PartitionReader<InternalRow> createReader(InputPartition partition) {
         SegmentRange range = SegmentRange.parse(((SegmentPartition) partition).range());
-        return range.toOffset() == Long.MAX_VALUE ? new FollowingReader(this, range) : new RangeReader(this, range);
+        return range.toOffset() == Long.MAX_VALUE
+                ? new RealTimePartitionReader(this, range)
+                : new RangeReader(this, range);
     }
 }

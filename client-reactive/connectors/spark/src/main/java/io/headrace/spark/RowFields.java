@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * Extracts the payload, routing key and stream from output rows. Values are copied because Spark may reuse row memory.
  *
  * @param value the index of the payload column
- * @param isText whether the payload is a string rather than binary
+ * @param isString whether the payload is a string rather than binary
  * @param key the index of the routing key column, or -1 if absent
  * @param stream the index of the stream column, or -1 if all rows go to one stream
- * @param only the stream for all rows, or empty if a stream column is used
+ * @param fixedStream the stream for all rows, or empty if a stream column is used
  */
-record RowFields(int value, boolean isText, int key, int stream, String only) implements Serializable {
+record RowFields(int value, boolean isString, int key, int stream, String fixedStream) implements Serializable {
     private static final String VALUE = "value";
     private static final String KEY = "key";
     private static final String STREAM = "stream";
@@ -29,10 +29,10 @@ record RowFields(int value, boolean isText, int key, int stream, String only) im
     /**
      * Resolves the columns in a schema.
      *
-     * @param only the configured stream, which takes precedence over a stream column
+     * @param fixedStream the configured stream, which takes precedence over a stream column
      * @throws IllegalArgumentException if a column is missing or has the wrong type
      */
-    static RowFields of(StructType schema, Optional<String> only) {
+    static RowFields of(StructType schema, Optional<String> fixedStream) {
         int value = find(schema, VALUE);
         if (value < 0) {
             throw new IllegalArgumentException("required column \"" + VALUE
@@ -40,31 +40,31 @@ record RowFields(int value, boolean isText, int key, int stream, String only) im
                     + VALUE);
         }
         DataType type = schema.apply(value).dataType();
-        boolean isText = type instanceof StringType;
-        if (!isText && !(type instanceof BinaryType)) {
+        boolean isString = type instanceof StringType;
+        if (!isString && !(type instanceof BinaryType)) {
             throw new IllegalArgumentException("column \"" + VALUE + "\" must be STRING or BINARY, got " + type.sql());
         }
-        int stream = only.isPresent() ? -1 : find(schema, STREAM);
-        if (only.isEmpty() && stream < 0) {
-            throw new IllegalArgumentException("\"" + Options.STREAM
+        int stream = fixedStream.isPresent() ? -1 : find(schema, STREAM);
+        if (fixedStream.isEmpty() && stream < 0) {
+            throw new IllegalArgumentException("\"" + SparkConnectorOptions.STREAM
                     + "\" is missing; specify the target scope/stream in an option or column with that name");
         }
-        requireText(schema, stream);
+        requireString(schema, stream);
         int key = find(schema, KEY);
-        requireText(schema, key);
+        requireString(schema, key);
         return new RowFields(
                 value,
-                isText,
+                isString,
                 key,
                 stream,
-                only.map(name -> StreamName.of(name).toString()).orElse(""));
+                fixedStream.map(name -> StreamName.of(name).toString()).orElse(""));
     }
 
     private static int find(StructType schema, String name) {
         return Arrays.asList(schema.fieldNames()).indexOf(name);
     }
 
-    private static void requireText(StructType schema, int column) {
+    private static void requireString(StructType schema, int column) {
         if (column >= 0 && !(schema.apply(column).dataType() instanceof StringType)) {
             throw new IllegalArgumentException(
                     "column \"" + schema.apply(column).name() + "\" must be STRING, got "
@@ -78,7 +78,7 @@ record RowFields(int value, boolean isText, int key, int stream, String only) im
             throw new IllegalArgumentException(
                     "column \"" + VALUE + "\" must not be null; filter out rows with null values");
         }
-        return isText ? row.getUTF8String(value).clone().getBytes() : row.getBinary(value);
+        return isString ? row.getUTF8String(value).clone().getBytes() : row.getBinary(value);
     }
 
     /** Returns the routing key, or null if the event may go to any segment. */
@@ -90,7 +90,7 @@ record RowFields(int value, boolean isText, int key, int stream, String only) im
     /** Returns the target stream. */
     String streamOf(InternalRow row) {
         if (stream < 0) {
-            return only;
+            return fixedStream;
         }
         if (row.isNullAt(stream)) {
             throw new IllegalArgumentException("column \"" + STREAM + "\" must not be null");

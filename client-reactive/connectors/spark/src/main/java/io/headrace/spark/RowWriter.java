@@ -15,8 +15,8 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 final class RowWriter implements DataWriter<InternalRow> {
     private final RowWriterFactory settings;
     private final long batch;
-    private final SharedClient use;
-    private final Unacknowledged unacknowledged = new Unacknowledged();
+    private final SharedClient sharedClient;
+    private final PendingWriteLimiter unacknowledged = new PendingWriteLimiter();
 
     /** Outputs by stream name. Most tasks have only one. */
     private final Map<String, TaskOutput> outputs = new TreeMap<>();
@@ -24,7 +24,7 @@ final class RowWriter implements DataWriter<InternalRow> {
     RowWriter(RowWriterFactory settings, long batch) {
         this.settings = settings;
         this.batch = batch;
-        this.use = Clients.use(settings.connection());
+        this.sharedClient = SparkClientProvider.acquire(settings.connection());
     }
 
     @Override
@@ -38,8 +38,8 @@ final class RowWriter implements DataWriter<InternalRow> {
     private TaskOutput open(String stream) {
         StreamName name = StreamName.of(stream);
         return settings.isExactlyOnce()
-                ? new TransactionOutput(use.client(), name, settings.query(), batch)
-                : new PlainOutput(use.client(), name);
+                ? new TransactionOutput(sharedClient.client(), name, settings.queryId(), batch)
+                : new DirectTaskOutput(sharedClient.client(), name);
     }
 
     @Override
@@ -47,7 +47,7 @@ final class RowWriter implements DataWriter<InternalRow> {
         unacknowledged.awaitAll();
         Map<String, UUID> transactions = new TreeMap<>();
         outputs.forEach((stream, output) -> output.finish().ifPresent(id -> transactions.put(stream, id)));
-        return new Written(transactions);
+        return new TaskCommitMessage(transactions);
     }
 
     @Override
@@ -57,6 +57,6 @@ final class RowWriter implements DataWriter<InternalRow> {
 
     @Override
     public void close() {
-        use.close();
+        sharedClient.close();
     }
 }

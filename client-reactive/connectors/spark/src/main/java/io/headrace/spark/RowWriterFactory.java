@@ -8,7 +8,7 @@ import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
 
 /** Creates row writers. Serialized to the executors. */
-record RowWriterFactory(ConnectionOptions connection, RowFields fields, boolean isExactlyOnce, String query)
+record RowWriterFactory(ConnectionOptions connection, RowFields fields, boolean isExactlyOnce, String queryId)
         implements DataWriterFactory, StreamingDataWriterFactory {
 
     @Override

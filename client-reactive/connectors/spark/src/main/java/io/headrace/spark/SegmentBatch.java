@@ -23,12 +23,17 @@ import org.apache.spark.sql.connector.read.PartitionReaderFactory;
 /** Plans a batch read between two positions in each stream. Runs on the driver. */
 final class SegmentBatch implements Batch {
     private final Subscription subscription;
-    private final Bound start;
-    private final Bound end;
-    private final Partitioning partitioning;
+    private final ScanBound start;
+    private final ScanBound end;
+    private final InputPartitionPlanner partitioning;
     private final ReaderFactory readers;
 
-    SegmentBatch(Subscription subscription, Bound start, Bound end, Partitioning partitioning, ReaderFactory readers) {
+    SegmentBatch(
+            Subscription subscription,
+            ScanBound start,
+            ScanBound end,
+            InputPartitionPlanner partitioning,
+            ReaderFactory readers) {
         this.subscription = subscription;
         this.start = start;
         this.end = end;
@@ -38,8 +43,8 @@ final class SegmentBatch implements Batch {
 
     @Override
     public InputPartition[] planInputPartitions() {
-        try (SharedClient use = Clients.use(readers.connection())) {
-            HeadraceClient client = use.client();
+        try (SharedClient sharedClient = SparkClientProvider.acquire(readers.connection())) {
+            HeadraceClient client = sharedClient.client();
             List<SegmentRange> ranges = subscription.streams(client).stream()
                     .flatMap(stream -> ranges(client, stream))
                     .filter(range -> range.length() > 0)
@@ -49,13 +54,13 @@ final class SegmentBatch implements Batch {
     }
 
     private Stream<SegmentRange> ranges(HeadraceClient client, StreamName stream) {
-        StreamCut from = start.in(client, stream);
-        StreamCut to = end.in(client, stream);
+        StreamCut from = start.resolve(client, stream);
+        StreamCut to = end.resolve(client, stream);
         EventReader<byte[]> reader = client.reader(stream, Serializers.bytes())
                 .from(ReadFrom.cut(from))
                 .until(to);
-        List<SegmentRange> ranges = Answers.await(reader.ranges().toList());
-        findDeleted(new ServerSegments(client.administration(), stream, readers.loss()), from, to, ranges);
+        List<SegmentRange> ranges = InterruptibleCalls.await(reader.ranges().toList());
+        checkDeletedSegments(new RemoteSegmentGraph(client.administration(), stream, readers.loss()), from, to, ranges);
         // Truncated ranges start later than requested. Restore the requested offset so that the reader detects the gap.
         return ranges.stream().map(range -> {
             long offset = from.offsets().getOrDefault(range.segmentId(), 0L);
@@ -66,15 +71,16 @@ final class SegmentBatch implements Batch {
     /**
      * Detects fully deleted segments by requesting their lengths. They have no range, so no reader would report them.
      */
-    private static void findDeleted(SegmentGraph graph, StreamCut from, StreamCut to, List<SegmentRange> ranges) {
+    private static void checkDeletedSegments(
+            SegmentGraph graph, StreamCut from, StreamCut to, List<SegmentRange> ranges) {
         Set<Long> known = new HashSet<>();
         ranges.forEach(range -> known.add(range.segmentId()));
         Map<Long, Long> ends = to.offsets();
         Deque<Long> open = new ArrayDeque<>(from.offsets().keySet());
         while (!open.isEmpty()) {
             long segment = open.remove();
-            boolean isWanted = from.offsets().getOrDefault(segment, 0L) < ends.getOrDefault(segment, Long.MAX_VALUE);
-            if (isWanted && known.add(segment) && graph.end(segment).isEmpty() && !ends.containsKey(segment)) {
+            boolean isInRange = from.offsets().getOrDefault(segment, 0L) < ends.getOrDefault(segment, Long.MAX_VALUE);
+            if (isInRange && known.add(segment) && graph.end(segment).isEmpty() && !ends.containsKey(segment)) {
                 graph.successors(segment)
                         .forEach(next -> open.add(next.segment().id()));
             }

@@ -36,7 +36,7 @@ final class StreamOffsets extends Offset {
 
     /** Converts an offset that Spark may have loaded from a checkpoint. */
     static StreamOffsets of(Offset offset) {
-        return offset instanceof StreamOffsets own ? own : parse(offset.json());
+        return offset instanceof StreamOffsets streamOffsets ? streamOffsets : parse(offset.json());
     }
 
     /**
@@ -49,7 +49,7 @@ final class StreamOffsets extends Offset {
         try {
             for (Map.Entry<String, Object> stream : new JsonObject(json)) {
                 StreamName name = StreamName.of(stream.getKey());
-                cuts.put(name, new StreamCut(name, offsets(stream.getValue())));
+                cuts.put(name, new StreamCut(name, parseOffsets(stream.getValue())));
             }
         } catch (DecodeException | IllegalArgumentException e) {
             throw new IllegalArgumentException(
@@ -58,7 +58,7 @@ final class StreamOffsets extends Offset {
         return of(cuts.values());
     }
 
-    private static Map<Long, Long> offsets(Object segments) {
+    private static Map<Long, Long> parseOffsets(Object segments) {
         if (!(segments instanceof JsonObject object)) {
             throw new IllegalArgumentException("expected a JSON object of segment offsets, got " + segments);
         }

@@ -9,11 +9,11 @@ import org.apache.spark.sql.types.StructType;
 
 /** A batch or streaming scan of the subscribed streams. */
 final class StreamScan implements Scan {
-    private final Options options;
+    private final SparkConnectorOptions options;
     private final List<ReadColumn> columns;
     private final Subscription subscription;
 
-    StreamScan(Options options, List<ReadColumn> columns) {
+    StreamScan(SparkConnectorOptions options, List<ReadColumn> columns) {
         this.options = options;
         this.columns = columns;
         this.subscription = Subscription.of(options);
@@ -31,34 +31,47 @@ final class StreamScan implements Scan {
 
     @Override
     public Batch toBatch() {
-        options.refuse("is supported only in streaming queries", Options.MAX_BYTES_PER_TRIGGER);
-        Bound start = Bound.of(options, Options.STARTING_OFFSETS, Options.STARTING_TIMESTAMP, Bound.EARLIEST);
-        Bound end = Bound.of(options, Options.ENDING_OFFSETS, Options.ENDING_TIMESTAMP, Bound.LATEST);
-        if (start == Bound.LATEST || end == Bound.EARLIEST) {
-            throw new IllegalArgumentException("in a batch query, \"" + Options.STARTING_OFFSETS
-                    + "\" must not be latest and \"" + Options.ENDING_OFFSETS + "\" must not be earliest");
+        options.rejectIfSet("is supported only in streaming queries", SparkConnectorOptions.MAX_BYTES_PER_TRIGGER);
+        ScanBound start = ScanBound.of(
+                options,
+                SparkConnectorOptions.STARTING_OFFSETS,
+                SparkConnectorOptions.STARTING_TIMESTAMP,
+                ScanBound.EARLIEST);
+        ScanBound end = ScanBound.of(
+                options,
+                SparkConnectorOptions.ENDING_OFFSETS,
+                SparkConnectorOptions.ENDING_TIMESTAMP,
+                ScanBound.LATEST);
+        if (start == ScanBound.LATEST || end == ScanBound.EARLIEST) {
+            throw new IllegalArgumentException(
+                    "in a batch query, \"" + SparkConnectorOptions.STARTING_OFFSETS + "\" must not be latest and \""
+                            + SparkConnectorOptions.ENDING_OFFSETS + "\" must not be earliest");
         }
-        return new SegmentBatch(subscription, start, end, Partitioning.of(options), readers());
+        return new SegmentBatch(subscription, start, end, InputPartitionPlanner.of(options), readerFactory());
     }
 
     @Override
     public MicroBatchStream toMicroBatchStream(String checkpoint) {
-        options.refuse(
+        options.rejectIfSet(
                 "is supported only in batch queries; to end a streaming query, stop it or use the"
                         + " AvailableNow trigger",
-                Options.ENDING_OFFSETS,
-                Options.ENDING_TIMESTAMP);
-        Bound start = Bound.of(options, Options.STARTING_OFFSETS, Options.STARTING_TIMESTAMP, Bound.LATEST);
-        return new MicroBatches(
+                SparkConnectorOptions.ENDING_OFFSETS,
+                SparkConnectorOptions.ENDING_TIMESTAMP);
+        ScanBound start = ScanBound.of(
+                options,
+                SparkConnectorOptions.STARTING_OFFSETS,
+                SparkConnectorOptions.STARTING_TIMESTAMP,
+                ScanBound.LATEST);
+        return new HeadraceMicroBatchStream(
                 subscription,
                 start,
-                options.bytes(Options.MAX_BYTES_PER_TRIGGER),
-                Partitioning.of(options),
-                readers(),
-                new StartFile(checkpoint));
+                options.getByteSize(SparkConnectorOptions.MAX_BYTES_PER_TRIGGER),
+                InputPartitionPlanner.of(options),
+                readerFactory(),
+                new InitialOffsetStore(checkpoint));
     }
 
-    private ReaderFactory readers() {
-        return new ReaderFactory(options.connection(), columns, DataLoss.of(options));
+    private ReaderFactory readerFactory() {
+        return new ReaderFactory(options.connection(), columns, DataLossPolicy.of(options));
     }
 }

@@ -8,10 +8,10 @@ import org.apache.spark.sql.types.StructType;
 
 /** Builds a scan with column pruning. */
 final class StreamScanBuilder implements SupportsPushDownRequiredColumns {
-    private final Options options;
+    private final SparkConnectorOptions options;
     private List<ReadColumn> columns = List.of(ReadColumn.values());
 
-    StreamScanBuilder(Options options) {
+    StreamScanBuilder(SparkConnectorOptions options) {
         this.options = options;
     }
 

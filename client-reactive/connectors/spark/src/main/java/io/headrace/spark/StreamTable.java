@@ -14,9 +14,9 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 
 /** Exposes streams as a readable and writable Spark table. */
 final class StreamTable implements SupportsRead, SupportsWrite {
-    private final Options options;
+    private final SparkConnectorOptions options;
 
-    StreamTable(Options options) {
+    StreamTable(SparkConnectorOptions options) {
         this.options = options;
     }
 
@@ -41,8 +41,8 @@ final class StreamTable implements SupportsRead, SupportsWrite {
     }
 
     @Override
-    public ScanBuilder newScanBuilder(CaseInsensitiveStringMap more) {
-        return new StreamScanBuilder(options.with(more));
+    public ScanBuilder newScanBuilder(CaseInsensitiveStringMap overrides) {
+        return new StreamScanBuilder(options.with(overrides));
     }
 
     @Override

@@ -14,10 +14,10 @@ import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
  * "complete" mode each batch appends the full result, as with Kafka.
  */
 final class StreamWriteBuilder implements SupportsTruncate, SupportsStreamingUpdateAsAppend {
-    private final Options options;
+    private final SparkConnectorOptions options;
     private final LogicalWriteInfo info;
 
-    StreamWriteBuilder(Options options, LogicalWriteInfo info) {
+    StreamWriteBuilder(SparkConnectorOptions options, LogicalWriteInfo info) {
         this.options = options;
         this.info = info;
     }
@@ -29,15 +29,16 @@ final class StreamWriteBuilder implements SupportsTruncate, SupportsStreamingUpd
 
     @Override
     public Write build() {
-        JobWrite write = new JobWrite(
+        SparkWriteCommitter write = new SparkWriteCommitter(
                 options.connection(),
-                RowFields.of(info.schema(), options.text(Options.STREAM)),
-                options.flag(Options.EXACTLY_ONCE, true),
+                RowFields.of(info.schema(), options.getString(SparkConnectorOptions.STREAM)),
+                options.getBoolean(SparkConnectorOptions.EXACTLY_ONCE, true),
                 info.queryId());
         return new Write() {
             @Override
             public String description() {
-                return "headrace " + options.text(Options.STREAM).orElse("");
+                return "headrace "
+                        + options.getString(SparkConnectorOptions.STREAM).orElse("");
             }
 
             @Override

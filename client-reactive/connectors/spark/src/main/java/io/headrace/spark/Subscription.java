@@ -22,14 +22,16 @@ record Subscription(List<StreamName> named, Optional<Pattern> pattern) {
      *
      * @throws IllegalArgumentException unless exactly one of a stream list and a pattern is set
      */
-    static Subscription of(Options options) {
-        Optional<String> pattern = options.text(Options.SUBSCRIBE_PATTERN);
+    static Subscription of(SparkConnectorOptions options) {
+        Optional<String> pattern = options.getString(SparkConnectorOptions.SUBSCRIBE_PATTERN);
         if (pattern.isPresent()) {
-            options.refuse("and \"" + Options.SUBSCRIBE_PATTERN + "\" are mutually exclusive", Options.SUBSCRIBE);
+            options.rejectIfSet(
+                    "and \"" + SparkConnectorOptions.SUBSCRIBE_PATTERN + "\" are mutually exclusive",
+                    SparkConnectorOptions.SUBSCRIBE);
             return new Subscription(List.of(), pattern.map(Subscription::compile));
         }
-        String names = options.text(Options.SUBSCRIBE)
-                .orElseThrow(() -> new IllegalArgumentException("\"" + Options.SUBSCRIBE
+        String names = options.getString(SparkConnectorOptions.SUBSCRIBE)
+                .orElseThrow(() -> new IllegalArgumentException("\"" + SparkConnectorOptions.SUBSCRIBE
                         + "\" is missing; set it to a comma-separated list of scope/stream names"));
         List<StreamName> streams = Arrays.stream(names.split(","))
                 .map(String::strip)
@@ -45,21 +47,22 @@ record Subscription(List<StreamName> named, Optional<Pattern> pattern) {
             return Pattern.compile(regex);
         } catch (PatternSyntaxException e) {
             throw new IllegalArgumentException(
-                    "\"" + Options.SUBSCRIBE_PATTERN + "\" is not a valid regular expression: " + e.getMessage(), e);
+                    "\"" + SparkConnectorOptions.SUBSCRIBE_PATTERN + "\" is not a valid regular expression: "
+                            + e.getMessage(),
+                    e);
         }
     }
 
     /** Returns the currently subscribed streams. Runs on the driver. */
     List<StreamName> streams(HeadraceClient client) {
-        return pattern.map(fitting -> Answers.await(
-                        StreamPatterns.find(client.administration(), fitting).toList()))
+        return pattern.map(regex -> InterruptibleCalls.await(
+                        StreamPatterns.find(client.administration(), regex).toList()))
                 .orElse(named);
     }
 
     /** Returns whether a stream name matches this subscription, regardless of whether the stream exists. */
-    boolean covers(StreamName stream) {
-        return pattern.map(fitting -> fitting.matcher(stream.toString()).matches())
-                .orElseGet(() -> named.contains(stream));
+    boolean matches(StreamName stream) {
+        return pattern.map(regex -> regex.matcher(stream.toString()).matches()).orElseGet(() -> named.contains(stream));
     }
 
     @Override

@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class TransactionOutput implements TaskOutput {
     private final Transaction<byte[]> transaction;
-    private final String query;
+    private final String queryId;
     private final long batch;
 
     /** Begins a transaction. */
-    TransactionOutput(HeadraceClient client, StreamName stream, String query, long batch) {
-        this.transaction =
-                Answers.await(client.writer(stream, Serializers.bytes()).begin());
-        this.query = query;
+    TransactionOutput(HeadraceClient client, StreamName stream, String queryId, long batch) {
+        this.transaction = InterruptibleCalls.await(
+                client.writer(stream, Serializers.bytes()).begin());
+        this.queryId = queryId;
         this.batch = batch;
     }
 
@@ -35,16 +35,17 @@ final class TransactionOutput implements TaskOutput {
 
     @Override
     public Optional<UUID> finish() {
-        Answers.await(transaction.prepare(query, batch).onErrorResumeNext(TransactionOutput::explain));
+        InterruptibleCalls.await(
+                transaction.prepare(queryId, batch).onErrorResumeNext(TransactionOutput::translateError));
         return Optional.of(transaction.id());
     }
 
-    private static Completable explain(Throwable cause) {
+    private static Completable translateError(Throwable cause) {
         return Completable.error(
                 cause.getCause() instanceof UnsupportedOperationException
                         ? new IllegalArgumentException(
-                                "server does not support prepared transactions; set \"" + Options.EXACTLY_ONCE
-                                        + "\" to false or upgrade the server",
+                                "server does not support prepared transactions; set \""
+                                        + SparkConnectorOptions.EXACTLY_ONCE + "\" to false or upgrade the server",
                                 cause)
                         : cause);
     }

@@ -28,47 +28,52 @@ final class CopyJob {
     static final String HANGING = "spark.headrace.hanging=true";
 
     /** The prefix of settings that are passed to the source and sink as options. */
-    static final String OPTION = "spark.headrace.option.";
+    static final String OPTION_PREFIX = "spark.headrace.option.";
 
     /** Long enough for a driver to start and copy some events. */
-    static final long MINUTES = 4;
+    static final long TIMEOUT_MINUTES = 4;
 
     private CopyJob() {}
 
     /**
      * Starts a driver.
      *
-     * @param folder the directory for the log and checkpoint
+     * @param directory the directory for the log and checkpoint
      * @param settings Spark settings, each as {@code name=value}
      * @param until {@code all} to exit after copying all available events
      */
     static Process start(
-            Path folder, List<String> settings, String controller, StreamName source, StreamName target, String until)
+            Path directory,
+            List<String> settings,
+            String controller,
+            StreamName source,
+            StreamName target,
+            String until)
             throws IOException {
         return SparkProcess.start(
-                folder,
+                directory,
                 settings,
                 CopyJob.class.getName(),
                 controller,
                 source.toString(),
                 target.toString(),
-                folder.resolve(target.name()).toString(),
+                directory.resolve(target.name()).toString(),
                 until);
     }
 
     /** Waits for a condition, and fails if the driver exits first. */
-    static void await(Process driver, Path folder, BooleanSupplier moment) throws IOException {
-        boolean came = Flowable.interval(100, TimeUnit.MILLISECONDS)
-                .map(tick -> moment.getAsBoolean())
-                .takeUntil(is -> is || !driver.isAlive())
-                .take(MINUTES, TimeUnit.MINUTES)
+    static void await(Process driver, Path directory, BooleanSupplier condition) throws IOException {
+        boolean satisfied = Flowable.interval(100, TimeUnit.MILLISECONDS)
+                .map(tick -> condition.getAsBoolean())
+                .takeUntil(done -> done || !driver.isAlive())
+                .take(TIMEOUT_MINUTES, TimeUnit.MINUTES)
                 .blockingLast();
-        assertThat(came).as(log(folder)).isTrue();
+        assertThat(satisfied).as(readLog(directory)).isTrue();
     }
 
     /** Returns the combined log of all drivers. */
-    static String log(Path folder) throws IOException {
-        return Files.readString(SparkProcess.log(folder, CopyJob.class.getName()));
+    static String readLog(Path directory) throws IOException {
+        return Files.readString(SparkProcess.logFile(directory, CopyJob.class.getName()));
     }
 
     /**
@@ -81,25 +86,25 @@ final class CopyJob {
                 .config("spark.driver.host", "127.0.0.1")
                 .config("spark.ui.enabled", false)
                 .getOrCreate()) {
-            Map<String, String> access = new HashMap<>(Map.of("controller", args[0]));
-            for (Tuple2<String, String> option : spark.sparkContext().getConf().getAllWithPrefix(OPTION)) {
-                access.put(option._1(), option._2());
+            Map<String, String> options = new HashMap<>(Map.of("controller", args[0]));
+            for (Tuple2<String, String> option : spark.sparkContext().getConf().getAllWithPrefix(OPTION_PREFIX)) {
+                options.put(option._1(), option._2());
             }
             spark.readStream()
                     .format("headrace")
-                    .options(access)
+                    .options(options)
                     .option("subscribe", args[1])
                     .option("startingOffsets", "earliest")
                     .option("maxBytesPerTrigger", "2k")
                     .load()
                     .selectExpr("CAST(value AS STRING) AS text")
                     .as(Encoders.STRING())
-                    .map(new Hang(), Encoders.STRING())
+                    .map(new HangingMapper(), Encoders.STRING())
                     .toDF("text")
                     .selectExpr("split(text, ':')[0] AS key", "text AS value")
                     .writeStream()
                     .format("headrace")
-                    .options(access)
+                    .options(options)
                     .option("stream", args[2])
                     .option("checkpointLocation", args[3])
                     .trigger(args[4].equals("all") ? Trigger.AvailableNow() : Trigger.ProcessingTime(0))
@@ -112,7 +117,7 @@ final class CopyJob {
      * With {@link #HANGING}, blocks a task's first attempt indefinitely on one event in a thousand. A lambda would load
      * the types in all of the enclosing class's method signatures, some of which are relocated in the shaded jar.
      */
-    private static final class Hang implements MapFunction<String, String> {
+    private static final class HangingMapper implements MapFunction<String, String> {
         private static final long serialVersionUID = 1L;
 
         @Override

@@ -4,7 +4,7 @@ package io.headrace.spark;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.StreamName;
-import io.headrace.connector.Leases;
+import io.headrace.connector.LeaseExpiryWaiter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,12 +22,12 @@ final class KilledDriverIT extends SparkTest {
     private static final int KILLS = 6;
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
-    void eachEventOnceAndInOrder() throws Exception {
-        StreamName source = stream("killed-source", 2);
-        StreamName target = stream("killed-target", 2);
+    void copiesExactlyOnceInOrder() throws Exception {
+        StreamName source = createStream("killed-source", 2);
+        StreamName target = createStream("killed-target", 2);
         for (int kill = 0; kill < KILLS; kill++) {
             write(source, kill * 100, (kill + 1) * 100);
             if (kill == KILLS / 2) {
@@ -39,36 +39,36 @@ final class KilledDriverIT extends SparkTest {
                 killWhenCommitted(source, target);
             }
         }
-        copyRest(source, target);
-        assertThat(stored(target)).isEqualTo(upTo(KILLS * 100));
+        copyRemaining(source, target);
+        assertThat(readByKey(target)).isEqualTo(expectedUpTo(KILLS * 100));
         System.out.println("Skipped duplicate batches: "
-                + CopyJob.log(folder)
+                + CopyJob.readLog(directory)
                         .lines()
                         .filter(line -> line.contains("skipping the duplicate batch"))
                         .count());
     }
 
     @Test
-    void aDriverIsAwayForMoreThanADay() throws Exception {
-        StreamName source = stream("away-source", 2);
-        StreamName prepared = stream("away-prepared", 2);
-        StreamName committed = stream("away-committed", 2);
+    void recoversAfterMoreThanOneDayOfDowntime() throws Exception {
+        StreamName source = createStream("away-source", 2);
+        StreamName prepared = createStream("away-prepared", 2);
+        StreamName committed = createStream("away-committed", 2);
         write(source, 0, 100);
         killWhenPrepared(source, prepared);
         killWhenCommitted(source, committed);
         // Exceeds both the maximum lifetime of an unprepared transaction and the retention of transaction outcomes.
-        Duration away = Duration.ofHours(25);
+        Duration downtime = Duration.ofHours(25);
         try {
-            SERVER.setClock(away);
-            Leases.awaitEnd(CLIENT, prepared, Duration.ofSeconds(10));
+            SERVER.restartWithClockOffset(downtime);
+            LeaseExpiryWaiter.awaitExpiry(CLIENT, prepared, Duration.ofSeconds(10));
             assertThat(CLIENT.transactions(prepared).open().toList().blockingGet())
-                    .anyMatch(open -> open.isPrepared() && open.age().compareTo(away) > 0);
+                    .anyMatch(open -> open.isPrepared() && open.age().compareTo(downtime) > 0);
             for (StreamName target : List.of(prepared, committed)) {
-                copyRest(source, target);
-                assertThat(stored(target)).isEqualTo(upTo(100));
+                copyRemaining(source, target);
+                assertThat(readByKey(target)).isEqualTo(expectedUpTo(100));
             }
         } finally {
-            SERVER.setClock(Duration.ZERO);
+            SERVER.restartWithClockOffset(Duration.ZERO);
         }
     }
 
@@ -81,24 +81,24 @@ final class KilledDriverIT extends SparkTest {
         killWhen(start(source, target, "killed"), () -> bytes(target) > before);
     }
 
-    private void killWhen(Process driver, BooleanSupplier moment) throws Exception {
+    private void killWhen(Process driver, BooleanSupplier condition) throws Exception {
         try {
-            CopyJob.await(driver, folder, moment);
+            CopyJob.await(driver, directory, condition);
         } finally {
             driver.destroyForcibly().onExit().join();
         }
     }
 
-    private void copyRest(StreamName source, StreamName target) throws Exception {
+    private void copyRemaining(StreamName source, StreamName target) throws Exception {
         Process driver = start(source, target, "all");
-        assertThat(driver.waitFor(CopyJob.MINUTES, TimeUnit.MINUTES)).isTrue();
-        assertThat(driver.exitValue()).as(CopyJob.log(folder)).isZero();
+        assertThat(driver.waitFor(CopyJob.TIMEOUT_MINUTES, TimeUnit.MINUTES)).isTrue();
+        assertThat(driver.exitValue()).as(CopyJob.readLog(directory)).isZero();
         assertThat(hasPrepared(target)).isFalse();
     }
 
     private Process start(StreamName source, StreamName target, String until, String... settings) throws IOException {
         List<String> all = new ArrayList<>(List.of(settings));
         all.add("spark.master=local[2]");
-        return CopyJob.start(folder, all, SERVER.controller(), source, target, until);
+        return CopyJob.start(directory, all, SERVER.controller(), source, target, until);
     }
 }

@@ -14,12 +14,12 @@ final class KilledExecutorsIT extends SparkTest {
     private static final int KILLS = 4;
 
     @Test
-    void eachEventOnceAndInOrder(@TempDir Path folder) throws Exception {
-        StreamName source = stream("executors-source", 2);
-        StreamName target = stream("executors-target", 2);
-        try (SparkCluster cluster = new SparkCluster(folder)) {
+    void copiesExactlyOnceInOrder(@TempDir Path directory) throws Exception {
+        StreamName source = createStream("executors-source", 2);
+        StreamName target = createStream("executors-target", 2);
+        try (SparkCluster cluster = new SparkCluster(directory)) {
             Process driver = CopyJob.start(
-                    folder,
+                    directory,
                     List.of(
                             "spark.master=" + cluster.master(),
                             "spark.executor.memory=512m",
@@ -38,9 +38,12 @@ final class KilledExecutorsIT extends SparkTest {
                     long before = bytes(target);
                     int end = (kill + 1) * 100;
                     write(source, kill * 100, end);
-                    CopyJob.await(driver, folder, () -> hasPrepared(target) || bytes(target) > before);
+                    CopyJob.await(driver, directory, () -> hasPrepared(target) || bytes(target) > before);
                     cluster.killExecutor(kill % 2);
-                    CopyJob.await(driver, folder, () -> stored(target).equals(upTo(end)) && !hasPrepared(target));
+                    CopyJob.await(
+                            driver,
+                            directory,
+                            () -> readByKey(target).equals(expectedUpTo(end)) && !hasPrepared(target));
                 }
             } finally {
                 driver.destroyForcibly().onExit().join();

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
-import static io.headrace.connector.Seconds.nextSecond;
+import static io.headrace.connector.SecondBoundary.awaitNextSecond;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,7 +9,7 @@ import io.headrace.client.EventPointer;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
-import io.headrace.connector.Logged;
+import io.headrace.connector.ConnectorLogCapture;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -46,32 +46,36 @@ final class ReadingIT extends SparkTest {
         return batches;
     }
 
-    private static List<String> all(List<List<String>> batches) {
+    private static List<String> flatten(List<List<String>> batches) {
         return batches.stream().flatMap(List::stream).toList();
     }
 
     @Test
-    void aBatchOfAllSegmentsOrOfAPart() {
-        StreamName stream = stream("batch", 2);
+    void readsWholeStreamOrRangeInBatch() {
+        StreamName stream = createStream("batch", 2);
         write(stream, 0, 10);
-        StreamCut middle = STREAMS.tail(stream).blockingGet();
+        StreamCut middle = ADMIN.tail(stream).blockingGet();
         scale(stream, 3);
         write(stream, 10, 30);
 
-        assertThat(batch(stream).load().count()).isEqualTo(300);
-        assertThat(numbers(values(
-                        batch(stream).option("endingOffsets", middle.toText()).load())))
-                .isEqualTo(upTo(10));
+        assertThat(batchReader(stream).load().count()).isEqualTo(300);
+        assertThat(numbersByKey(values(batchReader(stream)
+                        .option("endingOffsets", middle.toText())
+                        .load())))
+                .isEqualTo(expectedUpTo(10));
         String json = "{\"shop/batch\":" + middle.offsets().toString().replaceAll("(\\d+)=", "\"$1\":") + "}";
-        assertThat(values(batch(stream).option("startingOffsets", json).load()))
+        assertThat(values(batchReader(stream).option("startingOffsets", json).load()))
                 .hasSize(200)
                 .contains("7:10", "7:29");
-        assertThat(values(batch(stream)
+        assertThat(values(batchReader(stream)
                         .option("startingTimestamp", System.currentTimeMillis() + 60_000)
                         .load()))
                 .isEmpty();
 
-        Row row = batch(stream).load().where("CAST(value AS STRING) = '3:12'").first();
+        Row row = batchReader(stream)
+                .load()
+                .where("CAST(value AS STRING) = '3:12'")
+                .first();
         EventPointer pointer = EventPointer.fromBytes(row.getAs("pointer"));
         assertThat(pointer.offset()).isEqualTo(row.<Long>getAs("offset"));
         assertThat(row.<String>getAs("stream")).isEqualTo("shop/batch");
@@ -80,95 +84,96 @@ final class ReadingIT extends SparkTest {
     }
 
     @Test
-    void availableNowOverScalingsInOrder(@TempDir Path checkpoint) throws Exception {
-        StreamName stream = stream("scaled", 1);
+    void preservesOrderAcrossScalingWithAvailableNow(@TempDir Path checkpoint) throws Exception {
+        StreamName stream = createStream("scaled", 1);
         write(stream, 0, 10);
         for (int segments = 2; segments <= 4; segments++) {
             scale(stream, segments);
             write(stream, (segments - 1) * 10, segments * 10);
         }
-        List<List<String>> batches = readAvailable(following(stream), checkpoint);
+        List<List<String>> batches = readAvailable(streamingReader(stream), checkpoint);
         assertThat(batches).hasSize(4);
-        assertThat(numbers(all(batches))).isEqualTo(upTo(40));
+        assertThat(numbersByKey(flatten(batches))).isEqualTo(expectedUpTo(40));
 
         write(stream, 40, 50);
-        assertThat(all(readAvailable(following(stream), checkpoint)))
+        assertThat(flatten(readAvailable(streamingReader(stream), checkpoint)))
                 .hasSize(100)
                 .contains("0:40", "9:49");
     }
 
     /** The server indexes event boundaries once per second. */
     @Test
-    void partsOfSegments(@TempDir Path checkpoint) throws Exception {
-        StreamName stream = stream("limited", 1);
+    void splitsSegmentsByTimePartitionCountAndSize(@TempDir Path checkpoint) throws Exception {
+        StreamName stream = createStream("limited", 1);
         List<Long> ends = new ArrayList<>();
         for (int part = 0; part < 4; part++) {
             write(stream, part * 10, (part + 1) * 10);
-            ends.add(nextSecond().toEpochMilli());
+            ends.add(awaitNextSecond().toEpochMilli());
         }
-        assertThat(values(batch(stream)
+        assertThat(values(batchReader(stream)
                         .option("startingTimestamp", ends.get(0))
                         .option("endingTimestamp", ends.get(2))
                         .load()))
                 .hasSize(200)
                 .contains("0:10", "9:29");
 
-        Dataset<Row> divided = batch(stream).option("minPartitions", 3).load();
+        Dataset<Row> divided = batchReader(stream).option("minPartitions", 3).load();
         assertThat(divided.rdd().getNumPartitions()).isBetween(3, 4);
-        assertThat(numbers(values(divided))).isEqualTo(upTo(40));
+        assertThat(numbersByKey(values(divided))).isEqualTo(expectedUpTo(40));
 
-        List<List<String>> batches = readAvailable(following(stream).option("maxBytesPerTrigger", "1k"), checkpoint);
+        List<List<String>> batches =
+                readAvailable(streamingReader(stream).option("maxBytesPerTrigger", "1k"), checkpoint);
         assertThat(batches).hasSizeBetween(3, 4);
-        assertThat(numbers(all(batches))).isEqualTo(upTo(40));
+        assertThat(numbersByKey(flatten(batches))).isEqualTo(expectedUpTo(40));
     }
 
     @Test
-    void latestIsDecidedOnce(@TempDir Path checkpoint) throws Exception {
-        StreamName stream = stream("latest", 1);
+    void resolvesLatestOnlyOnce(@TempDir Path checkpoint) throws Exception {
+        StreamName stream = createStream("latest", 1);
         write(stream, 0, 1);
-        DataStreamReader reader = following(stream).option("startingOffsets", "latest");
-        assertThat(all(readAvailable(reader, checkpoint))).isEmpty();
+        DataStreamReader reader = streamingReader(stream).option("startingOffsets", "latest");
+        assertThat(flatten(readAvailable(reader, checkpoint))).isEmpty();
         write(stream, 1, 2);
-        assertThat(all(readAvailable(reader, checkpoint))).hasSize(10).contains("0:1");
+        assertThat(flatten(readAvailable(reader, checkpoint))).hasSize(10).contains("0:1");
     }
 
     @Test
-    void deletedDataFailsTheQueryUnlessItMayBeMissing(@TempDir Path checkpoint) throws Exception {
-        StreamName stream = stream("deleted", 1);
+    void failsOnDeletedDataUnlessLossIsAllowed(@TempDir Path checkpoint) throws Exception {
+        StreamName stream = createStream("deleted", 1);
         write(stream, 0, 1);
-        readAvailable(following(stream), checkpoint);
+        readAvailable(streamingReader(stream), checkpoint);
         write(stream, 1, 2);
-        STREAMS.truncate(STREAMS.tail(stream).blockingGet()).blockingAwait();
+        ADMIN.truncate(ADMIN.tail(stream).blockingGet()).blockingAwait();
         write(stream, 2, 3);
-        assertThatThrownBy(() -> readAvailable(following(stream), checkpoint))
+        assertThatThrownBy(() -> readAvailable(streamingReader(stream), checkpoint))
                 .hasStackTraceContaining("110 bytes of shop/deleted were deleted before they were read")
                 .hasStackTraceContaining("\"failOnDataLoss\"");
         scale(stream, 1);
-        STREAMS.truncate(new StreamCut(stream, Map.of((1L << 32) + 1, 0L))).blockingAwait();
+        ADMIN.truncate(new StreamCut(stream, Map.of((1L << 32) + 1, 0L))).blockingAwait();
         write(stream, 3, 4);
-        assertThatThrownBy(() -> readAvailable(following(stream), checkpoint))
+        assertThatThrownBy(() -> readAvailable(streamingReader(stream), checkpoint))
                 .hasStackTraceContaining("\"failOnDataLoss\"");
-        assertThat(all(readAvailable(following(stream).option("failOnDataLoss", false), checkpoint)))
+        assertThat(flatten(readAvailable(streamingReader(stream).option("failOnDataLoss", false), checkpoint)))
                 .hasSize(10)
                 .contains("0:3");
     }
 
     @Test
-    void aBatchFromAPlaceThatWasDeletedFailsUnlessDataMayBeMissing() {
-        StreamName stream = stream("deleted-start", 1);
-        String begin = STREAMS.tail(stream).blockingGet().toText();
+    void failsBatchFromDeletedPositionUnlessLossIsAllowed() {
+        StreamName stream = createStream("deleted-start", 1);
+        String begin = ADMIN.tail(stream).blockingGet().toText();
         write(stream, 0, 1);
         scale(stream, 1);
         write(stream, 1, 2);
-        STREAMS.truncate(STREAMS.tail(stream).blockingGet()).blockingAwait();
+        ADMIN.truncate(ADMIN.tail(stream).blockingGet()).blockingAwait();
         write(stream, 2, 3);
         String message = "segment 0 of " + stream + " was deleted";
-        assertThatThrownBy(() ->
-                        values(batch(stream).option("startingOffsets", begin).load()))
+        assertThatThrownBy(() -> values(
+                        batchReader(stream).option("startingOffsets", begin).load()))
                 .hasStackTraceContaining(message)
                 .hasStackTraceContaining("\"failOnDataLoss\"");
-        try (Logged logged = new Logged()) {
-            assertThat(values(batch(stream)
+        try (ConnectorLogCapture logged = new ConnectorLogCapture()) {
+            assertThat(values(batchReader(stream)
                             .option("startingOffsets", begin)
                             .option("failOnDataLoss", false)
                             .load()))
@@ -179,53 +184,53 @@ final class ReadingIT extends SparkTest {
     }
 
     @Test
-    void aStreamThatWasCreatedAgain(@TempDir Path checkpoint) throws Exception {
-        StreamName stream = stream("again", 1);
+    void failsOnRecreatedStream(@TempDir Path checkpoint) throws Exception {
+        StreamName stream = createStream("again", 1);
         write(stream, 0, 1);
-        readAvailable(following(stream), checkpoint);
-        STREAMS.sealStream(stream)
-                .andThen(STREAMS.deleteStream(stream))
+        readAvailable(streamingReader(stream), checkpoint);
+        ADMIN.sealStream(stream)
+                .andThen(ADMIN.deleteStream(stream))
                 .ignoreElement()
                 .blockingAwait();
-        write(stream("again", 1), 0, 2);
-        DataStreamReader reader = following(stream).option("failOnDataLoss", false);
+        write(createStream("again", 1), 0, 2);
+        DataStreamReader reader = streamingReader(stream).option("failOnDataLoss", false);
         assertThatThrownBy(() -> readAvailable(reader, checkpoint))
                 .hasStackTraceContaining("shop/again was deleted, and possibly created again");
     }
 
     @Test
-    void aStreamThatWasCreatedAgainAfterItsEndWasRead(@TempDir Path checkpoint) throws Exception {
-        StreamName stream = stream("ended", 1);
+    void failsWhenFullyReadStreamIsRecreated(@TempDir Path checkpoint) throws Exception {
+        StreamName stream = createStream("ended", 1);
         write(stream, 0, 1);
-        STREAMS.sealStream(stream).blockingAwait();
-        assertThat(all(readAvailable(following(stream), checkpoint))).hasSize(10);
-        assertThat(all(readAvailable(following(stream), checkpoint))).isEmpty();
-        STREAMS.deleteStream(stream).ignoreElement().blockingAwait();
-        write(stream("ended", 1), 0, 2);
-        assertThatThrownBy(() -> readAvailable(following(stream), checkpoint))
+        ADMIN.sealStream(stream).blockingAwait();
+        assertThat(flatten(readAvailable(streamingReader(stream), checkpoint))).hasSize(10);
+        assertThat(flatten(readAvailable(streamingReader(stream), checkpoint))).isEmpty();
+        ADMIN.deleteStream(stream).ignoreElement().blockingAwait();
+        write(createStream("ended", 1), 0, 2);
+        assertThatThrownBy(() -> readAvailable(streamingReader(stream), checkpoint))
                 .hasStackTraceContaining("shop/ended was deleted, and possibly created again");
     }
 
     @Test
-    void streamsThatComeLater(@TempDir Path checkpoint) throws Exception {
-        write(stream("found-1", 1), 0, 1);
+    void discoversNewStreams(@TempDir Path checkpoint) throws Exception {
+        write(createStream("found-1", 1), 0, 1);
         DataStreamReader reader = SPARK.readStream()
                 .format("headrace")
                 .option("controller", SERVER.controller())
                 .option("subscribePattern", "elsewhere/found|shop/found-.*")
                 .option("startingOffsets", "earliest");
-        assertThat(all(readAvailable(reader, checkpoint))).hasSize(10);
-        write(stream("found-2", 1), 1, 2);
-        assertThat(all(readAvailable(reader, checkpoint))).hasSize(10).contains("0:1");
+        assertThat(flatten(readAvailable(reader, checkpoint))).hasSize(10);
+        write(createStream("found-2", 1), 1, 2);
+        assertThat(flatten(readAvailable(reader, checkpoint))).hasSize(10).contains("0:1");
     }
 
     @Test
-    void aQueryThatGoesOnSaysHowFarItIsBehind(@TempDir Path checkpoint) throws Exception {
-        StreamName stream = stream("followed", 1);
+    void reportsLagOfRunningQuery(@TempDir Path checkpoint) throws Exception {
+        StreamName stream = createStream("followed", 1);
         write(stream, 0, 10);
         List<String> seen = Collections.synchronizedList(new ArrayList<>());
         VoidFunction2<Dataset<Row>, Long> collect = (rows, id) -> seen.addAll(values(rows));
-        StreamingQuery query = following(stream)
+        StreamingQuery query = streamingReader(stream)
                 .load()
                 .writeStream()
                 .foreachBatch(collect)
@@ -236,7 +241,7 @@ final class ReadingIT extends SparkTest {
             scale(stream, 2);
             write(stream, 10, 20);
             query.processAllAvailable();
-            assertThat(numbers(seen)).isEqualTo(upTo(20));
+            assertThat(numbersByKey(seen)).isEqualTo(expectedUpTo(20));
             assertThat(query.lastProgress().sources()[0].metrics()).containsEntry("bytesBehindLatest", "0");
         } finally {
             query.stop();

@@ -9,7 +9,7 @@ import io.headrace.client.SegmentRange;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.connector.ConnectionOptions;
-import io.headrace.connector.Logged;
+import io.headrace.connector.ConnectorLogCapture;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,10 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 final class RealTimeIT extends SparkTest {
 
     @Test
-    void eventsComeDuringABatchOverASplitAndAMerge(@TempDir Path checkpoint) throws Exception {
-        StreamName source = stream("real-time", 1);
-        StreamName target = stream("real-time-copy", 1);
-        StreamingQuery query = following(source)
+    void deliversEventsDuringBatchAcrossSplitAndMerge(@TempDir Path checkpoint) throws Exception {
+        StreamName source = createStream("real-time", 1);
+        StreamName target = createStream("real-time-copy", 1);
+        StreamingQuery query = streamingReader(source)
                 .load()
                 .selectExpr("value")
                 .writeStream()
@@ -40,13 +40,13 @@ final class RealTimeIT extends SparkTest {
                 .start();
         try {
             write(source, 0, 10);
-            copied(target, 100);
+            awaitEvents(target, 100);
             scale(source, 2);
             write(source, 10, 20);
-            copied(target, 200);
+            awaitEvents(target, 200);
             scale(source, 1);
             write(source, 20, 30);
-            assertThat(numbers(copied(target, 300))).isEqualTo(upTo(30));
+            assertThat(numbersByKey(awaitEvents(target, 300))).isEqualTo(expectedUpTo(30));
         } finally {
             query.stop();
         }
@@ -54,30 +54,30 @@ final class RealTimeIT extends SparkTest {
     }
 
     @Test
-    void aSegmentThatIsDeletedDuringABatchIsMissed() throws Exception {
-        StreamName stream = stream("real-time-deleted", 1);
+    void detectsSegmentDeletedDuringBatch() throws Exception {
+        StreamName stream = createStream("real-time-deleted", 1);
         write(stream, 0, 1);
         scale(stream, 1);
-        STREAMS.truncate(STREAMS.tail(stream).blockingGet()).blockingAwait();
+        ADMIN.truncate(ADMIN.tail(stream).blockingGet()).blockingAwait();
         write(stream, 1, 2);
-        assertMissed(stream, "segment 0 of " + stream + " was deleted");
+        assertDataLossReported(stream, "segment 0 of " + stream + " was deleted");
     }
 
     @Test
-    void theLastEventsOfASegmentThatAreDeletedDuringABatchAreMissed() throws Exception {
-        StreamName stream = stream("real-time-truncated", 1);
+    void detectsTrailingEventsTruncatedDuringBatch() throws Exception {
+        StreamName stream = createStream("real-time-truncated", 1);
         write(stream, 0, 1);
-        STREAMS.truncate(STREAMS.tail(stream).blockingGet()).blockingAwait();
+        ADMIN.truncate(ADMIN.tail(stream).blockingGet()).blockingAwait();
         scale(stream, 1);
         write(stream, 1, 2);
-        assertMissed(stream, "110 bytes of " + stream + " were deleted before they were read");
+        assertDataLossReported(stream, "110 bytes of " + stream + " were deleted before they were read");
     }
 
-    private static void assertMissed(StreamName stream, String message) throws IOException {
+    private static void assertDataLossReported(StreamName stream, String message) throws IOException {
         assertThatThrownBy(() -> hasRow(stream, true))
                 .hasMessageContaining(message)
                 .hasMessageContaining("\"failOnDataLoss\"");
-        try (Logged logged = new Logged()) {
+        try (ConnectorLogCapture logged = new ConnectorLogCapture()) {
             assertThat(hasRow(stream, false)).isTrue();
             assertThat(logged.text()).contains("WARN " + message);
         }
@@ -85,19 +85,20 @@ final class RealTimeIT extends SparkTest {
 
     /** Runs a task that was planned before the first segment was truncated. */
     private static boolean hasRow(StreamName stream, boolean failOnDataLoss) throws IOException {
-        ReaderFactory settings =
-                new ReaderFactory(ConnectionOptions.of(SERVER.controller()), List.of(), new DataLoss(failOnDataLoss));
-        try (FollowingReader task = new FollowingReader(settings, new SegmentRange(stream, 0, 0, Long.MAX_VALUE))) {
+        ReaderFactory settings = new ReaderFactory(
+                ConnectionOptions.of(SERVER.controller()), List.of(), new DataLossPolicy(failOnDataLoss));
+        try (RealTimePartitionReader task =
+                new RealTimePartitionReader(settings, new SegmentRange(stream, 0, 0, Long.MAX_VALUE))) {
             return task.nextWithTimeout(TimeUnit.MINUTES.toMillis(1)).hasRecord();
         }
     }
 
     /** Waits for and returns the first events of a stream. */
-    private static List<String> copied(StreamName stream, int number) {
+    private static List<String> awaitEvents(StreamName stream, int count) {
         return CLIENT.reader(stream, Serializers.utf8())
                 .events()
                 .map(Event::value)
-                .take(number)
+                .take(count)
                 .timeout(1, TimeUnit.MINUTES)
                 .toList()
                 .blockingGet();

@@ -23,7 +23,7 @@ final class RowFieldsTest {
     }
 
     @Test
-    void partsOfAnEvent() {
+    void extractsValueKeyAndStream() {
         GenericInternalRow empty = new GenericInternalRow(4);
         RowFields fields = RowFields.of(TEXT, Optional.empty());
         GenericInternalRow row =
@@ -38,7 +38,7 @@ final class RowFieldsTest {
     }
 
     @Test
-    void columnsThatDoNotFit() {
+    void rejectsInvalidSchema() {
         StructType number = new StructType().add("value", DataTypes.LongType);
         StructType bytes = new StructType().add("value", DataTypes.BinaryType);
         assertThatThrownBy(() -> RowFields.of(new StructType().add("id", DataTypes.LongType), Optional.of("a/b")))

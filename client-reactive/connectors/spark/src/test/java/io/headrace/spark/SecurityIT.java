@@ -8,11 +8,11 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
+import io.headrace.connector.ConnectorLogCapture;
 import io.headrace.connector.HeadraceServer;
-import io.headrace.connector.Logged;
 import io.headrace.connector.OpenIdProvider;
 import io.headrace.connector.ProcessTree;
-import io.headrace.connector.Secrets;
+import io.headrace.connector.SecretScanner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,48 +31,48 @@ import org.junit.jupiter.api.io.TempDir;
 final class SecurityIT extends SparkTest {
 
     @Test
-    void aUserOrATokenWithEncryptionAndNoSecretInPlansCheckpointsOrLogs(@TempDir Path folder) throws Exception {
+    void authenticatesOverTlsWithoutLeakingSecrets(@TempDir Path directory) throws Exception {
         try (OpenIdProvider provider = new OpenIdProvider();
-                HeadraceServer server = provider.startServer(folder);
-                Logged logged = new Logged()) {
-            String password =
-                    Files.readAllLines(Path.of(server.said("passwordFile"))).get(0);
+                HeadraceServer server = provider.startServer(directory);
+                ConnectorLogCapture logged = new ConnectorLogCapture()) {
+            String password = Files.readAllLines(Path.of(server.readyField("passwordFile")))
+                    .get(0);
             String token = provider.token();
-            String[] secrets = Secrets.of(server.said("user"), password, token);
-            Map<String, String> asUser = Map.of(
+            String[] secrets = SecretScanner.searchTerms(server.readyField("user"), password, token);
+            Map<String, String> passwordOptions = Map.of(
                     "controller", server.controller(),
-                    "user", server.said("user"),
-                    "passwordFile", server.said("passwordFile"),
-                    "trust", server.said("trust"));
-            Map<String, String> byToken = Map.of(
+                    "user", server.readyField("user"),
+                    "passwordFile", server.readyField("passwordFile"),
+                    "trust", server.readyField("trust"));
+            Map<String, String> tokenOptions = Map.of(
                     "controller", server.controller(),
                     "tokenFile",
-                            Files.writeString(folder.resolve("token"), token + "\n")
+                            Files.writeString(directory.resolve("token"), token + "\n")
                                     .toString(),
-                    "trust", server.said("trust"));
+                    "trust", server.readyField("trust"));
             createStream(server, "s/a");
-            writeAndRead(asUser, "s/a", folder.resolve("user-checkpoint"), secrets);
+            writeAndRead(passwordOptions, "s/a", directory.resolve("user-checkpoint"), secrets);
             createStream(server, "s/b");
-            writeAndRead(byToken, "s/b", folder.resolve("token-checkpoint"), secrets);
+            writeAndRead(tokenOptions, "s/b", directory.resolve("token-checkpoint"), secrets);
 
             assertThatThrownBy(() -> SPARK.read()
                             .format("headrace")
                             .option("controller", server.controller())
-                            .option("trust", server.said("trust"))
+                            .option("trust", server.readyField("trust"))
                             .option("subscribe", "s/a")
                             .load()
                             .count())
                     .hasStackTraceContaining("RejectedException");
             assertThat(logged.text()).contains("s/a", "s/b").doesNotContain(secrets);
-            assertThat(server.logged()).doesNotContain(secrets);
+            assertThat(server.readLog()).doesNotContain(secrets);
         }
     }
 
     /** The TLS classes are relocated in the shaded jar, so it needs a separate test. */
     @Test
     @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
-    void theFinalJarEncryptsAndLogsIn(@TempDir Path folder) throws Exception {
-        try (HeadraceServer server = HeadraceServer.start(folder, "--security", "on");
+    void authenticatesOverTlsWithShadedJar(@TempDir Path directory) throws Exception {
+        try (HeadraceServer server = HeadraceServer.start(directory, "--security", "on");
                 HeadraceClient client = server.connectAsAdministrator()) {
             StreamName source = StreamName.of("s/source");
             StreamName target = StreamName.of("s/target");
@@ -84,11 +84,12 @@ final class SecurityIT extends SparkTest {
                     .blockingAwait();
             List<String> settings = new ArrayList<>(List.of("spark.master=local[2]"));
             List.of("user", "passwordFile", "trust")
-                    .forEach(name -> settings.add(CopyJob.OPTION + name + "=" + server.said(name)));
-            Process driver = CopyJob.start(folder, settings, server.controller(), source, target, "all");
+                    .forEach(name -> settings.add(CopyJob.OPTION_PREFIX + name + "=" + server.readyField(name)));
+            Process driver = CopyJob.start(directory, settings, server.controller(), source, target, "all");
             try {
-                assertThat(driver.waitFor(CopyJob.MINUTES, TimeUnit.MINUTES)).isTrue();
-                assertThat(driver.exitValue()).as(CopyJob.log(folder)).isZero();
+                assertThat(driver.waitFor(CopyJob.TIMEOUT_MINUTES, TimeUnit.MINUTES))
+                        .isTrue();
+                assertThat(driver.exitValue()).as(CopyJob.readLog(directory)).isZero();
             } finally {
                 ProcessTree.kill(driver);
             }
@@ -100,18 +101,18 @@ final class SecurityIT extends SparkTest {
         }
     }
 
-    private static void writeAndRead(Map<String, String> access, String stream, Path checkpoint, String[] secrets)
+    private static void writeAndRead(Map<String, String> options, String stream, Path checkpoint, String[] secrets)
             throws Exception {
         Dataset<Row> values = SPARK.range(10).selectExpr("CAST(id AS STRING) AS value");
         values.write()
                 .format("headrace")
-                .options(access)
+                .options(options)
                 .option("stream", stream)
                 .mode("append")
                 .save();
         Dataset<Row> read = SPARK.read()
                 .format("headrace")
-                .options(access)
+                .options(options)
                 .option("subscribe", stream)
                 .load();
         assertThat(read.count()).isEqualTo(10);
@@ -119,21 +120,21 @@ final class SecurityIT extends SparkTest {
 
         StreamingQuery query = SPARK.readStream()
                 .format("headrace")
-                .options(access)
+                .options(options)
                 .option("subscribe", stream)
                 .option("startingOffsets", "earliest")
                 .load()
                 .selectExpr("value")
                 .writeStream()
                 .format("headrace")
-                .options(access)
+                .options(options)
                 .option("stream", stream)
                 .option("checkpointLocation", checkpoint.toString())
                 .trigger(Trigger.AvailableNow())
                 .start();
         assertThat(query.awaitTermination(TimeUnit.MINUTES.toMillis(1))).isTrue();
         assertThat(read.count()).isEqualTo(20);
-        assertThat(Secrets.contents(checkpoint)).contains(stream).doesNotContain(secrets);
+        assertThat(SecretScanner.readAllFiles(checkpoint)).contains(stream).doesNotContain(secrets);
     }
 
     private static void createStream(HeadraceServer server, String stream) throws IOException {

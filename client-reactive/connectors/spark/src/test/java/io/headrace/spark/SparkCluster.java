@@ -22,13 +22,13 @@ final class SparkCluster implements AutoCloseable {
     /**
      * Starts the cluster.
      *
-     * @param folder the directory for logs and executor files
+     * @param directory the directory for logs and executor files
      */
-    SparkCluster(Path folder) throws IOException {
+    SparkCluster(Path directory) throws IOException {
         int port = TestPorts.next();
         master = "spark://127.0.0.1:" + port;
         manager = SparkProcess.start(
-                folder,
+                directory,
                 List.of(),
                 "org.apache.spark.deploy.master.Master",
                 "--host",
@@ -39,7 +39,7 @@ final class SparkCluster implements AutoCloseable {
                 "0");
         for (String host : List.of("127.0.0.1", "localhost")) {
             workers.add(SparkProcess.start(
-                    folder,
+                    directory,
                     List.of(),
                     "org.apache.spark.deploy.worker.Worker",
                     "--host",
@@ -51,7 +51,7 @@ final class SparkCluster implements AutoCloseable {
                     "--memory",
                     "1g",
                     "--work-dir",
-                    folder.resolve("work").toString(),
+                    directory.resolve("work").toString(),
                     master));
         }
     }

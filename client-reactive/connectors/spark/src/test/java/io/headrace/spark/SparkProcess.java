@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /** Launches a driver, master or worker process with the shaded connector jar and the test classes. */
 final class SparkProcess {
     /** Matches the class path entries that are bundled in the shaded jar and not provided by Spark. */
-    private static final Pattern IN_FINAL_JAR =
+    private static final Pattern IN_SHADED_JAR =
             Pattern.compile(".*/(classes|headrace-[^/]*\\.jar|io/vertx/.*|io/reactivex/.*)");
 
     private SparkProcess() {}
@@ -28,7 +28,7 @@ final class SparkProcess {
                     .findFirst()
                     .orElseThrow(() -> new IOException("connector jar not found in target; run mvn package"));
             return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-                    .filter(entry -> !IN_FINAL_JAR.matcher(entry).matches())
+                    .filter(entry -> !IN_SHADED_JAR.matcher(entry).matches())
                     .collect(Collectors.joining(File.pathSeparator, jar + File.pathSeparator, ""));
         }
     }
@@ -36,10 +36,11 @@ final class SparkProcess {
     /**
      * Starts a program.
      *
-     * @param folder the directory for the log file, which is named after the program
+     * @param directory the directory for the log file, which is named after the program
      * @param settings Spark settings, each as {@code name=value}
      */
-    static Process start(Path folder, List<String> settings, String program, String... arguments) throws IOException {
+    static Process start(Path directory, List<String> settings, String program, String... arguments)
+            throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx1g",
@@ -51,16 +52,16 @@ final class SparkProcess {
         command.addAll(List.of(arguments));
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
-                .redirectOutput(
-                        ProcessBuilder.Redirect.appendTo(log(folder, program).toFile()));
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(
+                        logFile(directory, program).toFile()));
         // Spark expects this directory when launching an executor, although the jars come from the class path.
-        Files.createDirectories(folder.resolve("jars"));
-        builder.environment().putAll(Map.of("SPARK_HOME", folder.toString(), "SPARK_SCALA_VERSION", "2.13"));
+        Files.createDirectories(directory.resolve("jars"));
+        builder.environment().putAll(Map.of("SPARK_HOME", directory.toString(), "SPARK_SCALA_VERSION", "2.13"));
         return builder.start();
     }
 
     /** Returns a program's log file. */
-    static Path log(Path folder, String program) {
-        return folder.resolve(program.substring(program.lastIndexOf('.') + 1) + ".log");
+    static Path logFile(Path directory, String program) {
+        return directory.resolve(program.substring(program.lastIndexOf('.') + 1) + ".log");
     }
 }

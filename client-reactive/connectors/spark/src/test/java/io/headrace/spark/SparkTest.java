@@ -27,7 +27,7 @@ import org.apache.spark.sql.streaming.DataStreamReader;
 
 /** Base class that shares one Spark session, server and client among all tests until the JVM exits. */
 abstract class SparkTest {
-    static final HeadraceServer SERVER = HeadraceServer.start(folder());
+    static final HeadraceServer SERVER = HeadraceServer.start(createTempDirectory());
 
     static final HeadraceClient CLIENT = HeadraceClient.connect(URI.create(SERVER.controller()));
 
@@ -40,12 +40,12 @@ abstract class SparkTest {
             .config("spark.sql.shuffle.partitions", 2)
             .config("spark.sql.streaming.realTimeMode.allowlistCheck", false)
             .config("spark.sql.streaming.realTimeMode.minBatchDuration", 1000)
-            .config("spark.sql.warehouse.dir", folder().toString())
+            .config("spark.sql.warehouse.dir", createTempDirectory().toString())
             .getOrCreate();
 
-    static final Administration STREAMS = CLIENT.administration();
+    static final Administration ADMIN = CLIENT.administration();
 
-    static Path folder() {
+    static Path createTempDirectory() {
         try {
             return Files.createTempDirectory(Path.of("target").toAbsolutePath(), "spark");
         } catch (IOException e) {
@@ -54,11 +54,11 @@ abstract class SparkTest {
     }
 
     /** Creates a stream in scope {@code shop}. */
-    static StreamName stream(String name, int segments) {
+    static StreamName createStream(String name, int segments) {
         StreamName stream = new StreamName("shop", name);
-        STREAMS.createScope(stream.scope())
+        ADMIN.createScope(stream.scope())
                 .ignoreElement()
-                .andThen(STREAMS.createStream(stream, StreamConfiguration.fixed(segments)))
+                .andThen(ADMIN.createStream(stream, StreamConfiguration.fixed(segments)))
                 .ignoreElement()
                 .blockingAwait();
         return stream;
@@ -80,13 +80,13 @@ abstract class SparkTest {
 
     /** Scales a stream to the given number of equal segments. */
     static void scale(StreamName stream, int segments) {
-        Set<Long> current = STREAMS.currentSegments(stream).blockingGet().stream()
+        Set<Long> current = ADMIN.currentSegments(stream).blockingGet().stream()
                 .map(segment -> segment.id())
                 .collect(Collectors.toSet());
         List<KeyRange> ranges = IntStream.range(0, segments)
                 .mapToObj(i -> new KeyRange((double) i / segments, (i + 1.0) / segments))
                 .toList();
-        STREAMS.scale(stream, current, ranges).blockingAwait();
+        ADMIN.scale(stream, current, ranges).blockingAwait();
     }
 
     /** Returns whether any prepared transactions are awaiting a batch commit. */
@@ -99,15 +99,15 @@ abstract class SparkTest {
 
     /** Returns the total bytes written to a stream's current segments. */
     static long bytes(StreamName stream) {
-        return STREAMS.tail(stream).blockingGet().offsets().values().stream()
+        return ADMIN.tail(stream).blockingGet().offsets().values().stream()
                 .mapToLong(offset -> offset)
                 .sum();
     }
 
     /** Returns the numbers stored in a stream, by key and in order. */
-    static Map<String, List<Integer>> stored(StreamName stream) {
-        return numbers(CLIENT.reader(stream, Serializers.utf8())
-                .until(STREAMS.tail(stream).blockingGet())
+    static Map<String, List<Integer>> readByKey(StreamName stream) {
+        return numbersByKey(CLIENT.reader(stream, Serializers.utf8())
+                .until(ADMIN.tail(stream).blockingGet())
                 .events()
                 .map(Event::value)
                 .toList()
@@ -115,7 +115,7 @@ abstract class SparkTest {
     }
 
     /** Groups event numbers by key, preserving order. */
-    static Map<String, List<Integer>> numbers(List<String> events) {
+    static Map<String, List<Integer>> numbersByKey(List<String> events) {
         return events.stream()
                 .collect(Collectors.groupingBy(
                         SparkTest::key,
@@ -125,19 +125,19 @@ abstract class SparkTest {
     }
 
     /** Returns the expected result of calling {@link #write} from 0 to {@code end}. */
-    static Map<String, List<Integer>> upTo(int end) {
+    static Map<String, List<Integer>> expectedUpTo(int end) {
         List<Integer> numbers = IntStream.range(0, end).boxed().toList();
         return IntStream.range(0, 10).boxed().collect(Collectors.toMap(key -> Integer.toString(key), key -> numbers));
     }
 
-    static DataFrameReader batch(StreamName stream) {
+    static DataFrameReader batchReader(StreamName stream) {
         return SPARK.read()
                 .format("headrace")
                 .option("controller", SERVER.controller())
                 .option("subscribe", stream.toString());
     }
 
-    static DataStreamReader following(StreamName stream) {
+    static DataStreamReader streamingReader(StreamName stream) {
         return SPARK.readStream()
                 .format("headrace")
                 .option("controller", SERVER.controller())

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class StreamOffsetsTest {
 
     @Test
-    void equalPlacesAreEqualText() {
+    void serializesToCanonicalJson() {
         String canonical = "{\"a/b\":{\"9\":1,\"10\":0,\"4294967306\":634},\"a/c\":{\"0\":5000000000}}";
         String shuffled = "{ \"a/c\": {\"0\": 5000000000}, \"a/b\": {\"4294967306\": 634, \"10\": 0, \"9\": 1} }";
         assertThat(StreamOffsets.parse(shuffled).json()).isEqualTo(canonical);
@@ -30,7 +30,7 @@ final class StreamOffsetsTest {
                 "{\"a/b\":{\"0\":-2}}",
                 "{\"a/b\":{\"x\":1}}"
             })
-    void whatIsNoPlace(String text) {
+    void rejectsMalformedOffsets(String text) {
         assertThatThrownBy(() -> StreamOffsets.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(StreamOffsets.EXAMPLE);

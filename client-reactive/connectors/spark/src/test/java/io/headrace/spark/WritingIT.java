@@ -38,8 +38,8 @@ final class WritingIT extends SparkTest {
     }
 
     @Test
-    void aBatchInOrderForEachKey() {
-        StreamName stream = stream("written", 3);
+    void writesBatchInOrderPerKey() {
+        StreamName stream = createStream("written", 3);
         events(500)
                 .selectExpr(KEY_AND_VALUE)
                 .write()
@@ -48,12 +48,12 @@ final class WritingIT extends SparkTest {
                 .option("stream", stream.toString())
                 .mode("append")
                 .save();
-        assertThat(stored(stream)).isEqualTo(upTo(500));
+        assertThat(readByKey(stream)).isEqualTo(expectedUpTo(500));
     }
 
     @Test
-    void aTaskThatIsRepeated() {
-        StreamName stream = stream("repeated-task", 2);
+    void writesNoDuplicatesOnTaskRetry() {
+        StreamName stream = createStream("repeated-task", 2);
         MapFunction<String, String> failing = text -> {
             if (text.endsWith(":90") && TaskContext.get().attemptNumber() < 2) {
                 throw new IllegalStateException("injected task failure");
@@ -70,14 +70,14 @@ final class WritingIT extends SparkTest {
                 .option("controller", SERVER.controller())
                 .mode("append")
                 .save();
-        assertThat(stored(stream)).isEqualTo(upTo(100));
+        assertThat(readByKey(stream)).isEqualTo(expectedUpTo(100));
     }
 
     @Test
-    void aJobThatFailsLeavesNothingOfATaskThatWasLost() throws Exception {
-        StreamName stream = stream("lost-task", 1);
+    void abortsLostTaskTransactionWhenJobFails() throws Exception {
+        StreamName stream = createStream("lost-task", 1);
         StructType schema = new StructType().add("value", DataTypes.StringType);
-        JobWrite job = new JobWrite(
+        SparkWriteCommitter job = new SparkWriteCommitter(
                 ConnectionOptions.of(SERVER.controller()),
                 RowFields.of(schema, Optional.of(stream.toString())),
                 true,
@@ -94,27 +94,27 @@ final class WritingIT extends SparkTest {
     }
 
     @Test
-    void aBatchOfAQueryThatIsRepeated(@TempDir Path checkpoint) throws Exception {
-        StreamName source = stream("source", 2);
-        StreamName target = stream("target", 2);
+    void writesNoDuplicatesOnBatchReplay(@TempDir Path checkpoint) throws Exception {
+        StreamName source = createStream("source", 2);
+        StreamName target = createStream("target", 2);
         write(source, 0, 100);
         copyAvailable(source, target, checkpoint);
-        assertThat(stored(target)).isEqualTo(upTo(100));
+        assertThat(readByKey(target)).isEqualTo(expectedUpTo(100));
 
         // Simulates a driver crash before Spark records the batch as complete.
-        forgetLastCommit(checkpoint);
+        deleteLastCommit(checkpoint);
         write(source, 100, 200);
         copyAvailable(source, target, checkpoint);
-        assertThat(stored(target)).isEqualTo(upTo(200));
+        assertThat(readByKey(target)).isEqualTo(expectedUpTo(200));
     }
 
-    private static void forgetLastCommit(Path checkpoint) throws IOException {
+    private static void deleteLastCommit(Path checkpoint) throws IOException {
         Files.delete(checkpoint.resolve("commits/0"));
         Files.deleteIfExists(checkpoint.resolve("commits/.0.crc"));
     }
 
     private static void copyAvailable(StreamName source, StreamName target, Path checkpoint) throws Exception {
-        StreamingQuery query = following(source)
+        StreamingQuery query = streamingReader(source)
                 .load()
                 .selectExpr("CAST(value AS STRING) AS text")
                 .selectExpr(KEY_AND_VALUE)
@@ -129,8 +129,8 @@ final class WritingIT extends SparkTest {
     }
 
     @Test
-    void withoutTransactionsAndWithoutKeys() {
-        StreamName stream = stream("plain", 2);
+    void writesWithoutTransactionsOrKeys() {
+        StreamName stream = createStream("plain", 2);
         events(100)
                 .selectExpr("CAST(text AS BINARY) AS value")
                 .write()
@@ -140,12 +140,12 @@ final class WritingIT extends SparkTest {
                 .option("exactlyOnce", false)
                 .mode("append")
                 .save();
-        assertThat(batch(stream).load().count()).isEqualTo(1000);
-        assertThat(STREAMS.completedTransactions(stream).blockingGet()).isEmpty();
+        assertThat(batchReader(stream).load().count()).isEqualTo(1000);
+        assertThat(ADMIN.completedTransactions(stream).blockingGet()).isEmpty();
     }
 
     @Test
-    void wrongOptionsAndColumns() {
+    void rejectsInvalidOptionsAndColumns() {
         Dataset<Row> numbers = SPARK.range(1).toDF();
         assertThatThrownBy(() -> numbers.write()
                         .format("headrace")
@@ -159,7 +159,8 @@ final class WritingIT extends SparkTest {
                         .option("subscribe", "a/b")
                         .load())
                 .hasStackTraceContaining("\"controller\" is missing");
-        assertThatThrownBy(() -> batch(new StreamName("shop", "none")).load().count())
+        assertThatThrownBy(
+                        () -> batchReader(new StreamName("shop", "none")).load().count())
                 .hasStackTraceContaining("there is no stream shop/none");
     }
 }

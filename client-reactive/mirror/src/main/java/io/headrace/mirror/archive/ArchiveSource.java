@@ -16,8 +16,8 @@ import io.headrace.codecs.control.archive.ArchivedEntry;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.codecs.wire.TableRequest.TableKey;
+import io.headrace.mirror.MirrorSource;
 import io.headrace.mirror.SegmentBounds;
-import io.headrace.mirror.Source;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkStorage;
 import io.netty.buffer.ByteBuf;
@@ -34,13 +34,13 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /** A mirror source that reads an archive's latest restore point. */
-public final class ArchiveSource implements Source {
-    private static final Comparator<ByteString> ORDER = ByteString.unsignedLexicographicalComparator();
+public final class ArchiveSource implements MirrorSource {
+    private static final Comparator<ByteString> KEY_ORDER = ByteString.unsignedLexicographicalComparator();
 
-    private final Contents contents;
-    private final Files files;
+    private final ArchiveManifest contents;
+    private final ArchiveFileStore files;
 
-    ArchiveSource(Contents contents, Files files) {
+    ArchiveSource(ArchiveManifest contents, ArchiveFileStore files) {
         this.contents = contents;
         this.files = files;
     }
@@ -49,19 +49,19 @@ public final class ArchiveSource implements Source {
      * Opens the latest restore point. Fails with {@link NotFoundException} if none exists. Must be called on the event
      * loop.
      */
-    public static Future<Source> open(ChunkStorage storage, CallbackExecutor loop) {
-        Files files = new Files(storage, loop);
-        return Points.newest(files)
-                .map(newest -> newest.<Source>map(point -> new ArchiveSource(point.contents(), files))
+    public static Future<MirrorSource> open(ChunkStorage storage, CallbackExecutor loop) {
+        ArchiveFileStore files = new ArchiveFileStore(storage, loop);
+        return RestorePointStore.readLatest(files)
+                .map(newest -> newest.<MirrorSource>map(point -> new ArchiveSource(point.contents(), files))
                         .orElseThrow(() ->
                                 new NotFoundException("archive not found: no backup to this address has completed")));
     }
 
-    private static <T> Future<T> found(Map<?, T> all, Object name) {
-        T one = all.get(name);
-        return one == null
+    private static <T> Future<T> lookup(Map<?, T> all, Object name) {
+        T value = all.get(name);
+        return value == null
                 ? Future.failedFuture(new NotFoundException("archive does not contain " + name))
-                : Future.succeededFuture(one);
+                : Future.succeededFuture(value);
     }
 
     @Override
@@ -77,56 +77,57 @@ public final class ArchiveSource implements Source {
 
     @Override
     public Future<StreamConfiguration> configuration(StreamName stream) {
-        return found(contents.streams, stream).map(StreamRecord::settings);
+        return lookup(contents.streams, stream).map(StreamManifest::settings);
     }
 
     @Override
     public Future<List<StreamSegment>> firstSegments(StreamName stream) {
-        return found(contents.streams, stream)
+        return lookup(contents.streams, stream)
                 .map(record -> record.history().get(0).segments());
     }
 
     @Override
     public Future<List<StreamSegment>> currentSegments(StreamName stream) {
-        return found(contents.streams, stream)
-                .map(record -> record.isSealed() ? List.of() : record.last().segments());
+        return lookup(contents.streams, stream)
+                .map(record ->
+                        record.isSealed() ? List.of() : record.lastEpoch().segments());
     }
 
     @Override
     public Future<SortedMap<Long, Long>> head(StreamName stream) {
-        return found(contents.streams, stream).map(StreamRecord::head);
+        return lookup(contents.streams, stream).map(StreamManifest::head);
     }
 
     @Override
     public Future<List<Successor>> successors(StreamName stream, long segment) {
-        return found(contents.streams, stream).map(record -> record.successors(segment));
+        return lookup(contents.streams, stream).map(record -> record.successors(segment));
     }
 
     @Override
     public Future<Optional<SegmentBounds>> bounds(StreamName stream, long segment) {
-        return found(contents.streams, stream).map(record -> record.bounds(segment));
+        return lookup(contents.streams, stream).map(record -> record.bounds(segment));
     }
 
     @Override
-    public Future<Long> created(StreamName stream, long segment) {
-        return found(contents.streams, stream).map(record -> record.history().stream()
-                .filter(epoch -> epoch.segments().stream().anyMatch(one -> one.id() == segment))
+    public Future<Long> creationTime(StreamName stream, long segment) {
+        return lookup(contents.streams, stream).map(record -> record.history().stream()
+                .filter(epoch -> epoch.segments().stream().anyMatch(candidate -> candidate.id() == segment))
                 .findFirst()
                 .map(epoch -> epoch.createdMillis())
                 .orElse(0L));
     }
 
     @Override
-    public Future<ByteBuf> read(StreamName stream, long segment, long from, int most) {
+    public Future<ByteBuf> read(StreamName stream, long segment, long from, int maxBytes) {
         return segment(stream, segment).compose(record -> {
-            Piece piece = record.pieceAt(from);
-            return files.read(piece.file(), from - piece.from(), (int) Math.min(most, piece.end() - from));
+            PieceFile piece = record.pieceAt(from);
+            return files.read(piece.file(), from - piece.from(), (int) Math.min(maxBytes, piece.end() - from));
         });
     }
 
-    private Future<SegmentInArchive> segment(StreamName stream, long segment) {
-        return found(contents.streams, stream).map(record -> {
-            SegmentInArchive found = record.segment(segment);
+    private Future<SegmentManifest> segment(StreamName stream, long segment) {
+        return lookup(contents.streams, stream).map(record -> {
+            SegmentManifest found = record.segment(segment);
             if (found == null) {
                 throw new NotFoundException("archive does not contain segment " + segment + " of stream " + stream);
             }
@@ -136,7 +137,7 @@ public final class ArchiveSource implements Source {
 
     @Override
     public Future<Long> mark(StreamName stream, long segment) {
-        return segment(stream, segment).map(SegmentInArchive::mark);
+        return segment(stream, segment).map(SegmentManifest::mark);
     }
 
     /** Does nothing, because an archive has no writers. */
@@ -147,7 +148,7 @@ public final class ArchiveSource implements Source {
 
     @Override
     public Future<GroupConfig> group(String scope, String group) {
-        return found(contents.groups, new StreamName(scope, Names.readerGroupStream(group)));
+        return lookup(contents.groups, new StreamName(scope, Names.readerGroupStream(group)));
     }
 
     @Override
@@ -159,25 +160,25 @@ public final class ArchiveSource implements Source {
 
     @Override
     public Future<TableConfiguration> configuration(TableName table) {
-        return found(contents.tables, table).map(TableInArchive::settings);
+        return lookup(contents.tables, table).map(TableManifest::settings);
     }
 
     @Override
     public Future<List<Long>> segments(TableName table) {
-        return found(contents.tables, table)
+        return lookup(contents.tables, table)
                 .map(record -> List.copyOf(record.segments().keySet()));
     }
 
     @Override
-    public Future<Long> changes(TableName table, long segment) {
+    public Future<Long> segmentVersion(TableName table, long segment) {
         return Future.succeededFuture(0L);
     }
 
     @Override
     public Future<List<TableEntry>> entries(TableName table, long segment, byte[] from) {
-        return found(contents.tables, table)
+        return lookup(contents.tables, table)
                 .compose(record -> record.segments().getOrDefault(segment, List.of()).stream()
-                        .filter(page -> ORDER.compare(page.lastKey(), ByteString.copyFrom(from)) >= 0)
+                        .filter(page -> KEY_ORDER.compare(page.lastKey(), ByteString.copyFrom(from)) >= 0)
                         .findFirst()
                         .map(page ->
                                 files.read(page.file(), 0, (int) page.length()).map(bytes -> entries(bytes, from)))

@@ -15,12 +15,12 @@ import io.headrace.codecs.control.archive.ArchivedEntry;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.wire.EventFrames;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
-import io.headrace.mirror.Entries;
-import io.headrace.mirror.InParts;
-import io.headrace.mirror.Reader;
-import io.headrace.mirror.Source;
-import io.headrace.mirror.Stretch;
-import io.headrace.mirror.Target;
+import io.headrace.mirror.BoundedFanOut;
+import io.headrace.mirror.ByteRange;
+import io.headrace.mirror.ByteRangeReader;
+import io.headrace.mirror.MirrorSource;
+import io.headrace.mirror.MirrorTarget;
+import io.headrace.mirror.TablePageReader;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkStorage;
 import io.netty.buffer.ByteBuf;
@@ -47,36 +47,36 @@ import org.jspecify.annotations.Nullable;
  * because a file name can be created only once. Only the winner deletes files, and only those that existed when it
  * started or that it wrote itself.
  */
-public final class ArchiveTarget implements Target {
-    private static final String DATA = "data/";
+public final class ArchiveTarget implements MirrorTarget {
+    private static final String DATA_PREFIX = "data/";
 
-    private final Files files;
-    private final Contents contents;
-    private final Source source;
+    private final ArchiveFileStore files;
+    private final ArchiveManifest contents;
+    private final MirrorSource source;
 
     /**
      * The file name prefix for this run. It must be unique because an earlier process may have left files or may still
      * be writing.
      */
-    private final String run = DATA + UUID.randomUUID() + "/";
+    private final String runPrefix = DATA_PREFIX + UUID.randomUUID() + "/";
 
     /** The files referenced by the latest restore point. Initially also includes files from incomplete backups. */
-    private Set<String> kept;
+    private Set<String> retainedFiles;
 
     /** The number of the latest restore point, or 0 if none exists. */
     private int point;
 
     /** A restore point whose write has an unknown outcome. It is retried before any other is written. */
-    private @Nullable NextPoint unsure;
+    private @Nullable PendingPoint unconfirmedPoint;
 
     private int lastFile;
     private boolean isChanged;
 
-    private ArchiveTarget(Files files, Contents contents, int point, List<String> present) {
+    private ArchiveTarget(ArchiveFileStore files, ArchiveManifest contents, int point, List<String> existingFiles) {
         this.files = files;
         this.contents = contents;
         this.source = new ArchiveSource(contents, files);
-        this.kept = Set.copyOf(present);
+        this.retainedFiles = Set.copyOf(existingFiles);
         this.point = point;
     }
 
@@ -84,21 +84,23 @@ public final class ArchiveTarget implements Target {
      * Opens an archive without modifying it. Fails with {@link ConflictException} if it belongs to a different mirror.
      * Must be called on the event loop.
      */
-    public static Future<Target> open(ChunkStorage storage, CallbackExecutor loop, UUID mirror) {
-        Files files = new Files(storage, loop);
-        return Points.newest(files).compose(newest -> {
-            Contents contents = newest.map(Points.Point::contents).orElseGet(() -> new Contents(mirror));
+    public static Future<MirrorTarget> open(ChunkStorage storage, CallbackExecutor loop, UUID mirror) {
+        ArchiveFileStore files = new ArchiveFileStore(storage, loop);
+        return RestorePointStore.readLatest(files).compose(newest -> {
+            ArchiveManifest contents =
+                    newest.map(RestorePointStore.RestorePoint::contents).orElseGet(() -> new ArchiveManifest(mirror));
             if (!contents.mirror.equals(mirror)) {
                 return Future.failedFuture(new ConflictException("archive belongs to a different source (mirror ID "
                         + contents.mirror + "); use another address or delete the archive"));
             }
-            int point = newest.map(Points.Point::number).orElse(0);
-            return files.list(DATA).map(present -> new ArchiveTarget(files, contents, point, present));
+            int point = newest.map(RestorePointStore.RestorePoint::number).orElse(0);
+            return files.list(DATA_PREFIX)
+                    .map(existingFiles -> new ArchiveTarget(files, contents, point, existingFiles));
         });
     }
 
     @Override
-    public Source contents() {
+    public MirrorSource contents() {
         return source;
     }
 
@@ -111,11 +113,11 @@ public final class ArchiveTarget implements Target {
     @Override
     public Future<Optional<Integer>> epoch(StreamName stream) {
         return Future.succeededFuture(Optional.ofNullable(contents.streams.get(stream))
-                .map(record -> record.last().number()));
+                .map(record -> record.lastEpoch().number()));
     }
 
-    private Future<Void> change(StreamName stream, Consumer<StreamRecord> change) {
-        StreamRecord record = contents.streams.get(stream);
+    private Future<Void> update(StreamName stream, Consumer<StreamManifest> change) {
+        StreamManifest record = contents.streams.get(stream);
         if (record == null) {
             return Future.failedFuture(new NotFoundException("archive does not contain stream " + stream));
         }
@@ -128,9 +130,9 @@ public final class ArchiveTarget implements Target {
         return Future.succeededFuture();
     }
 
-    private Future<Void> change(StreamName stream, long segment, Consumer<SegmentInArchive> change) {
-        return change(stream, record -> {
-            SegmentInArchive found = record.segment(segment);
+    private Future<Void> update(StreamName stream, long segment, Consumer<SegmentManifest> change) {
+        return update(stream, record -> {
+            SegmentManifest found = record.segment(segment);
             if (found != null) {
                 change.accept(found);
             }
@@ -138,72 +140,73 @@ public final class ArchiveTarget implements Target {
     }
 
     @Override
-    public Future<Void> begin(StreamName stream, StreamConfiguration settings, List<Epoch> history) {
-        contents.streams.computeIfAbsent(stream, name -> new StreamRecord(settings, history));
+    public Future<Void> createStream(StreamName stream, StreamConfiguration settings, List<Epoch> history) {
+        contents.streams.computeIfAbsent(stream, name -> new StreamManifest(settings, history));
         isChanged = true;
         return Future.succeededFuture();
     }
 
     @Override
     public Future<Void> configure(StreamName stream, StreamConfiguration settings) {
-        return change(stream, record -> record.configure(settings));
+        return update(stream, record -> record.configure(settings));
     }
 
     @Override
     public Future<Void> advance(StreamName stream, Epoch next) {
-        return change(stream, record -> record.advance(next));
+        return update(stream, record -> record.advance(next));
     }
 
     @Override
     public Future<Void> skip(StreamName stream, long segment, long to) {
-        return change(stream, segment, record -> record.skip(to));
+        return update(stream, segment, record -> record.skip(to));
     }
 
     @Override
-    public Future<Long> append(StreamName stream, Stretch part, Reader reader) {
-        return kept(part, reader, new ArrayList<>())
-                .compose(pieces -> change(stream, part.segment(), record -> {
-                    if (record.bounds().end() != part.from()) {
+    public Future<Long> append(StreamName stream, ByteRange range, ByteRangeReader reader) {
+        return writeFiles(range, reader, new ArrayList<>())
+                .compose(pieces -> update(stream, range.segment(), record -> {
+                    if (record.bounds().end() != range.from()) {
                         throw new ConflictException("archived segment of stream " + stream
-                                + " does not have the expected length " + part.from());
+                                + " does not have the expected length " + range.from());
                     }
                     pieces.forEach(record::append);
                 }))
-                .map(part.to());
+                .map(range.to());
     }
 
     /** Writes the range to one or more files and returns the resulting pieces. */
-    private Future<List<Piece>> kept(Stretch part, Reader reader, List<Piece> before) {
-        long from =
-                before.isEmpty() ? part.from() : before.get(before.size() - 1).end();
-        if (from == part.to()) {
-            return Future.succeededFuture(before);
+    private Future<List<PieceFile>> writeFiles(ByteRange range, ByteRangeReader reader, List<PieceFile> written) {
+        long from = written.isEmpty()
+                ? range.from()
+                : written.get(written.size() - 1).end();
+        if (from == range.to()) {
+            return Future.succeededFuture(written);
         }
-        long to = Math.min(part.to(), from + EventFrames.MAX_EVENT);
+        long to = Math.min(range.to(), from + EventFrames.MAX_EVENT);
         return reader.readAll(from, to).compose(bytes -> {
-            Piece piece = new Piece(from, to - from, nextFile());
-            before.add(piece);
-            return files.put(piece.file(), bytes).compose(done -> kept(part, reader, before));
+            PieceFile piece = new PieceFile(from, to - from, nextFile());
+            written.add(piece);
+            return files.put(piece.file(), bytes).compose(done -> writeFiles(range, reader, written));
         });
     }
 
     private String nextFile() {
-        return run + ++lastFile;
+        return runPrefix + ++lastFile;
     }
 
     @Override
-    public Future<Void> mark(StreamName stream, long segment, long offset) {
-        return change(stream, segment, record -> record.mark(offset));
+    public Future<Void> setMark(StreamName stream, long segment, long offset) {
+        return update(stream, segment, record -> record.mark(offset));
     }
 
     @Override
     public Future<Void> truncate(StreamName stream, Map<Long, Long> cut) {
-        return change(stream, record -> record.truncate(cut));
+        return update(stream, record -> record.truncate(cut));
     }
 
     @Override
     public Future<Void> seal(StreamName stream) {
-        return change(stream, StreamRecord::seal);
+        return update(stream, StreamManifest::seal);
     }
 
     /** Does nothing, because an archive has no other writers. */
@@ -220,7 +223,7 @@ public final class ArchiveTarget implements Target {
     }
 
     @Override
-    public Future<Void> group(String scope, String group, GroupConfig config) {
+    public Future<Void> putGroup(String scope, String group, GroupConfig config) {
         contents.groups.put(new StreamName(scope, Names.readerGroupStream(group)), config);
         isChanged = true;
         return Future.succeededFuture();
@@ -228,9 +231,9 @@ public final class ArchiveTarget implements Target {
 
     @Override
     public Future<Void> createTable(TableName table, TableConfiguration settings) {
-        TableInArchive before = contents.tables.get(table);
-        if (before == null || !before.settings().equals(settings)) {
-            contents.tables.put(table, new TableInArchive(settings));
+        TableManifest existing = contents.tables.get(table);
+        if (existing == null || !existing.settings().equals(settings)) {
+            contents.tables.put(table, new TableManifest(settings));
             isChanged = true;
         }
         return Future.succeededFuture();
@@ -249,9 +252,9 @@ public final class ArchiveTarget implements Target {
 
     /** Rewrites all entries of the table segment. */
     @Override
-    public Future<Boolean> copy(TableName table, long segment, Entries entries) {
-        return kept(entries, new byte[0], new ArrayList<>()).map(pages -> {
-            TableInArchive record = contents.tables.get(table);
+    public Future<Boolean> copy(TableName table, long segment, TablePageReader entries) {
+        return writeFiles(entries, new byte[0], new ArrayList<>()).map(pages -> {
+            TableManifest record = contents.tables.get(table);
             if (record != null) {
                 record.segments().put(segment, List.copyOf(pages));
                 isChanged = true;
@@ -260,19 +263,21 @@ public final class ArchiveTarget implements Target {
         });
     }
 
-    private Future<List<TableInArchive.Page>> kept(Entries entries, byte[] from, List<TableInArchive.Page> before) {
-        return entries.from(from).compose(page -> {
+    private Future<List<TableManifest.Page>> writeFiles(
+            TablePageReader entries, byte[] from, List<TableManifest.Page> written) {
+        return entries.readFrom(from).compose(page -> {
             if (page.isEmpty()) {
-                return Future.succeededFuture(before);
+                return Future.succeededFuture(written);
             }
             ByteBuf bytes = bytes(page);
             byte[] last = ByteBufUtil.getBytes(page.get(page.size() - 1).key().data());
-            TableInArchive.Page next =
-                    new TableInArchive.Page(nextFile(), bytes.readableBytes(), ByteString.copyFrom(last));
-            before.add(next);
+            TableManifest.Page next =
+                    new TableManifest.Page(nextFile(), bytes.readableBytes(), ByteString.copyFrom(last));
+            written.add(next);
             return files.put(next.file(), bytes)
-                    .compose(done ->
-                            TableScan.increment(last) ? kept(entries, last, before) : Future.succeededFuture(before));
+                    .compose(done -> TableScan.increment(last)
+                            ? writeFiles(entries, last, written)
+                            : Future.succeededFuture(written));
         });
     }
 
@@ -299,28 +304,29 @@ public final class ArchiveTarget implements Target {
      */
     @Override
     public Future<Void> complete() {
-        NextPoint before = unsure;
-        if (before != null) {
-            return write(before).compose(written -> complete());
+        PendingPoint pending = unconfirmedPoint;
+        if (pending != null) {
+            return write(pending).compose(written -> complete());
         }
         if (!isChanged) {
             return Future.succeededFuture();
         }
         isChanged = false;
-        return write(new NextPoint(
-                Unpooled.wrappedBuffer(PointFormat.toBytes(contents, System.currentTimeMillis())), contents.files()));
+        return write(new PendingPoint(
+                Unpooled.wrappedBuffer(RestorePointFormat.toBytes(contents, System.currentTimeMillis())),
+                contents.files()));
     }
 
-    private Future<Void> write(NextPoint next) {
-        unsure = next;
-        return Points.write(files, point + 1, next.bytes()).compose(formerPoints -> {
-            unsure = null;
-            Set<String> former = new HashSet<>(kept);
-            former.removeAll(next.files());
-            former.addAll(formerPoints);
-            kept = next.files();
+    private Future<Void> write(PendingPoint next) {
+        unconfirmedPoint = next;
+        return RestorePointStore.write(files, point + 1, next.bytes()).compose(previousPoints -> {
+            unconfirmedPoint = null;
+            Set<String> obsolete = new HashSet<>(retainedFiles);
+            obsolete.removeAll(next.files());
+            obsolete.addAll(previousPoints);
+            retainedFiles = next.files();
             point++;
-            return InParts.each(former, files::delete);
+            return BoundedFanOut.forEach(obsolete, files::delete);
         });
     }
 
@@ -329,5 +335,5 @@ public final class ArchiveTarget implements Target {
      *
      * @param files the data files that it references
      */
-    private record NextPoint(ByteBuf bytes, Set<String> files) {}
+    private record PendingPoint(ByteBuf bytes, Set<String> files) {}
 }

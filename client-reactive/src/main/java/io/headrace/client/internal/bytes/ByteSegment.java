@@ -3,8 +3,8 @@ package io.headrace.client.internal.bytes;
 
 import io.headrace.client.SealedException;
 import io.headrace.client.StreamName;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.Segments;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
 import io.headrace.codecs.wire.SegmentReply.SegmentSealed;
 import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest.SealSegment;
@@ -13,37 +13,38 @@ import org.jspecify.annotations.Nullable;
 
 /** The single segment of a byte stream. Confined to the event loop. */
 public final class ByteSegment {
-    private final Resources resources;
+    private final LoopResources resources;
     private final StreamName stream;
     private @Nullable Future<String> name;
 
-    public ByteSegment(Resources resources, StreamName stream) {
+    public ByteSegment(LoopResources resources, StreamName stream) {
         this.resources = resources;
         this.stream = stream;
     }
 
     /** Resolves the qualified segment name. A successful lookup is cached. */
     public Future<String> name() {
-        resources.loop().check();
-        Future<String> known = name;
-        if (known != null && !known.failed()) {
-            return known;
+        resources.loop().checkInLoop();
+        Future<String> cached = name;
+        if (cached != null && !cached.failed()) {
+            return cached;
         }
-        Future<String> asked = Segments.singleAtHead(resources, stream).map(id -> Segments.nameOf(stream, id));
-        name = asked;
-        return asked;
+        Future<String> lookup =
+                SegmentOperations.singleAtHead(resources, stream).map(id -> SegmentOperations.nameOf(stream, id));
+        name = lookup;
+        return lookup;
     }
 
     /** Fetches the segment's start and end offsets. */
     public Future<StreamSegmentInfo> info() {
-        return name().compose(segment -> Segments.info(resources, segment));
+        return name().compose(segment -> SegmentOperations.info(resources, segment));
     }
 
     /** Seals the segment. Idempotent. */
     public Future<Void> seal() {
         return name().compose(segment -> resources
                 .stores()
-                .ask(segment, SegmentSealed.class, (id, token) -> new SealSegment(id, segment, token))
+                .call(segment, SegmentSealed.class, (id, token) -> new SealSegment(id, segment, token))
                 .<Void>mapEmpty()
                 .recover(cause ->
                         cause instanceof SealedException ? Future.succeededFuture() : Future.failedFuture(cause)));
@@ -52,7 +53,7 @@ public final class ByteSegment {
     /** Deletes all bytes before {@code offset}. Idempotent. */
     public Future<Void> truncate(long offset) {
         return info().compose(info -> offset <= info.writeOffset()
-                ? Segments.truncate(resources, info.segment(), offset)
+                ? SegmentOperations.truncate(resources, info.segment(), offset)
                 : Future.failedFuture(new IllegalArgumentException("truncation offset " + offset
                         + " exceeds the length " + info.writeOffset() + " of segment " + info.segment())));
     }

@@ -13,16 +13,16 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Writes a buffer on each subscription, split into pieces within the protocol's size limit. */
-public final class ByteWrite implements PendingEvent.Outcome {
+public final class ByteWrite implements PendingEvent.Callback {
     /** The maximum piece size in bytes. */
     public static final int PIECE_BYTES = EventFrames.MAX_EVENT;
 
-    private final AtomicInteger unfinished;
-    private final CompletableEmitter done;
+    private final AtomicInteger pendingPieces;
+    private final CompletableEmitter emitter;
 
-    private ByteWrite(int pieces, CompletableEmitter done) {
-        this.unfinished = new AtomicInteger(pieces);
-        this.done = done;
+    private ByteWrite(int pieces, CompletableEmitter emitter) {
+        this.pendingPieces = new AtomicInteger(pieces);
+        this.emitter = emitter;
     }
 
     /**
@@ -30,39 +30,39 @@ public final class ByteWrite implements PendingEvent.Outcome {
      * always accepted and completes once all earlier bytes are durable.
      */
     public static Completable of(StreamWriter writer, ByteBuffer bytes) {
-        return Completable.create(done -> {
-            List<byte[]> pieces = pieces(bytes);
-            HeadraceException refusal = bytes.hasRemaining() ? writer.refusal(bytes.remaining()) : null;
-            if (refusal != null) {
-                done.tryOnError(refusal);
+        return Completable.create(emitter -> {
+            List<byte[]> pieces = split(bytes);
+            HeadraceException error = bytes.hasRemaining() ? writer.checkCapacity(bytes.remaining()) : null;
+            if (error != null) {
+                emitter.tryOnError(error);
                 return;
             }
-            ByteWrite write = new ByteWrite(pieces.size(), done);
+            ByteWrite write = new ByteWrite(pieces.size(), emitter);
             pieces.forEach(piece -> writer.offerUnchecked(PendingEvent.piece(piece, write)));
         });
     }
 
     /** Copies the bytes into pieces. An empty buffer yields one empty piece. */
-    public static List<byte[]> pieces(ByteBuffer bytes) {
-        ByteBuffer left = bytes.duplicate();
+    public static List<byte[]> split(ByteBuffer bytes) {
+        ByteBuffer remaining = bytes.duplicate();
         List<byte[]> pieces = new ArrayList<>();
         do {
-            byte[] piece = new byte[Math.min(PIECE_BYTES, left.remaining())];
-            left.get(piece);
+            byte[] piece = new byte[Math.min(PIECE_BYTES, remaining.remaining())];
+            remaining.get(piece);
             pieces.add(piece);
-        } while (left.hasRemaining());
+        } while (remaining.hasRemaining());
         return pieces;
     }
 
     @Override
-    public void durable(long heldBytes) {
-        if (unfinished.decrementAndGet() == 0) {
-            done.onComplete();
+    public void onDurable(long heldBytes) {
+        if (pendingPieces.decrementAndGet() == 0) {
+            emitter.onComplete();
         }
     }
 
     @Override
-    public void failed(HeadraceException cause) {
-        done.tryOnError(cause);
+    public void onFailed(HeadraceException cause) {
+        emitter.tryOnError(cause);
     }
 }

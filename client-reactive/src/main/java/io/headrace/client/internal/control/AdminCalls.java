@@ -42,15 +42,18 @@ public final class AdminCalls {
         }
     }
 
-    private final Controller controller;
+    private final ControllerRpcClient controller;
 
-    public AdminCalls(Controller controller) {
+    public AdminCalls(ControllerRpcClient controller) {
         this.controller = controller;
     }
 
     public Future<Boolean> create(StreamName stream, StreamConfiguration settings) {
         return controller
-                .call("createStream", Configurations.toProto(stream, settings), CreateStreamStatus.getDefaultInstance())
+                .call(
+                        "createStream",
+                        StreamConfigConverter.toProto(stream, settings),
+                        CreateStreamStatus.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture(true);
                     case STREAM_EXISTS -> Future.succeededFuture(false);
@@ -58,41 +61,42 @@ public final class AdminCalls {
                         Future.failedFuture(new NotFoundException("scope " + stream.scope() + " does not exist"));
                     case INVALID_STREAM_NAME ->
                         Future.failedFuture(new RejectedException("invalid stream name \"" + stream.name() + "\""));
-                    default -> Future.failedFuture(ScopeCalls.failed("create stream " + stream));
+                    default -> Future.failedFuture(ScopeCalls.unspecifiedFailure("create stream " + stream));
                 });
     }
 
     public Future<Void> update(StreamName stream, StreamConfiguration settings) {
-        return updated("updateStream", Configurations.toProto(stream, settings), stream);
+        return callUpdate("updateStream", StreamConfigConverter.toProto(stream, settings), stream);
     }
 
     public Future<Void> truncate(StreamCut cut) {
-        return updated("truncateStream", toProto(cut.stream(), cut.offsets()), cut.stream())
+        return callUpdate("truncateStream", toProto(cut.stream(), cut.offsets()), cut.stream())
                 .recover(cause -> cause instanceof ConflictException
-                        ? whyRefused(cut).compose(reason -> Future.failedFuture(new ConflictException(reason)))
+                        ? rejectionReason(cut).compose(reason -> Future.failedFuture(new ConflictException(reason)))
                         : Future.failedFuture(cause));
     }
 
     /** Determines why a truncation was rejected, since the controller's response does not include a reason. */
-    private Future<String> whyRefused(StreamCut cut) {
+    private Future<String> rejectionReason(StreamCut cut) {
         StreamMetadataCalls streams = new StreamMetadataCalls(controller);
         return streams.head(cut.stream()).compose(head -> streams.segmentsBetween(cut.stream(), head, Map.of())
-                .map(left -> whyRefused(cut, head, left)));
+                .map(retained -> rejectionReason(cut, head, retained)));
     }
 
-    private static String whyRefused(StreamCut cut, Map<Long, Long> head, List<Long> left) {
-        for (Map.Entry<Long, Long> place : cut.offsets().entrySet()) {
-            long id = place.getKey();
+    private static String rejectionReason(StreamCut cut, Map<Long, Long> head, List<Long> retained) {
+        for (Map.Entry<Long, Long> entry : cut.offsets().entrySet()) {
+            long id = entry.getKey();
             SegmentName segment =
                     SegmentName.of(cut.stream().scope(), cut.stream().name(), id);
-            if (!left.contains(id)) {
+            if (!retained.contains(id)) {
                 return "cannot truncate stream " + cut.stream() + ": segment " + segment.qualified()
                         + " no longer exists, so the data before this cut is already deleted; use a later cut";
             }
-            long begins = head.getOrDefault(id, 0L);
-            if (place.getValue() >= 0 && place.getValue() < begins) {
+            long startOffset = head.getOrDefault(id, 0L);
+            if (entry.getValue() >= 0 && entry.getValue() < startOffset) {
                 return "cannot truncate stream " + cut.stream() + ": segment " + segment.qualified()
-                        + " already starts at offset " + begins + ", after the requested offset " + place.getValue()
+                        + " already starts at offset " + startOffset + ", after the requested offset "
+                        + entry.getValue()
                         + "; use a later cut";
             }
         }
@@ -101,15 +105,15 @@ public final class AdminCalls {
     }
 
     public Future<Void> seal(StreamName stream) {
-        return updated("sealStream", toProto(stream), stream);
+        return callUpdate("sealStream", toProto(stream), stream);
     }
 
-    private Future<Void> updated(String method, Message question, StreamName stream) {
+    private Future<Void> callUpdate(String method, Message request, StreamName stream) {
         return controller
-                .call(method, question, UpdateStreamStatus.getDefaultInstance())
+                .call(method, request, UpdateStreamStatus.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture();
-                    case STREAM_NOT_FOUND, SCOPE_NOT_FOUND -> Future.failedFuture(noStream(stream));
+                    case STREAM_NOT_FOUND, SCOPE_NOT_FOUND -> Future.failedFuture(streamNotFound(stream));
                     case STREAM_SEALED -> Future.failedFuture(new SealedException("stream " + stream + " is sealed"));
                     default ->
                         Future.failedFuture(
@@ -126,7 +130,7 @@ public final class AdminCalls {
                     case STREAM_NOT_FOUND -> Future.succeededFuture(false);
                     case STREAM_NOT_SEALED ->
                         Future.failedFuture(new ConflictException("stream " + stream + " is not sealed"));
-                    default -> Future.failedFuture(ScopeCalls.failed("delete stream " + stream));
+                    default -> Future.failedFuture(ScopeCalls.unspecifiedFailure("delete stream " + stream));
                 });
     }
 
@@ -139,8 +143,8 @@ public final class AdminCalls {
     public Future<StreamConfiguration> configuration(StreamName stream) {
         return controller
                 .call("getStreamConfiguration", toProto(stream), StreamConfig.getDefaultInstance())
-                .map(Configurations::fromProto)
-                .recover(cause -> StreamMetadataCalls.missing(cause, stream));
+                .map(StreamConfigConverter::fromProto)
+                .recover(cause -> StreamMetadataCalls.translateNotFound(cause, stream));
     }
 
     /** Starts a scaling operation. Fails if the segments are not current or the new key ranges do not match them. */
@@ -180,12 +184,12 @@ public final class AdminCalls {
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture(true);
                     case IN_PROGRESS -> Future.succeededFuture(false);
-                    case INVALID_INPUT -> Future.failedFuture(noStream(stream));
-                    default -> Future.failedFuture(ScopeCalls.failed("scale stream " + stream));
+                    case INVALID_INPUT -> Future.failedFuture(streamNotFound(stream));
+                    default -> Future.failedFuture(ScopeCalls.unspecifiedFailure("scale stream " + stream));
                 });
     }
 
-    private static NotFoundException noStream(StreamName stream) {
+    private static NotFoundException streamNotFound(StreamName stream) {
         return new NotFoundException("stream " + stream + " does not exist");
     }
 }

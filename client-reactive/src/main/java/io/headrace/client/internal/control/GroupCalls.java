@@ -31,23 +31,23 @@ import java.util.UUID;
 public final class GroupCalls {
     private static final long NO_CHECKPOINTS = -1;
 
-    private final Controller controller;
+    private final ControllerRpcClient controller;
 
-    public GroupCalls(Controller controller) {
+    public GroupCalls(ControllerRpcClient controller) {
         this.controller = controller;
     }
 
     /** Creates a group if it does not exist. Completes with the configuration stored by the controller. */
     public Future<GroupConfig> create(String scope, String group, GroupConfig config) {
-        return created("createReaderGroup", scope, group, config);
+        return callCreate("createReaderGroup", scope, group, config);
     }
 
     /** Replicates a group's configuration from a mirror source. Does not create the group's state stream. */
     public Future<GroupConfig> mirror(String scope, String group, GroupConfig config) {
-        return created("mirrorReaderGroup", scope, group, config);
+        return callCreate("mirrorReaderGroup", scope, group, config);
     }
 
-    private Future<GroupConfig> created(String method, String scope, String group, GroupConfig config) {
+    private Future<GroupConfig> callCreate(String method, String scope, String group, GroupConfig config) {
         return controller
                 .call(method, toProto(scope, group, config), CreateReaderGroupResponse.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
@@ -56,7 +56,7 @@ public final class GroupCalls {
                         Future.failedFuture(new NotFoundException("scope " + scope + " does not exist"));
                     case INVALID_RG_NAME ->
                         Future.failedFuture(new RejectedException("invalid reader group name \"" + group + "\""));
-                    default -> Future.failedFuture(ScopeCalls.failed("create reader group " + group));
+                    default -> Future.failedFuture(ScopeCalls.unspecifiedFailure("create reader group " + group));
                 });
     }
 
@@ -65,8 +65,8 @@ public final class GroupCalls {
                 .call("getReaderGroupConfig", info(scope, group), ReaderGroupConfigResponse.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture(fromProto(reply.getConfig()));
-                    case RG_NOT_FOUND -> Future.failedFuture(noGroup(scope, group));
-                    default -> Future.failedFuture(ScopeCalls.failed("look up reader group " + group));
+                    case RG_NOT_FOUND -> Future.failedFuture(groupNotFound(scope, group));
+                    default -> Future.failedFuture(ScopeCalls.unspecifiedFailure("look up reader group " + group));
                 });
     }
 
@@ -82,11 +82,11 @@ public final class GroupCalls {
                         UpdateReaderGroupResponse.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture(reply.getGeneration());
-                    case RG_NOT_FOUND -> Future.failedFuture(noGroup(scope, group));
+                    case RG_NOT_FOUND -> Future.failedFuture(groupNotFound(scope, group));
                     case INVALID_CONFIG ->
                         Future.failedFuture(new ConflictException(
                                 "reader group " + scope + '/' + group + " was modified concurrently"));
-                    default -> Future.failedFuture(ScopeCalls.failed("update reader group " + group));
+                    default -> Future.failedFuture(ScopeCalls.unspecifiedFailure("update reader group " + group));
                 });
     }
 
@@ -101,7 +101,7 @@ public final class GroupCalls {
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture(true);
                     case RG_NOT_FOUND -> Future.succeededFuture(false);
-                    default -> Future.failedFuture(ScopeCalls.failed("delete reader group " + group));
+                    default -> Future.failedFuture(ScopeCalls.unspecifiedFailure("delete reader group " + group));
                 });
     }
 
@@ -122,7 +122,8 @@ public final class GroupCalls {
                     case SUBSCRIBER_NOT_FOUND, STREAM_CUT_NOT_VALID, GENERATION_MISMATCH ->
                         Future.failedFuture(new ConflictException("reader group " + scope + '/' + group
                                 + " cannot release data in stream " + cut.stream() + ": " + reply.getStatus()));
-                    default -> Future.failedFuture(ScopeCalls.failed("release data in stream " + cut.stream()));
+                    default ->
+                        Future.failedFuture(ScopeCalls.unspecifiedFailure("release data in stream " + cut.stream()));
                 });
     }
 
@@ -130,25 +131,26 @@ public final class GroupCalls {
      * Fetches the cut up to which a group has released a stream. The result is empty if the group does not constrain
      * the stream's retention.
      */
-    public Future<Optional<StreamCut>> released(String scope, String group, StreamName stream) {
+    public Future<Optional<StreamCut>> releasedCut(String scope, String group, StreamName stream) {
         return controller
                 .call("listSubscribers", StreamMetadataCalls.toProto(stream), SubscribersResponse.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> {
-                        int at = reply.getSubscribersList().indexOf(scope + '/' + group);
+                        int index = reply.getSubscribersList().indexOf(scope + '/' + group);
                         yield Future.succeededFuture(
-                                at < 0 || at >= reply.getReleasedCount()
+                                index < 0 || index >= reply.getReleasedCount()
                                         ? Optional.<StreamCut>empty()
                                         : Optional.of(new StreamCut(
-                                                stream, reply.getReleased(at).getCutMap())));
+                                                stream, reply.getReleased(index).getCutMap())));
                     }
                     case STREAM_NOT_FOUND ->
                         Future.failedFuture(new NotFoundException("stream " + stream + " does not exist"));
-                    default -> Future.failedFuture(ScopeCalls.failed("list subscribers of stream " + stream));
+                    default ->
+                        Future.failedFuture(ScopeCalls.unspecifiedFailure("list subscribers of stream " + stream));
                 });
     }
 
-    private static NotFoundException noGroup(String scope, String group) {
+    private static NotFoundException groupNotFound(String scope, String group) {
         return new NotFoundException("reader group " + scope + '/' + group + " does not exist");
     }
 

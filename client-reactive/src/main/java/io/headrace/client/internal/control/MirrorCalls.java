@@ -63,7 +63,7 @@ public final class MirrorCalls {
      */
     public record Lag(StreamName stream, long missingBytes, Duration behind) {}
 
-    private final Controller controller;
+    private final ControllerRpcClient controller;
     private final UUID mirror;
 
     /**
@@ -71,7 +71,7 @@ public final class MirrorCalls {
      *
      * @param mirror the mirror ID, whose upper 64 bits are shared by the mirror's writer IDs
      */
-    public MirrorCalls(Controller controller, UUID mirror) {
+    public MirrorCalls(ControllerRpcClient controller, UUID mirror) {
         this.controller = controller;
         this.mirror = mirror;
     }
@@ -82,19 +82,20 @@ public final class MirrorCalls {
      * @param history all epochs, starting at 0; only the last epoch's segments are created
      */
     public Future<State> begin(StreamName stream, StreamConfiguration settings, List<Epoch> history) {
-        MirrorBegin.Builder begin = MirrorBegin.newBuilder().setConfiguration(Configurations.toProto(stream, settings));
+        MirrorBegin.Builder begin =
+                MirrorBegin.newBuilder().setConfiguration(StreamConfigConverter.toProto(stream, settings));
         history.forEach(epoch -> begin.addHistory(toProtoEpoch(epoch)));
-        return take(step(stream).setBegin(begin));
+        return execute(step(stream).setBegin(begin));
     }
 
     /** Applies a stream configuration without replacing any segments. */
     public Future<State> configure(StreamName stream, StreamConfiguration settings) {
-        return take(step(stream).setConfigure(Configurations.toProto(stream, settings)));
+        return execute(step(stream).setConfigure(StreamConfigConverter.toProto(stream, settings)));
     }
 
     /** Starts the next epoch and seals the segments that are not part of it. */
     public Future<State> advance(StreamName stream, Epoch next) {
-        return take(step(stream).setAdvance(toProtoEpoch(next)));
+        return execute(step(stream).setAdvance(toProtoEpoch(next)));
     }
 
     /**
@@ -102,36 +103,36 @@ public final class MirrorCalls {
      * shorter, both its start and its end move to that offset.
      */
     public Future<State> skip(StreamName stream, long segmentId, long offset) {
-        SegmentOffset place = SegmentOffset.newBuilder()
+        SegmentOffset position = SegmentOffset.newBuilder()
                 .setSegmentId(segmentId)
                 .setOffset(offset)
                 .build();
-        return take(step(stream).setSkip(place));
+        return execute(step(stream).setSkip(position));
     }
 
     /** Truncates the stream to the source's head, skipping any earlier data that has not been copied. */
     public Future<State> truncate(StreamCut cut) {
-        return take(step(cut.stream()).setTruncate(toProto(cut.stream(), cut.offsets())));
+        return execute(step(cut.stream()).setTruncate(toProto(cut.stream(), cut.offsets())));
     }
 
     public Future<State> seal(StreamName stream) {
-        return take(step(stream).setSeal(true));
+        return execute(step(stream).setSeal(true));
     }
 
     /**
      * Records the latest copied watermark (see {@link io.headrace.client.internal.read.WatermarkReader#last}). Must be
      * called before {@link #release}, because the stream's own watermarks continue from this one.
      */
-    public Future<State> note(StreamName stream, Watermark last) {
-        MirrorWatermark.Builder note =
+    public Future<State> recordWatermark(StreamName stream, Watermark last) {
+        MirrorWatermark.Builder watermark =
                 MirrorWatermark.newBuilder().setLower(last.lowerMillis()).setUpper(last.upperMillis());
-        last.offsets().forEach((segment, offset) -> note.putPosition(segment.id(), offset));
-        return take(step(stream).setNote(note));
+        last.offsets().forEach((segment, offset) -> watermark.putPosition(segment.id(), offset));
+        return execute(step(stream).setNote(watermark));
     }
 
     /** Converts the stream to a regular stream that accepts any writer. */
     public Future<State> release(StreamName stream) {
-        return take(step(stream).setRelease(true));
+        return execute(step(stream).setRelease(true));
     }
 
     /** Fetches a stream's state on the target. Fails with {@link NotFoundException} if the stream does not exist. */
@@ -139,19 +140,19 @@ public final class MirrorCalls {
         return controller
                 .call("getMirror", toProto(stream), MirrorState.getDefaultInstance())
                 .map(MirrorCalls::fromProto)
-                .recover(cause -> StreamMetadataCalls.missing(cause, stream));
+                .recover(cause -> StreamMetadataCalls.translateNotFound(cause, stream));
     }
 
     /**
      * Replicates a reader group from the source, including its ID, generation and subscriptions. The group's state
      * stream is mirrored like any other stream. Completes with the configuration stored on the target.
      */
-    public Future<GroupConfig> group(String scope, String group, GroupConfig config) {
+    public Future<GroupConfig> mirrorGroup(String scope, String group, GroupConfig config) {
         return new GroupCalls(controller).mirror(scope, group, config);
     }
 
     /** Reports the replication lag to the target, which exposes it in its metrics for several seconds. */
-    public Future<Void> noteLags(List<Lag> lags) {
+    public Future<Void> reportLags(List<Lag> lags) {
         MirrorLags.Builder request = MirrorLags.newBuilder();
         lags.forEach(lag -> request.addLag(MirrorLag.newBuilder()
                 .setStreamInfo(toProto(lag.stream()))
@@ -166,7 +167,7 @@ public final class MirrorCalls {
         return MirrorStep.newBuilder().setStreamInfo(toProto(stream)).setMirror(mirror.toString());
     }
 
-    private Future<State> take(MirrorStep.Builder step) {
+    private Future<State> execute(MirrorStep.Builder step) {
         return controller
                 .call("mirrorStream", step.build(), MirrorState.getDefaultInstance())
                 .map(MirrorCalls::fromProto);

@@ -7,7 +7,7 @@ import io.headrace.client.NotFoundException;
 import io.headrace.client.RejectedException;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
-import io.headrace.client.internal.Errors;
+import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.Page;
 import io.headrace.codecs.control.ContinuationToken;
 import io.headrace.codecs.control.CreateScopeStatus;
@@ -23,9 +23,9 @@ import io.vertx.core.Future;
 
 /** Controller calls for managing scopes and listing their contents. Confined to the event loop. */
 public final class ScopeCalls {
-    private final Controller controller;
+    private final ControllerRpcClient controller;
 
-    public ScopeCalls(Controller controller) {
+    public ScopeCalls(ControllerRpcClient controller) {
         this.controller = controller;
     }
 
@@ -36,8 +36,8 @@ public final class ScopeCalls {
                     case SUCCESS -> Future.succeededFuture(true);
                     case SCOPE_EXISTS -> Future.succeededFuture(false);
                     case INVALID_SCOPE_NAME ->
-                        Future.failedFuture(new RejectedException(Errors.badName(scope, "scope")));
-                    default -> Future.failedFuture(failed("create scope " + scope));
+                        Future.failedFuture(new RejectedException(ClientErrors.invalidNameMessage(scope, "scope")));
+                    default -> Future.failedFuture(unspecifiedFailure("create scope " + scope));
                 });
     }
 
@@ -52,7 +52,7 @@ public final class ScopeCalls {
                     case SCOPE_NOT_FOUND -> Future.succeededFuture(false);
                     case SCOPE_NOT_EMPTY ->
                         Future.failedFuture(new ConflictException("scope " + scope + " is not empty"));
-                    default -> Future.failedFuture(failed("delete scope " + scope));
+                    default -> Future.failedFuture(unspecifiedFailure("delete scope " + scope));
                 });
     }
 
@@ -101,12 +101,12 @@ public final class ScopeCalls {
                                 .toList(),
                         reply.getContinuationToken().getToken()));
             case SCOPE_NOT_FOUND -> Future.failedFuture(new NotFoundException("scope " + scope + " does not exist"));
-            default -> Future.failedFuture(failed("list streams in scope " + scope));
+            default -> Future.failedFuture(unspecifiedFailure("list streams in scope " + scope));
         };
     }
 
-    static HeadraceException failed(String what) {
-        return new UnavailableException("controller failed to " + what + " (no reason given)");
+    static HeadraceException unspecifiedFailure(String operation) {
+        return new UnavailableException("controller failed to " + operation + " (no reason given)");
     }
 
     private static ScopeInfo info(String scope) {

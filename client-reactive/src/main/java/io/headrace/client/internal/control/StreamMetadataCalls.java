@@ -33,11 +33,11 @@ import java.util.stream.Collectors;
 /** Controller calls that provide stream metadata to writers and readers. Confined to the event loop. */
 public final class StreamMetadataCalls {
     /** Uses the misspelled method name for compatibility with Pravega servers before 0.13. */
-    private static final String SUCCESSORS = "getSegmentsImmediatlyFollowing";
+    private static final String SUCCESSORS_METHOD = "getSegmentsImmediatlyFollowing";
 
-    private final Controller controller;
+    private final ControllerRpcClient controller;
 
-    public StreamMetadataCalls(Controller controller) {
+    public StreamMetadataCalls(ControllerRpcClient controller) {
         this.controller = controller;
     }
 
@@ -46,7 +46,7 @@ public final class StreamMetadataCalls {
         return controller
                 .call("getCurrentSegments", toProto(stream), SegmentRanges.getDefaultInstance())
                 .map(ranges -> segments(ranges.getSegmentRangesList()))
-                .recover(cause -> missing(cause, stream));
+                .recover(cause -> translateNotFound(cause, stream));
     }
 
     /** Fetches the segments of an epoch. */
@@ -58,54 +58,54 @@ public final class StreamMetadataCalls {
         return controller
                 .call("getEpochSegments", request, SegmentRanges.getDefaultInstance())
                 .map(ranges -> segments(ranges.getSegmentRangesList()))
-                .recover(cause -> missing(cause, stream));
+                .recover(cause -> translateNotFound(cause, stream));
     }
 
     /** Fetches the offsets of the oldest retained data, keyed by segment ID. */
     public Future<SortedMap<Long, Long>> head(StreamName stream) {
-        return at(stream, 0);
+        return offsetsAt(stream, 0);
     }
 
     /**
      * Fetches the offsets of the first data written at or after {@code millis}, keyed by segment ID. A time of 0
      * selects the oldest retained data.
      */
-    public Future<SortedMap<Long, Long>> at(StreamName stream, long millis) {
+    public Future<SortedMap<Long, Long>> offsetsAt(StreamName stream, long millis) {
         GetSegmentsRequest request = GetSegmentsRequest.newBuilder()
                 .setStreamInfo(toProto(stream))
                 .setTimestamp(millis)
                 .build();
         return controller
                 .call("getSegments", request, SegmentsAtTime.getDefaultInstance())
-                .<SortedMap<Long, Long>>map(places -> places.getSegmentsList().stream()
+                .<SortedMap<Long, Long>>map(offsets -> offsets.getSegmentsList().stream()
                         .collect(Collectors.toMap(
                                 location -> location.getSegmentId().getSegmentId(),
                                 SegmentsAtTime.SegmentLocation::getOffset,
                                 Math::max,
                                 TreeMap::new)))
-                .recover(cause -> missing(cause, stream));
+                .recover(cause -> translateNotFound(cause, stream));
     }
 
     /** Fetches the write time in milliseconds of the byte at each offset, keyed by segment ID. */
-    public Future<Map<Long, Long>> times(StreamName stream, Map<Long, Long> places) {
+    public Future<Map<Long, Long>> writeTimes(StreamName stream, Map<Long, Long> offsets) {
         return controller
-                .call("getTimesOfCut", toProto(stream, places), TimesOfCut.getDefaultInstance())
+                .call("getTimesOfCut", toProto(stream, offsets), TimesOfCut.getDefaultInstance())
                 .map(TimesOfCut::getTimesMap)
-                .recover(cause -> missing(cause, stream));
+                .recover(cause -> translateNotFound(cause, stream));
     }
 
     /**
      * Fetches event boundaries at or shortly after the given offsets, keyed by segment ID. Deleted segments are
      * omitted.
      */
-    public Future<Map<Long, Long>> eventsFrom(StreamName stream, Map<Long, Long> places) {
+    public Future<Map<Long, Long>> eventBoundaries(StreamName stream, Map<Long, Long> offsets) {
         return controller
                 .call(
                         "getEventsFrom",
-                        toProto(stream, places),
+                        toProto(stream, offsets),
                         io.headrace.codecs.control.StreamCut.getDefaultInstance())
                 .map(io.headrace.codecs.control.StreamCut::getCutMap)
-                .recover(cause -> missing(cause, stream));
+                .recover(cause -> translateNotFound(cause, stream));
     }
 
     /**
@@ -120,10 +120,10 @@ public final class StreamMetadataCalls {
                 .build();
         return controller
                 .call("getSegmentsBetween", request, StreamCutRangeResponse.getDefaultInstance())
-                .map(answer -> answer.getSegmentsList().stream()
+                .map(response -> response.getSegmentsList().stream()
                         .map(SegmentId::getSegmentId)
                         .toList())
-                .recover(cause -> missing(cause, stream));
+                .recover(cause -> translateNotFound(cause, stream));
     }
 
     /**
@@ -132,8 +132,8 @@ public final class StreamMetadataCalls {
      */
     public Future<List<Successor>> successors(StreamName stream, long segmentId) {
         return controller
-                .call(SUCCESSORS, toProto(stream, segmentId), SuccessorResponse.getDefaultInstance())
-                .map(answer -> answer.getSegmentsList().stream()
+                .call(SUCCESSORS_METHOD, toProto(stream, segmentId), SuccessorResponse.getDefaultInstance())
+                .map(response -> response.getSegmentsList().stream()
                         .map(entry -> new Successor(segment(entry.getSegment()), entry.getValueList()))
                         .toList())
                 .recover(cause -> Future.failedFuture(
@@ -181,7 +181,7 @@ public final class StreamMetadataCalls {
                 .build();
         return controller
                 .call("noteTimestampFromWriter", request, TimestampResponse.getDefaultInstance())
-                .recover(cause -> missing(cause, stream))
+                .recover(cause -> translateNotFound(cause, stream))
                 .compose(reply -> switch (reply.getResult()) {
                     case SUCCESS -> Future.succeededFuture();
                     case INVALID_TIME ->
@@ -190,11 +190,12 @@ public final class StreamMetadataCalls {
                     case INVALID_POSITION ->
                         Future.failedFuture(
                                 new ConflictException("writer " + writer + " has already reported a later position"));
-                    default -> Future.failedFuture(ScopeCalls.failed("record the timestamp of writer " + writer));
+                    default ->
+                        Future.failedFuture(ScopeCalls.unspecifiedFailure("record the timestamp of writer " + writer));
                 });
     }
 
-    public Controller controller() {
+    public ControllerRpcClient controller() {
         return controller;
     }
 
@@ -232,7 +233,7 @@ public final class StreamMetadataCalls {
         return new StreamSegment(range.getSegmentId().getSegmentId(), range.getMinKey(), range.getMaxKey());
     }
 
-    static <T> Future<T> missing(Throwable cause, StreamName stream) {
+    static <T> Future<T> translateNotFound(Throwable cause, StreamName stream) {
         return Future.failedFuture(
                 cause instanceof NotFoundException
                         ? new NotFoundException("stream " + stream + " does not exist", cause)

@@ -22,9 +22,9 @@ import java.util.List;
 
 /** Controller calls for key-value tables. Confined to the event loop. */
 public final class TableCalls {
-    private final Controller controller;
+    private final ControllerRpcClient controller;
 
-    public TableCalls(Controller controller) {
+    public TableCalls(ControllerRpcClient controller) {
         this.controller = controller;
     }
 
@@ -46,7 +46,7 @@ public final class TableCalls {
                         Future.failedFuture(new NotFoundException("scope " + table.scope() + " does not exist"));
                     case INVALID_TABLE_NAME ->
                         Future.failedFuture(new RejectedException("invalid table name \"" + table.name() + "\""));
-                    default -> Future.failedFuture(ScopeCalls.failed("create table " + table));
+                    default -> Future.failedFuture(ScopeCalls.unspecifiedFailure("create table " + table));
                 });
     }
 
@@ -56,7 +56,7 @@ public final class TableCalls {
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture(true);
                     case TABLE_NOT_FOUND -> Future.succeededFuture(false);
-                    default -> Future.failedFuture(ScopeCalls.failed("delete table " + table));
+                    default -> Future.failedFuture(ScopeCalls.unspecifiedFailure("delete table " + table));
                 });
     }
 
@@ -65,8 +65,8 @@ public final class TableCalls {
                 .call("getKeyValueTableConfiguration", info(table), KeyValueTableConfigResponse.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture(configuration(reply.getConfig()));
-                    case TABLE_NOT_FOUND -> Future.failedFuture(missing(table));
-                    default -> Future.failedFuture(ScopeCalls.failed("describe table " + table));
+                    case TABLE_NOT_FOUND -> Future.failedFuture(tableNotFound(table));
+                    default -> Future.failedFuture(ScopeCalls.unspecifiedFailure("describe table " + table));
                 });
     }
 
@@ -94,7 +94,7 @@ public final class TableCalls {
                                 reply.getContinuationToken().getToken()));
                     case SCOPE_NOT_FOUND ->
                         Future.failedFuture(new NotFoundException("scope " + scope + " does not exist"));
-                    default -> Future.failedFuture(ScopeCalls.failed("list tables in scope " + scope));
+                    default -> Future.failedFuture(ScopeCalls.unspecifiedFailure("list tables in scope " + scope));
                 });
     }
 
@@ -103,10 +103,11 @@ public final class TableCalls {
         return controller
                 .call("getCurrentSegmentsKeyValueTable", info(table), SegmentRanges.getDefaultInstance())
                 .map(ranges -> StreamMetadataCalls.segments(ranges.getSegmentRangesList()))
-                .recover(cause -> Future.failedFuture(cause instanceof NotFoundException ? missing(table) : cause));
+                .recover(cause ->
+                        Future.failedFuture(cause instanceof NotFoundException ? tableNotFound(table) : cause));
     }
 
-    private static NotFoundException missing(TableName table) {
+    private static NotFoundException tableNotFound(TableName table) {
         return new NotFoundException("table " + table + " does not exist");
     }
 

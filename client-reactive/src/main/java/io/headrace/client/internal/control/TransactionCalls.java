@@ -46,45 +46,45 @@ public final class TransactionCalls {
      *
      * @param segments the parent segments, whose IDs determine the names of the transaction's segments
      */
-    public record Begun(UUID id, List<StreamSegment> segments) {
-        public Begun {
+    public record StartedTransaction(UUID id, List<StreamSegment> segments) {
+        public StartedTransaction {
             segments = List.copyOf(segments);
         }
     }
 
-    private final Controller controller;
+    private final ControllerRpcClient controller;
 
-    public TransactionCalls(Controller controller) {
+    public TransactionCalls(ControllerRpcClient controller) {
         this.controller = controller;
     }
 
-    public Future<Begun> begin(StreamName stream, Duration lease) {
+    public Future<StartedTransaction> begin(StreamName stream, Duration lease) {
         CreateTxnRequest request = CreateTxnRequest.newBuilder()
                 .setStreamInfo(toProto(stream))
                 .setLease(lease.toMillis())
                 .build();
         return controller
                 .call("createTransaction", request, CreateTxnResponse.getDefaultInstance())
-                .map(reply -> new Begun(
+                .map(reply -> new StartedTransaction(
                         new UUID(
                                 reply.getTxnId().getHighBits(), reply.getTxnId().getLowBits()),
                         StreamMetadataCalls.segments(reply.getActiveSegmentsList())))
-                .recover(cause -> StreamMetadataCalls.missing(cause, stream));
+                .recover(cause -> StreamMetadataCalls.translateNotFound(cause, stream));
     }
 
     /** Commits a transaction. Idempotent. */
     public Future<Void> commit(StreamName stream, UUID id, String writer, long timeMillis) {
         TxnRequest request =
                 request(stream, id).setWriterId(writer).setTimestamp(timeMillis).build();
-        return decide("commitTransaction", request, stream, id);
+        return commitOrAbort("commitTransaction", request, stream, id);
     }
 
     /** Aborts a transaction. Idempotent. */
     public Future<Void> abort(StreamName stream, UUID id) {
-        return decide("abortTransaction", request(stream, id).build(), stream, id);
+        return commitOrAbort("abortTransaction", request(stream, id).build(), stream, id);
     }
 
-    private Future<Void> decide(String method, TxnRequest request, StreamName stream, UUID id) {
+    private Future<Void> commitOrAbort(String method, TxnRequest request, StreamName stream, UUID id) {
         return controller
                 .call(method, request, TxnStatus.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
@@ -132,7 +132,7 @@ public final class TransactionCalls {
     }
 
     /** Aborts a batch of an owner's prepared transactions. Completes with the number remaining. */
-    public Future<Integer> abortSome(StreamName stream, String owner) {
+    public Future<Integer> abortBatch(StreamName stream, String owner) {
         AbortTxnsRequest request = AbortTxnsRequest.newBuilder()
                 .setStreamInfo(toProto(stream))
                 .setOwner(owner)
@@ -143,7 +143,7 @@ public final class TransactionCalls {
     }
 
     /** Lists transactions that have not completed; see {@link ListOpenTxnRequest}. */
-    public Future<Page<Long, OpenTransaction>> open(StreamName stream, long after) {
+    public Future<Page<Long, OpenTransaction>> listOpen(StreamName stream, long after) {
         ListOpenTxnRequest request = ListOpenTxnRequest.newBuilder()
                 .setStreamInfo(toProto(stream))
                 .setAfter(after)
@@ -201,22 +201,22 @@ public final class TransactionCalls {
     }
 
     /** Lists the outcomes of completed transactions that the controller still retains. */
-    public Future<SortedMap<UUID, Transaction.Status>> completed(StreamName stream) {
+    public Future<SortedMap<UUID, Transaction.Status>> listCompleted(StreamName stream) {
         ListCompletedTxnRequest request = ListCompletedTxnRequest.newBuilder()
                 .setStreamInfo(toProto(stream))
                 .build();
         return controller
                 .call("listCompletedTransactions", request, ListCompletedTxnResponse.getDefaultInstance())
-                .recover(cause -> StreamMetadataCalls.missing(cause, stream))
+                .recover(cause -> StreamMetadataCalls.translateNotFound(cause, stream))
                 .map(reply -> {
-                    SortedMap<UUID, Transaction.Status> ended = new TreeMap<>();
-                    for (TxnResponse one : reply.getResponseList()) {
+                    SortedMap<UUID, Transaction.Status> outcomes = new TreeMap<>();
+                    for (TxnResponse txn : reply.getResponseList()) {
                         UUID id = new UUID(
-                                one.getTxnId().getHighBits(), one.getTxnId().getLowBits());
-                        boolean committed = one.getStatus() == TxnResponse.Status.COMMITTED;
-                        ended.put(id, committed ? Transaction.Status.COMMITTED : Transaction.Status.ABORTED);
+                                txn.getTxnId().getHighBits(), txn.getTxnId().getLowBits());
+                        boolean committed = txn.getStatus() == TxnResponse.Status.COMMITTED;
+                        outcomes.put(id, committed ? Transaction.Status.COMMITTED : Transaction.Status.ABORTED);
                     }
-                    return ended;
+                    return outcomes;
                 });
     }
 

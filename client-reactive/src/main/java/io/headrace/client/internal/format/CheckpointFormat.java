@@ -15,7 +15,7 @@ public final class CheckpointFormat {
     private CheckpointFormat() {}
 
     public static byte[] toBytes(Checkpoint checkpoint) {
-        return Bytes.written(out -> VersionedWriter.write(
+        return ByteArrayCodec.write(out -> VersionedWriter.write(
                 out, VERSION, fields -> fields.utf(checkpoint.name()).map(checkpoint.cuts(), (stream, cut) -> {
                     fields.utf(stream);
                     CutFormat.write(fields.buffer(), cut);
@@ -23,11 +23,11 @@ public final class CheckpointFormat {
     }
 
     public static Checkpoint fromBytes(byte[] bytes) {
-        return Bytes.read("checkpoint", bytes, in -> {
+        return ByteArrayCodec.read("checkpoint", bytes, in -> {
             VersionedReader fields = VersionedReader.read(in, VERSION).required(0);
             String name = fields.utf();
             Map<String, StreamCut> cuts = new TreeMap<>();
-            for (int left = fields.count(2); left > 0; left--) {
+            for (int remaining = fields.count(2); remaining > 0; remaining--) {
                 cuts.put(fields.utf(), CutFormat.read(fields.buffer()));
             }
             return new Checkpoint(name, cuts);

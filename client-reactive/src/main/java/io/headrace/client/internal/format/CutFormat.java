@@ -37,7 +37,7 @@ public final class CutFormat {
     private CutFormat() {}
 
     public static byte[] toBytes(StreamCut cut) {
-        return Bytes.written(out -> write(out, cut));
+        return ByteArrayCodec.write(out -> write(out, cut));
     }
 
     static void write(ByteBuf out, StreamCut cut) {
@@ -46,16 +46,17 @@ public final class CutFormat {
     }
 
     public static StreamCut fromBytes(byte[] bytes) {
-        return Bytes.read("stream cut", bytes, CutFormat::read);
+        return ByteArrayCodec.read("stream cut", bytes, CutFormat::read);
     }
 
     static StreamCut read(ByteBuf in) {
-        VersionedReader.Found found = VersionedReader.read(in, VERSION);
-        VersionedReader fields = found.required(0);
+        VersionedReader.VersionedObject revisions = VersionedReader.read(in, VERSION);
+        VersionedReader fields = revisions.required(0);
         StreamName stream = StreamName.of(fields.utf());
         SortedMap<Long, Long> offsets = new TreeMap<>();
-        for (int left = fields.count(2); left > 0; left--) {
-            offsets.put(fields.compactLong(), found.version() == 0 ? fields.compactLong() : fields.compactSignedLong());
+        for (int remaining = fields.count(2); remaining > 0; remaining--) {
+            offsets.put(
+                    fields.compactLong(), revisions.version() == 0 ? fields.compactLong() : fields.compactSignedLong());
         }
         return new StreamCut(stream, offsets);
     }
@@ -82,7 +83,7 @@ public final class CutFormat {
     }
 
     public static StreamCut parse(String text) {
-        String[] parts = unpack(text).split(":", -1);
+        String[] parts = decompress(text).split(":", -1);
         if (parts.length != PARTS || !parts[0].equals("0")) {
             throw new IllegalArgumentException("invalid stream cut: unrecognized format");
         }
@@ -100,7 +101,7 @@ public final class CutFormat {
         return new StreamCut(StreamName.of(parts[1]), all);
     }
 
-    private static String unpack(String text) {
+    private static String decompress(String text) {
         byte[] bytes;
         try (GZIPInputStream in =
                 new GZIPInputStream(new ByteArrayInputStream(Base64.getDecoder().decode(text)))) {

@@ -36,9 +36,9 @@ final class GroupConfigFormat {
         VersionedWriter.write(
                 out,
                 VERSION,
-                fields -> writeBasics(fields, settings),
+                fields -> writeCommonFields(fields, settings),
                 fields -> {
-                    writeBasics(fields, settings);
+                    writeCommonFields(fields, settings);
                     fields.i32(settings.maxCheckpoints());
                 },
                 fields -> fields.compactInt(settings.retention().number())
@@ -46,7 +46,7 @@ final class GroupConfigFormat {
                         .uuid(config.id()));
     }
 
-    private static void writeBasics(VersionedWriter fields, ReaderGroupConfiguration settings) {
+    private static void writeCommonFields(VersionedWriter fields, ReaderGroupConfiguration settings) {
         long interval = settings.checkpointInterval().toMillis();
         fields.i64(interval == 0 ? NO_CHECKPOINTS : interval)
                 .i64(settings.refreshInterval().toMillis());
@@ -55,17 +55,17 @@ final class GroupConfigFormat {
     }
 
     private static void writeCuts(
-            VersionedWriter fields, ReaderGroupConfiguration settings, Function<Bounds, Optional<StreamCut>> which) {
+            VersionedWriter fields, ReaderGroupConfiguration settings, Function<Bounds, Optional<StreamCut>> selector) {
         fields.map(settings.streams(), (stream, bounds) -> {
-            byte[] cut = which.apply(bounds).map(CutFormat::toBytes).orElse(new byte[0]);
+            byte[] cut = selector.apply(bounds).map(CutFormat::toBytes).orElse(new byte[0]);
             fields.utf(stream).compactInt(cut.length).buffer().writeBytes(cut);
         });
     }
 
     static GroupConfig read(ByteBuf in) {
-        VersionedReader.Found found = VersionedReader.read(in, VERSION);
-        Optional<VersionedReader> second = found.revision(1);
-        VersionedReader fields = second.orElseGet(() -> found.required(0));
+        VersionedReader.VersionedObject revisions = VersionedReader.read(in, VERSION);
+        Optional<VersionedReader> revision1 = revisions.revision(1);
+        VersionedReader fields = revision1.orElseGet(() -> revisions.required(0));
         long interval = fields.i64();
         long refresh = fields.i64();
         Map<String, Optional<StreamCut>> starts = readCuts(fields);
@@ -73,15 +73,15 @@ final class GroupConfigFormat {
         SortedMap<String, Bounds> streams = new TreeMap<>();
         starts.forEach(
                 (stream, start) -> streams.put(stream, new Bounds(start, ends.getOrDefault(stream, Optional.empty()))));
-        int maxCheckpoints = second.isPresent() ? fields.i32() : DEFAULT_MAX_CHECKPOINTS;
+        int maxCheckpoints = revision1.isPresent() ? fields.i32() : DEFAULT_MAX_CHECKPOINTS;
         Retention retention = Retention.NONE;
         long generation = -1;
         UUID id = new UUID(0, 0);
-        if (found.revision(2).isPresent()) {
-            VersionedReader last = found.required(2);
-            retention = Retention.of(last.compactInt());
-            generation = last.i64();
-            id = last.uuid();
+        if (revisions.revision(2).isPresent()) {
+            VersionedReader revision2 = revisions.required(2);
+            retention = Retention.of(revision2.compactInt());
+            generation = revision2.i64();
+            id = revision2.uuid();
         }
         ReaderGroupConfiguration settings = new ReaderGroupConfiguration(
                 streams,
@@ -94,7 +94,7 @@ final class GroupConfigFormat {
 
     private static Map<String, Optional<StreamCut>> readCuts(VersionedReader fields) {
         Map<String, Optional<StreamCut>> cuts = new TreeMap<>();
-        for (int left = fields.count(3); left > 0; left--) {
+        for (int remaining = fields.count(3); remaining > 0; remaining--) {
             String stream = fields.utf();
             ByteBuf cut = fields.bytes(fields.compactInt());
             cuts.put(stream, cut.isReadable() ? Optional.of(CutFormat.read(cut)) : Optional.empty());

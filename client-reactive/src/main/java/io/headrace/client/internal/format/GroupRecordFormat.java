@@ -2,7 +2,7 @@
 package io.headrace.client.internal.format;
 
 import io.headrace.client.KeyRange;
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.internal.group.GroupConfig;
 import io.headrace.client.internal.group.GroupRecord;
 import io.headrace.client.internal.group.GroupRecord.AcquireSegment;
@@ -21,7 +21,7 @@ import io.headrace.client.internal.group.GroupRecord.SetUpdating;
 import io.headrace.client.internal.group.GroupRecord.Start;
 import io.headrace.client.internal.group.GroupRecord.UpdateDistance;
 import io.headrace.codecs.versioned.VersionedReader;
-import io.headrace.codecs.versioned.VersionedReader.Found;
+import io.headrace.codecs.versioned.VersionedReader.VersionedObject;
 import io.headrace.codecs.versioned.VersionedWriter;
 import io.headrace.codecs.wire.WireFormatException;
 import io.netty.buffer.ByteBuf;
@@ -46,15 +46,15 @@ public final class GroupRecordFormat {
 
     /** A record type with its type byte, reader and writer. */
     private record Kind<R extends GroupRecord>(
-            int code, Class<R> type, Function<Found, R> reader, BiConsumer<ByteBuf, R> writer) {
+            int code, Class<R> type, Function<VersionedObject, R> reader, BiConsumer<ByteBuf, R> writer) {
 
         /** Creates a record type with a single revision. */
-        static <T extends GroupRecord> Kind<T> plain(
+        static <T extends GroupRecord> Kind<T> singleRevision(
                 int code, Class<T> type, Function<VersionedReader, T> reader, BiConsumer<VersionedWriter, T> writer) {
             return new Kind<>(
                     code,
                     type,
-                    found -> reader.apply(found.required(0)),
+                    revisions -> reader.apply(revisions.required(0)),
                     (out, change) -> VersionedWriter.write(out, VERSION, fields -> writer.accept(fields, change)));
         }
 
@@ -68,45 +68,47 @@ public final class GroupRecordFormat {
             new Kind<>(
                     1,
                     Replace.class,
-                    found -> new Replace(GroupStateFormat.read(found)),
+                    revisions -> new Replace(GroupStateFormat.read(revisions)),
                     (out, replace) -> GroupStateFormat.write(out, replace.state())),
-            Kind.plain(2, AddReader.class, in -> new AddReader(in.utf()), (out, add) -> out.utf(add.reader())),
-            Kind.plain(
+            Kind.singleRevision(2, AddReader.class, in -> new AddReader(in.utf()), (out, add) -> out.utf(add.reader())),
+            Kind.singleRevision(
                     3,
                     RemoveReader.class,
-                    in -> new RemoveReader(in.utf(), GroupFields.readOffsets(in)),
-                    (out, remove) -> GroupFields.writeOffsets(out.utf(remove.reader()), remove.offsets())),
-            Kind.plain(
+                    in -> new RemoveReader(in.utf(), GroupFieldCodec.readOffsets(in)),
+                    (out, remove) -> GroupFieldCodec.writeOffsets(out.utf(remove.reader()), remove.offsets())),
+            Kind.singleRevision(
                     4,
                     ReleaseSegment.class,
                     in -> new ReleaseSegment(in.utf(), in.utf(), in.i64()),
                     (out, release) ->
                             out.utf(release.reader()).utf(release.segment()).i64(release.offset())),
-            Kind.plain(5, AcquireSegment.class, in -> new AcquireSegment(in.utf(), in.utf()), (out, acquire) -> out.utf(
-                            acquire.reader())
-                    .utf(acquire.segment())),
+            Kind.singleRevision(
+                    5, AcquireSegment.class, in -> new AcquireSegment(in.utf(), in.utf()), (out, acquire) -> out.utf(
+                                    acquire.reader())
+                            .utf(acquire.segment())),
             new Kind<>(6, UpdateDistance.class, GroupRecordFormat::readDistance, GroupRecordFormat::writeDistance),
             new Kind<>(7, CompleteSegment.class, GroupRecordFormat::readComplete, GroupRecordFormat::writeComplete),
-            Kind.plain(
+            Kind.singleRevision(
                     8,
                     PassCheckpoint.class,
-                    in -> new PassCheckpoint(in.utf(), in.utf(), GroupFields.readOffsets(in)),
-                    (out, pass) ->
-                            GroupFields.writeOffsets(out.utf(pass.checkpoint()).utf(pass.reader()), pass.offsets())),
-            Kind.plain(
+                    in -> new PassCheckpoint(in.utf(), in.utf(), GroupFieldCodec.readOffsets(in)),
+                    (out, pass) -> GroupFieldCodec.writeOffsets(
+                            out.utf(pass.checkpoint()).utf(pass.reader()), pass.offsets())),
+            Kind.singleRevision(
                     9,
                     CreateCheckpoint.class,
                     in -> new CreateCheckpoint(in.utf()),
                     (out, create) -> out.utf(create.checkpoint())),
-            Kind.plain(
+            Kind.singleRevision(
                     10,
                     ClearCheckpointsBefore.class,
                     in -> new ClearCheckpointsBefore(in.utf()),
                     (out, clear) -> out.utf(clear.checkpoint())),
-            Kind.plain(
+            Kind.singleRevision(
                     11, SetPublished.class, in -> new SetPublished(in.bool()), (out, set) -> out.bool(set.published())),
-            Kind.plain(12, SetUpdating.class, in -> new SetUpdating(in.bool()), (out, set) -> out.bool(set.updating())),
-            Kind.plain(
+            Kind.singleRevision(
+                    12, SetUpdating.class, in -> new SetUpdating(in.bool()), (out, set) -> out.bool(set.updating())),
+            Kind.singleRevision(
                     13,
                     RemoveOutstandingCheckpoints.class,
                     in -> new RemoveOutstandingCheckpoints(),
@@ -124,7 +126,7 @@ public final class GroupRecordFormat {
         if (kind == null) {
             throw new IllegalStateException("no serializer registered for " + change.getClass());
         }
-        return Bytes.written(out -> {
+        return ByteArrayCodec.write(out -> {
             ByteBuf object = Unpooled.buffer();
             kind.write(object, change);
             out.writeBytes(object, FORMAT_BYTES).writeByte(kind.code()).writeBytes(object);
@@ -137,16 +139,16 @@ public final class GroupRecordFormat {
      */
     private static void writeStart(ByteBuf out, Start start) {
         SortedMap<String, Long> offsets = new TreeMap<>();
-        start.starts().forEach((segment, place) -> offsets.put(segment, place.offset()));
+        start.starts().forEach((segment, position) -> offsets.put(segment, position.offset()));
         VersionedWriter.write(
                 out,
                 VERSION,
                 fields -> {
                     GroupStateFormat.writeBuffer(fields, bytes -> GroupConfigFormat.write(bytes, start.config()));
-                    GroupFields.writeOffsets(fields, offsets);
-                    GroupFields.writeOffsets(fields, start.ends());
+                    GroupFieldCodec.writeOffsets(fields, offsets);
+                    GroupFieldCodec.writeOffsets(fields, start.ends());
                 },
-                fields -> GroupFields.writePlaces(fields, start.starts()),
+                fields -> GroupFieldCodec.writePositions(fields, start.starts()),
                 fields -> fields.bool(false));
     }
 
@@ -155,7 +157,7 @@ public final class GroupRecordFormat {
                 out,
                 VERSION,
                 fields -> fields.utf(update.reader()).i64(update.distance()),
-                fields -> GroupFields.writePlaces(fields, update.places()));
+                fields -> GroupFieldCodec.writePositions(fields, update.positions()));
     }
 
     /**
@@ -173,7 +175,7 @@ public final class GroupRecordFormat {
                     fields.utf(complete.reader()).utf(complete.segment());
                     fields.map(new TreeMap<>(complete.successors()), (segment, successor) -> {
                         fields.utf(segment);
-                        GroupFields.writeIds(fields, new TreeSet<>(successor.predecessors()));
+                        GroupFieldCodec.writeIds(fields, new TreeSet<>(successor.predecessors()));
                     });
                 },
                 fields -> GroupStateFormat.writeRanges(fields, ranges));
@@ -188,43 +190,44 @@ public final class GroupRecordFormat {
         ByteBuf object = Unpooled.buffer(in.readableBytes());
         object.writeBytes(in, FORMAT_BYTES);
         object.writeBytes(in.skipBytes(1));
-        Found found = VersionedReader.read(object, VERSION);
+        VersionedObject revisions = VersionedReader.read(object, VERSION);
         Kind<?> kind = BY_CODE.get(code);
         if (kind == null) {
             throw new WireFormatException("unknown reader group record type " + code);
         }
-        return kind.reader().apply(found);
+        return kind.reader().apply(revisions);
     }
 
-    private static Start readStart(Found found) {
-        VersionedReader fields = found.required(0);
+    private static Start readStart(VersionedObject revisions) {
+        VersionedReader fields = revisions.required(0);
         GroupConfig config = GroupConfigFormat.read(GroupStateFormat.readBuffer(fields));
-        SortedMap<String, Place> starts = new TreeMap<>();
-        GroupFields.readOffsets(fields)
-                .forEach((segment, offset) -> starts.put(segment, new Place(offset, Optional.empty())));
-        Map<String, Long> ends = GroupFields.readOffsets(fields);
-        found.revision(1).ifPresent(second -> starts.putAll(GroupFields.readPlaces(second)));
+        SortedMap<String, SegmentPosition> starts = new TreeMap<>();
+        GroupFieldCodec.readOffsets(fields)
+                .forEach((segment, offset) -> starts.put(segment, new SegmentPosition(offset, Optional.empty())));
+        Map<String, Long> ends = GroupFieldCodec.readOffsets(fields);
+        revisions.revision(1).ifPresent(revision1 -> starts.putAll(GroupFieldCodec.readPositions(revision1)));
         return new Start(config, starts, ends);
     }
 
-    private static UpdateDistance readDistance(Found found) {
-        VersionedReader fields = found.required(0);
+    private static UpdateDistance readDistance(VersionedObject revisions) {
+        VersionedReader fields = revisions.required(0);
         return new UpdateDistance(
                 fields.utf(),
                 fields.i64(),
-                found.revision(1).map(GroupFields::readPlaces).orElseGet(TreeMap::new));
+                revisions.revision(1).map(GroupFieldCodec::readPositions).orElseGet(TreeMap::new));
     }
 
-    private static CompleteSegment readComplete(Found found) {
-        VersionedReader fields = found.required(0);
+    private static CompleteSegment readComplete(VersionedObject revisions) {
+        VersionedReader fields = revisions.required(0);
         String reader = fields.utf();
         String segment = fields.utf();
         Map<String, KeyRange> ranges =
-                found.revision(1).map(GroupStateFormat::readRanges).orElseGet(TreeMap::new);
+                revisions.revision(1).map(GroupStateFormat::readRanges).orElseGet(TreeMap::new);
         SortedMap<String, FutureSegment> successors = new TreeMap<>();
-        for (int left = fields.count(3); left > 0; left--) {
+        for (int remaining = fields.count(3); remaining > 0; remaining--) {
             String name = fields.utf();
-            successors.put(name, new FutureSegment(GroupFields.readIds(fields), Optional.ofNullable(ranges.get(name))));
+            successors.put(
+                    name, new FutureSegment(GroupFieldCodec.readIds(fields), Optional.ofNullable(ranges.get(name))));
         }
         return new CompleteSegment(reader, segment, Optional.ofNullable(ranges.get(segment)), successors);
     }

@@ -5,7 +5,7 @@ import io.headrace.client.KeyRange;
 import io.headrace.client.internal.group.GroupConfig;
 import io.headrace.client.internal.group.GroupState;
 import io.headrace.codecs.versioned.VersionedReader;
-import io.headrace.codecs.versioned.VersionedReader.Found;
+import io.headrace.codecs.versioned.VersionedReader.VersionedObject;
 import io.headrace.codecs.versioned.VersionedWriter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -35,27 +35,27 @@ final class GroupStateFormat {
                 VERSION,
                 fields -> {
                     writeBuffer(fields, bytes -> GroupConfigFormat.write(bytes, state.config()));
-                    writeBuffer(fields, bytes -> CheckpointsFormat.write(bytes, state.checkpoints()));
+                    writeBuffer(fields, bytes -> CheckpointStateFormat.write(bytes, state.checkpoints()));
                     fields.map(state.distances(), (reader, distance) -> fields.utf(reader)
                             .i64(distance));
                     fields.map(state.future(), (segment, ids) -> {
                         fields.utf(segment);
-                        GroupFields.writeIds(fields, ids);
+                        GroupFieldCodec.writeIds(fields, ids);
                     });
                     fields.map(state.assigned(), (reader, offsets) -> {
                         fields.utf(reader);
-                        GroupFields.writeOffsets(fields, offsets);
+                        GroupFieldCodec.writeOffsets(fields, offsets);
                     });
-                    GroupFields.writeOffsets(fields, state.unassigned());
-                    GroupFields.writeOffsets(fields, state.ends());
+                    GroupFieldCodec.writeOffsets(fields, state.unassigned());
+                    GroupFieldCodec.writeOffsets(fields, state.ends());
                 },
                 fields -> {
-                    GroupFields.writeOffsets(fields, state.lastRead());
+                    GroupFieldCodec.writeOffsets(fields, state.lastRead());
                     SortedSet<String> segments = segments(state);
                     fields.compactInt(segments.size());
                     for (String segment : segments) {
                         fields.utf(segment);
-                        GroupFields.writeRange(
+                        GroupFieldCodec.writeRange(
                                 fields, Optional.ofNullable(state.ranges().get(segment)));
                     }
                 },
@@ -81,23 +81,24 @@ final class GroupStateFormat {
         return all;
     }
 
-    static GroupState read(Found found) {
-        VersionedReader fields = found.required(0);
+    static GroupState read(VersionedObject revisions) {
+        VersionedReader fields = revisions.required(0);
         GroupConfig config = GroupConfigFormat.read(readBuffer(fields));
-        var checkpoints = CheckpointsFormat.read(readBuffer(fields));
-        SortedMap<String, Long> distances = GroupFields.readOffsets(fields);
+        var checkpoints = CheckpointStateFormat.read(readBuffer(fields));
+        SortedMap<String, Long> distances = GroupFieldCodec.readOffsets(fields);
         SortedMap<String, SortedSet<Long>> future = new TreeMap<>();
-        for (int left = fields.count(3); left > 0; left--) {
-            future.put(fields.utf(), GroupFields.readIds(fields));
+        for (int remaining = fields.count(3); remaining > 0; remaining--) {
+            future.put(fields.utf(), GroupFieldCodec.readIds(fields));
         }
         SortedMap<String, SortedMap<String, Long>> assigned = new TreeMap<>();
-        for (int left = fields.count(3); left > 0; left--) {
-            assigned.put(fields.utf(), GroupFields.readOffsets(fields));
+        for (int remaining = fields.count(3); remaining > 0; remaining--) {
+            assigned.put(fields.utf(), GroupFieldCodec.readOffsets(fields));
         }
-        SortedMap<String, Long> unassigned = GroupFields.readOffsets(fields);
-        SortedMap<String, Long> ends = GroupFields.readOffsets(fields);
-        Optional<VersionedReader> second = found.revision(1);
-        SortedMap<String, Long> lastRead = second.map(GroupFields::readOffsets).orElseGet(TreeMap::new);
+        SortedMap<String, Long> unassigned = GroupFieldCodec.readOffsets(fields);
+        SortedMap<String, Long> ends = GroupFieldCodec.readOffsets(fields);
+        Optional<VersionedReader> revision1 = revisions.revision(1);
+        SortedMap<String, Long> lastRead =
+                revision1.map(GroupFieldCodec::readOffsets).orElseGet(TreeMap::new);
         return new GroupState(
                 config,
                 distances,
@@ -106,16 +107,16 @@ final class GroupStateFormat {
                 future,
                 ends,
                 lastRead,
-                second.map(GroupStateFormat::readRanges).orElseGet(TreeMap::new),
+                revision1.map(GroupStateFormat::readRanges).orElseGet(TreeMap::new),
                 checkpoints,
-                found.revision(2).map(VersionedReader::bool).orElse(false));
+                revisions.revision(2).map(VersionedReader::bool).orElse(false));
     }
 
     static SortedMap<String, KeyRange> readRanges(VersionedReader fields) {
         SortedMap<String, KeyRange> ranges = new TreeMap<>();
-        for (int left = fields.count(2 + 2 * Double.BYTES); left > 0; left--) {
+        for (int remaining = fields.count(2 + 2 * Double.BYTES); remaining > 0; remaining--) {
             String segment = fields.utf();
-            GroupFields.readRange(fields).ifPresent(range -> ranges.put(segment, range));
+            GroupFieldCodec.readRange(fields).ifPresent(range -> ranges.put(segment, range));
         }
         return ranges;
     }
@@ -123,7 +124,7 @@ final class GroupStateFormat {
     static void writeRanges(VersionedWriter fields, Map<String, Optional<KeyRange>> ranges) {
         fields.map(ranges, (segment, range) -> {
             fields.utf(segment);
-            GroupFields.writeRange(fields, range);
+            GroupFieldCodec.writeRange(fields, range);
         });
     }
 }

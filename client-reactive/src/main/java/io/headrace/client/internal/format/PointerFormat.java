@@ -15,13 +15,13 @@ public final class PointerFormat {
     private PointerFormat() {}
 
     public static byte[] toBytes(EventPointer pointer) {
-        return Bytes.written(out -> VersionedWriter.write(out, VERSION, fields -> fields.utf(pointer.segment())
+        return ByteArrayCodec.write(out -> VersionedWriter.write(out, VERSION, fields -> fields.utf(pointer.segment())
                 .compactLong(pointer.offset())
                 .compactInt(pointer.length())));
     }
 
     public static EventPointer fromBytes(byte[] bytes) {
-        return Bytes.read("event pointer", bytes, in -> {
+        return ByteArrayCodec.read("event pointer", bytes, in -> {
             VersionedReader fields = VersionedReader.read(in, VERSION).required(0);
             return new EventPointer(fields.utf(), fields.compactLong(), fields.compactInt());
         });

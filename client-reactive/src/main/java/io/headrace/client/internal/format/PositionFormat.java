@@ -3,7 +3,7 @@ package io.headrace.client.internal.format;
 
 import io.headrace.client.KeyRange;
 import io.headrace.client.Position;
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import io.headrace.codecs.versioned.VersionedReader;
 import io.headrace.codecs.versioned.VersionedWriter;
 import io.netty.buffer.ByteBuf;
@@ -25,25 +25,25 @@ public final class PositionFormat {
     private PositionFormat() {}
 
     public static byte[] toBytes(Position position) {
-        return Bytes.written(out -> VersionedWriter.write(
+        return ByteArrayCodec.write(out -> VersionedWriter.write(
                 out,
                 VERSION,
-                fields -> fields.map(position.places(), (segment, place) -> fields.utf(segment)
-                        .compactLong(place.offset() < 0 ? FINISHED : place.offset())),
-                fields -> fields.map(position.places(), (segment, place) -> fields.utf(segment)
-                        .f64(place.range().map(KeyRange::low).orElse(UNKNOWN))
-                        .f64(place.range().map(KeyRange::high).orElse(UNKNOWN)))));
+                fields -> fields.map(position.segments(), (segment, segmentPosition) -> fields.utf(segment)
+                        .compactLong(segmentPosition.offset() < 0 ? FINISHED : segmentPosition.offset())),
+                fields -> fields.map(position.segments(), (segment, segmentPosition) -> fields.utf(segment)
+                        .f64(segmentPosition.range().map(KeyRange::low).orElse(UNKNOWN))
+                        .f64(segmentPosition.range().map(KeyRange::high).orElse(UNKNOWN)))));
     }
 
     public static Position fromBytes(byte[] bytes) {
-        return Bytes.read("position", bytes, PositionFormat::read);
+        return ByteArrayCodec.read("position", bytes, PositionFormat::read);
     }
 
     private static Position read(ByteBuf in) {
-        VersionedReader.Found found = VersionedReader.read(in, VERSION);
+        VersionedReader.VersionedObject revisions = VersionedReader.read(in, VERSION);
         Map<String, KeyRange> ranges = new HashMap<>();
-        found.revision(1).ifPresent(fields -> {
-            for (int left = fields.count(1); left > 0; left--) {
+        revisions.revision(1).ifPresent(fields -> {
+            for (int remaining = fields.count(1); remaining > 0; remaining--) {
                 String segment = fields.utf();
                 double low = fields.f64();
                 double high = fields.f64();
@@ -52,15 +52,17 @@ public final class PositionFormat {
                 }
             }
         });
-        VersionedReader fields = found.required(0);
-        Map<String, Place> places = new HashMap<>();
-        for (int left = fields.count(1); left > 0; left--) {
+        VersionedReader fields = revisions.required(0);
+        Map<String, SegmentPosition> positions = new HashMap<>();
+        for (int remaining = fields.count(1); remaining > 0; remaining--) {
             String segment = fields.utf();
             long offset = fields.compactLong();
-            places.put(
+            positions.put(
                     segment,
-                    new Place(offset == FINISHED ? Place.FINISHED : offset, Optional.ofNullable(ranges.get(segment))));
+                    new SegmentPosition(
+                            offset == FINISHED ? SegmentPosition.FINISHED : offset,
+                            Optional.ofNullable(ranges.get(segment))));
         }
-        return new Position(places);
+        return new Position(positions);
     }
 }

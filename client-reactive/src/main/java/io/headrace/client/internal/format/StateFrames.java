@@ -39,7 +39,7 @@ public final class StateFrames {
     }
 
     public static byte[] changes(List<byte[]> all) {
-        return Bytes.written(out -> {
+        return ByteArrayCodec.write(out -> {
             out.writeInt(CHANGES);
             all.forEach(change -> out.writeInt(change.length).writeBytes(change));
         });

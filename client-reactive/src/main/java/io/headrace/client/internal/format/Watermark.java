@@ -27,7 +27,7 @@ public record Watermark(long lowerMillis, long upperMillis, Map<StreamSegment, L
         long lower = fields.i64();
         long upper = fields.i64();
         Map<StreamSegment, Long> offsets = new LinkedHashMap<>();
-        for (int left = fields.count(Long.BYTES); left > 0; left--) {
+        for (int remaining = fields.count(Long.BYTES); remaining > 0; remaining--) {
             VersionedReader segment =
                     VersionedReader.read(fields.buffer(), VERSION).required(0);
             offsets.put(new StreamSegment(segment.i64(), segment.f64(), segment.f64()), fields.i64());

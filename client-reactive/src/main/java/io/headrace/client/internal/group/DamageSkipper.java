@@ -6,8 +6,8 @@ import io.headrace.client.DamagedDataException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.TruncatedException;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.Segments;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.read.SegmentPage;
 import io.headrace.client.internal.revision.SharedState;
 import io.vertx.core.Future;
@@ -24,35 +24,35 @@ import java.util.TreeMap;
  */
 final class DamageSkipper {
     /** A synthetic reader that exists only within one atomic state update. */
-    private static final String READER = "skipping-damage";
+    private static final String SYNTHETIC_READER = "skipping-damage";
 
     private DamageSkipper() {}
 
-    static Future<SortedMap<String, Long>> skip(Resources resources, SharedState<GroupState, GroupRecord> shared) {
+    static Future<SortedMap<String, Long>> skip(LoopResources resources, SharedState<GroupState, GroupRecord> shared) {
         return shared.fetch().compose(before -> {
             SortedMap<String, Long> moves = new TreeMap<>();
             Future<Long> probed = Future.succeededFuture();
-            for (Map.Entry<String, Long> at : before.unassigned().entrySet()) {
-                long offset = at.getValue();
-                probed = probed.compose(previous -> resumeOffset(resources, at.getKey(), offset))
+            for (Map.Entry<String, Long> entry : before.unassigned().entrySet()) {
+                long offset = entry.getValue();
+                probed = probed.compose(previous -> resumeOffset(resources, entry.getKey(), offset))
                         .map(resume -> {
                             if (resume > offset) {
-                                moves.put(at.getKey(), resume);
+                                moves.put(entry.getKey(), resume);
                             }
                             return resume;
                         });
             }
-            return probed.compose(all -> shared.update(now -> records(before, now, moves)))
+            return probed.compose(all -> shared.update(current -> records(before, current, moves)))
                     .map(moves);
         });
     }
 
     /** Resolves the offset at which to resume. The offset is unchanged unless its event overlaps a skipped range. */
-    private static Future<Long> resumeOffset(Resources resources, String segment, long offset) {
+    private static Future<Long> resumeOffset(LoopResources resources, String segment, long offset) {
         if (offset < 0) {
             return Future.succeededFuture(offset);
         }
-        return Segments.info(resources, segment)
+        return SegmentOperations.info(resources, segment)
                 .compose(info -> SegmentPage.read(
                         resources,
                         segment,
@@ -65,29 +65,29 @@ final class DamageSkipper {
                     if (cause instanceof DamagedDataException damage && damage.resumeOffset() > offset) {
                         return resumeOffset(resources, segment, damage.resumeOffset());
                     }
-                    boolean isForReaders = cause instanceof DamagedDataException
+                    boolean isHandledByReaders = cause instanceof DamagedDataException
                             || cause instanceof TruncatedException
                             || cause instanceof NotFoundException;
-                    return isForReaders ? Future.succeededFuture(offset) : Future.failedFuture(cause);
+                    return isHandledByReaders ? Future.succeededFuture(offset) : Future.failedFuture(cause);
                 });
     }
 
-    private static List<GroupRecord> records(GroupState before, GroupState now, Map<String, Long> moves) {
+    private static List<GroupRecord> records(GroupState before, GroupState current, Map<String, Long> moves) {
         if (moves.isEmpty()) {
             return List.of();
         }
         List<GroupRecord> records = new ArrayList<>();
-        records.add(new GroupRecord.AddReader(READER));
+        records.add(new GroupRecord.AddReader(SYNTHETIC_READER));
         moves.forEach((segment, offset) -> {
             if (!Objects.equals(
-                    before.unassigned().get(segment), now.unassigned().get(segment))) {
+                    before.unassigned().get(segment), current.unassigned().get(segment))) {
                 throw new ConflictException(
                         "segment " + segment + " was acquired by a reader; close all readers and retry");
             }
-            records.add(new GroupRecord.AcquireSegment(READER, segment));
-            records.add(new GroupRecord.ReleaseSegment(READER, segment, offset));
+            records.add(new GroupRecord.AcquireSegment(SYNTHETIC_READER, segment));
+            records.add(new GroupRecord.ReleaseSegment(SYNTHETIC_READER, segment, offset));
         });
-        records.add(new GroupRecord.RemoveReader(READER, Map.of()));
+        records.add(new GroupRecord.RemoveReader(SYNTHETIC_READER, Map.of()));
         return records;
     }
 }

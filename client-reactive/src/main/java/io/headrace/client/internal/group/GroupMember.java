@@ -3,14 +3,14 @@ package io.headrace.client.internal.group;
 
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
-import io.headrace.client.Position.Place;
-import io.headrace.client.internal.Errors;
-import io.headrace.client.internal.Resources;
+import io.headrace.client.Position.SegmentPosition;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.control.GroupCalls;
-import io.headrace.client.internal.group.DeletedData.Skipped;
+import io.headrace.client.internal.group.DeletedDataSkipper.SkipResult;
 import io.headrace.client.internal.group.GroupRecord.RemoveReader;
 import io.headrace.client.internal.group.GroupRecord.Replace;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
@@ -24,25 +24,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Coordinates one reader with its group. Polls the group state and performs one action at a time, in the order defined
- * by {@link #react}. A pending checkpoint blocks all other actions, so that no segment is reassigned before the reader
+ * by {@link #processState}. A pending checkpoint blocks all other actions, so that no segment is reassigned before the reader
  * has passed it. Confined to the event loop.
  */
 final class GroupMember {
-    private static final Duration MIN_PAUSE = Duration.ofMillis(50);
+    private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(50);
 
     /** Members complete a reset that exceeds this timeout, because its initiator may have failed. */
-    private static final Duration MAX_RESET = Duration.ofSeconds(10);
+    private static final Duration RESET_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final long COMPACT_BYTES = 512 << 10;
+    private static final long COMPACTION_THRESHOLD_BYTES = 512 << 10;
     private static final int COMPACT_ONE_IN = 20;
 
     /** The maximum number of attempts to skip deleted data when the state is modified concurrently. */
-    private static final int SKIP_ATTEMPTS = 10;
+    private static final int MAX_SKIP_ATTEMPTS = 10;
 
     /** Reads the segments assigned to this member. */
     interface Reader {
         /** Starts reading a segment at the given position, which may be the end of the segment. */
-        void open(String segment, Place place, long endOffset);
+        void open(String segment, SegmentPosition position, long endOffset);
 
         /**
          * Stops emitting from a segment and returns its current offset. The position is retained until {@link #close}.
@@ -53,22 +53,22 @@ final class GroupMember {
         void close(String segment);
 
         /** Returns the position in each open segment, as emitted or passed with a checkpoint. */
-        SortedMap<String, Place> places();
+        SortedMap<String, SegmentPosition> positions();
 
         /** Returns the offsets at which other readers resume if this reader leaves. */
-        Map<String, Long> leavingOffsets();
+        Map<String, Long> resumeOffsets();
 
         /** Returns whether any event has been emitted. */
         boolean hasRead();
 
         /**
-         * Delivers a checkpoint. Returns true if it is passed immediately, or false if {@link #passed} will be called
+         * Delivers a checkpoint. Returns true if it is passed immediately, or false if {@link #onCheckpointPassed} will be called
          * later.
          */
-        boolean reach(String checkpoint);
+        boolean onCheckpoint(String checkpoint);
 
         /** Called when a delivered checkpoint has been written or abandoned. */
-        void forget(String checkpoint);
+        void onCheckpointFinished(String checkpoint);
 
         /** Stops emitting events but retains all positions. */
         void stopAll();
@@ -84,66 +84,68 @@ final class GroupMember {
         /** Waiting for the next poll of the group state. */
         WAITING,
         /** Fetching or processing the group state. */
-        REACTING,
+        PROCESSING,
         /** Stopped; the only remaining action is to leave the group. */
-        ENDED
+        STOPPED
     }
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final String name;
     private final String id;
     private final Reader reader;
     private final GroupMembership membership;
-    private final MemberAssignment assignment;
-    private final MemberCheckpoints checkpoints;
-    private final Successors successors;
-    private final GroupControl control;
+    private final MemberAssignmentManager assignment;
+    private final MemberCheckpointManager checkpoints;
+    private final GroupSuccessorResolver successors;
+    private final ReaderGroupAdmin admin;
 
     /** The last time this member observed no reset in progress or attempted to complete one. */
-    private long resetSince = now();
+    private long resetSinceNanos = now();
 
     private Phase phase = Phase.JOINING;
 
     /** Whether a wakeup was requested since the last state fetch. */
-    private boolean wokenUp;
+    private boolean wakeupRequested;
 
     /** The timer for the next poll; active while waiting. */
-    private Loop.@Nullable Cancellable timer;
+    private ClientLoop.@Nullable Cancellable timer;
 
-    GroupMember(Resources resources, String scope, String group, String id, Reader reader) {
+    GroupMember(LoopResources resources, String scope, String group, String id, Reader reader) {
         this.resources = resources;
         this.name = scope + '/' + group;
         this.id = id;
         this.reader = reader;
         this.membership = new GroupMembership(resources, scope, group, id);
-        this.assignment = new MemberAssignment(id, reader, membership);
-        this.successors = new Successors(resources);
-        this.control = new GroupControl(resources, scope, group);
+        this.assignment = new MemberAssignmentManager(id, reader, membership);
+        this.successors = new GroupSuccessorResolver(resources);
+        this.admin = new ReaderGroupAdmin(resources, scope, group);
         GroupCalls calls = new GroupCalls(resources.controller());
-        this.checkpoints = new MemberCheckpoints(
+        this.checkpoints = new MemberCheckpointManager(
                 id, reader, (config, cut) -> calls.release(scope, group, config, cut), membership, assignment);
     }
 
     void join() {
         membership
                 .join()
-                .compose(state -> DeletedData.isStreamMissing(state) ? findStreams() : Future.succeededFuture(state))
+                .compose(state -> DeletedDataSkipper.isStreamMissing(state)
+                        ? resolveMissingStreams()
+                        : Future.succeededFuture(state))
                 .onComplete(
                         state -> {
-                            assignment.acquireSoon();
+                            assignment.resetAcquireDelay();
                             checkpoints.restartTimer(state);
                             if (phase == Phase.JOINING) {
-                                step();
+                                poll();
                             }
                         },
                         this::fail);
     }
 
     /** Checks for streams that were recreated after the group finished reading them. */
-    private Future<GroupState> findStreams() {
-        return skip(state -> state, DeletedData::findStreams, SKIP_ATTEMPTS)
-                .compose(skipped -> skipped.isAllGone()
-                        ? Future.failedFuture(skipped.explain(name, ""))
+    private Future<GroupState> resolveMissingStreams() {
+        return skip(state -> state, DeletedDataSkipper::resolveMissingStreams, MAX_SKIP_ATTEMPTS)
+                .compose(skipped -> skipped.areAllStreamsDeleted()
+                        ? Future.failedFuture(skipped.toException(name, ""))
                         : Future.succeededFuture(membership.current()));
     }
 
@@ -151,16 +153,17 @@ final class GroupMember {
      * Handles the deletion of unread data in a segment. Leaves the group and advances it past all missing data, so that
      * the loss causes only one reader failure.
      */
-    void dataDeleted(String segment, HeadraceException cause) {
-        if (phase == Phase.ENDED) {
+    void onDataDeleted(String segment, HeadraceException cause) {
+        if (phase == Phase.STOPPED) {
             return;
         }
-        end();
+        stopPolling();
         reader.stopAll();
-        Map<String, Long> offsets = reader.leavingOffsets();
-        skip(state -> state.apply(new RemoveReader(id, offsets)), DeletedData::skip, SKIP_ATTEMPTS)
+        Map<String, Long> offsets = reader.resumeOffsets();
+        skip(state -> state.apply(new RemoveReader(id, offsets)), DeletedDataSkipper::skip, MAX_SKIP_ATTEMPTS)
                 .onComplete(
-                        skipped -> reader.onFailed(skipped.explain(name, segment)), failed -> reader.onFailed(cause));
+                        skipped -> reader.onFailed(skipped.toException(name, segment)),
+                        failed -> reader.onFailed(cause));
     }
 
     /**
@@ -169,18 +172,21 @@ final class GroupMember {
      * @param change applied to the state first
      * @param search computes the resume position
      */
-    private Future<Skipped> skip(
-            UnaryOperator<GroupState> change, BiFunction<Resources, GroupState, Future<Skipped>> search, int attempts) {
+    private Future<SkipResult> skip(
+            UnaryOperator<GroupState> change,
+            BiFunction<LoopResources, GroupState, Future<SkipResult>> search,
+            int attempts) {
         return membership.fetch().compose(before -> {
             GroupState changed = change.apply(before);
             return search.apply(resources, changed).compose(skipped -> {
-                GroupState wanted = skipped.state();
-                if (wanted.equals(changed) || attempts == 0) {
+                GroupState target = skipped.state();
+                if (target.equals(changed) || attempts == 0) {
                     return Future.succeededFuture(skipped);
                 }
                 return membership
-                        .update(now -> now.equals(before) ? List.of(new Replace(wanted)) : List.<GroupRecord>of())
-                        .compose(now -> now.equals(wanted)
+                        .update(current ->
+                                current.equals(before) ? List.of(new Replace(target)) : List.<GroupRecord>of())
+                        .compose(current -> current.equals(target)
                                 ? Future.succeededFuture(skipped)
                                 : skip(change, search, attempts - 1));
             });
@@ -189,37 +195,37 @@ final class GroupMember {
 
     /** Leaves the group, releasing this reader's segments to other members. */
     Future<Void> leave() {
-        end();
-        return membership.leave(reader::leavingOffsets, checkpoints::publish);
+        stopPolling();
+        return membership.leave(reader::resumeOffsets, checkpoints::publish);
     }
 
-    private void end() {
-        phase = Phase.ENDED;
+    private void stopPolling() {
+        phase = Phase.STOPPED;
         if (timer != null) {
             timer.cancel();
         }
     }
 
     /** Called when the subscriber has passed a delivered checkpoint. */
-    void passed(String checkpoint) {
-        if (checkpoints.passed(checkpoint)) {
+    void onCheckpointPassed(String checkpoint) {
+        if (checkpoints.markPassed(checkpoint)) {
             wakeUp();
         }
     }
 
     /** Called when a segment is fully read. Its successors are written to the state when a checkpoint is passed. */
     void onFinished(String segment) {
-        checkpoints.atEnd(segment);
+        checkpoints.markFullyRead(segment);
         successors
-                .of(segment, membership.current())
+                .resolve(segment, membership.current())
                 .onComplete(
-                        followers -> {
-                            checkpoints.finished(segment, followers);
+                        nextSegments -> {
+                            checkpoints.onSuccessorsResolved(segment, nextSegments);
                             wakeUp();
                         },
                         cause -> {
                             if (cause instanceof NotFoundException deleted) {
-                                dataDeleted(segment, deleted);
+                                onDataDeleted(segment, deleted);
                             } else {
                                 fail(cause);
                             }
@@ -228,66 +234,66 @@ final class GroupMember {
 
     /** Polls the state immediately, or after the current action completes. */
     private void wakeUp() {
-        wokenUp = true;
+        wakeupRequested = true;
         if (phase == Phase.WAITING) {
-            step();
+            poll();
         }
     }
 
-    private void step() {
+    private void poll() {
         if (timer != null) {
             timer.cancel();
         }
-        phase = Phase.REACTING;
-        wokenUp = false;
-        membership.fetch().compose(this::react).onComplete(this::pause, this::fail);
+        phase = Phase.PROCESSING;
+        wakeupRequested = false;
+        membership.fetch().compose(this::processState).onComplete(this::schedulePoll, this::fail);
     }
 
-    private void pause(boolean again) {
-        if (phase == Phase.ENDED) {
+    private void schedulePoll(boolean immediately) {
+        if (phase == Phase.STOPPED) {
             return;
         }
         phase = Phase.WAITING;
-        if (again || wokenUp) {
+        if (immediately || wakeupRequested) {
             resources.loop().execute(() -> {
                 if (phase == Phase.WAITING) {
-                    step();
+                    poll();
                 }
             });
             return;
         }
-        timer = resources.loop().after(untilNext(), this::step);
+        timer = resources.loop().schedule(nextPollDelay(), this::poll);
     }
 
-    private Duration untilNext() {
+    private Duration nextPollDelay() {
         GroupState state = membership.current();
         long next = now() + state.config().settings().refreshInterval().toNanos();
-        if (!checkpoints.isShown()) {
-            next = checkpoints.nextNanos(Math.min(next, assignment.nextNanos(state)));
+        if (!checkpoints.hasPendingCheckpoint()) {
+            next = checkpoints.nextActionNanos(Math.min(next, assignment.nextActionNanos(state)));
         }
-        Duration left = Duration.ofNanos(next - now());
-        return left.compareTo(MIN_PAUSE) < 0 ? MIN_PAUSE : left;
+        Duration remaining = Duration.ofNanos(next - now());
+        return remaining.compareTo(MIN_POLL_INTERVAL) < 0 ? MIN_POLL_INTERVAL : remaining;
     }
 
     /** Performs the next due action. Completes with true if more actions may be due. */
-    private Future<Boolean> react(GroupState state) {
-        if (phase == Phase.ENDED) {
+    private Future<Boolean> processState(GroupState state) {
+        if (phase == Phase.STOPPED) {
             return Future.succeededFuture(false);
         }
-        if (!membership.isHeld(state)
-                || !state.segmentsOf(id).keySet().equals(reader.places().keySet())) {
-            return Future.failedFuture(membership.ended());
+        if (!membership.isActive(state)
+                || !state.segmentsOf(id).keySet().equals(reader.positions().keySet())) {
+            return Future.failedFuture(membership.revokedError());
         }
         if (!state.updating()) {
-            resetSince = now();
-        } else if (now() - resetSince > MAX_RESET.toNanos()) {
-            resetSince = now();
-            return control.adopt().transform(tried -> Future.succeededFuture(true));
+            resetSinceNanos = now();
+        } else if (now() - resetSinceNanos > RESET_TIMEOUT.toNanos()) {
+            resetSinceNanos = now();
+            return admin.completeReset().transform(ignored -> Future.succeededFuture(true));
         }
         Optional<String> checkpoint = state.checkpoints().nextFor(id);
-        checkpoints.forgetUnless(checkpoint);
+        checkpoints.withdrawIfStale(checkpoint);
         if (checkpoint.isPresent()) {
-            return checkpoints.reach(checkpoint.get());
+            return checkpoints.process(checkpoint.get());
         }
         if (state.isAtEnd()) {
             reader.onEndOfData();
@@ -306,7 +312,7 @@ final class GroupMember {
     }
 
     private Future<Boolean> compact() {
-        return membership.bytesSinceCompaction() > COMPACT_BYTES
+        return membership.bytesSinceCompaction() > COMPACTION_THRESHOLD_BYTES
                         && ThreadLocalRandom.current().nextInt(COMPACT_ONE_IN) == 0
                 ? membership.compact().map(false)
                 : Future.succeededFuture(false);
@@ -317,8 +323,8 @@ final class GroupMember {
     }
 
     private void fail(Throwable cause) {
-        if (phase != Phase.ENDED) {
-            reader.onFailed(Errors.of(cause));
+        if (phase != Phase.STOPPED) {
+            reader.onFailed(ClientErrors.of(cause));
         }
     }
 }

@@ -4,14 +4,14 @@ package io.headrace.client.internal.group;
 import io.headrace.client.ClosedException;
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.group.GroupRecord.AddReader;
 import io.headrace.client.internal.group.GroupRecord.ClearCheckpointsBefore;
 import io.headrace.client.internal.group.GroupRecord.RemoveReader;
 import io.headrace.client.internal.group.GroupRecord.Start;
 import io.headrace.client.internal.group.GroupRecord.UpdateDistance;
-import io.headrace.client.internal.revision.Shared;
 import io.headrace.client.internal.revision.SharedState;
+import io.headrace.client.internal.revision.StateReplica;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * same name. To prevent this, a membership ends permanently with the record that removed the reader. Confined to the
  * event loop.
  */
-final class GroupMembership implements Shared<GroupState, GroupRecord> {
+final class GroupMembership implements StateReplica<GroupState, GroupRecord> {
     private final String name;
     private final String id;
     private final SharedState<GroupState, GroupRecord> shared;
@@ -38,29 +38,29 @@ final class GroupMembership implements Shared<GroupState, GroupRecord> {
      * A random distance written on joining. It distinguishes this reader from others with the same name until a real
      * distance is reported.
      */
-    private final long mark = ThreadLocalRandom.current().nextLong(GroupState.MIN_DISTANCE, Long.MAX_VALUE);
+    private final long joinNonce = ThreadLocalRandom.current().nextLong(GroupState.MIN_DISTANCE, Long.MAX_VALUE);
 
     /**
      * Whether the join record has been sent. Until the response arrives, the join may have taken effect or may still do
      * so.
      */
-    private boolean isSent;
+    private boolean isJoinSent;
 
     /** The ID of the joined group, used to detect a group recreated under the same name. Null before joining. */
-    private @Nullable UUID joined;
+    private @Nullable UUID joinedGroupId;
 
-    private boolean endedByOthers;
+    private boolean isRevoked;
 
-    GroupMembership(Resources resources, String scope, String group, String id) {
+    GroupMembership(LoopResources resources, String scope, String group, String id) {
         this.name = scope + '/' + group;
         this.id = id;
-        this.shared = GroupModel.share(resources, scope, group, this::onRead);
+        this.shared = GroupModel.createReplica(resources, scope, group, this::onRead);
     }
 
     private void onRead(GroupRecord change) {
-        boolean ends = change instanceof Start
+        boolean revokes = change instanceof Start
                 || (change instanceof RemoveReader remove && remove.reader().equals(id));
-        endedByOthers |= joined != null && ends;
+        isRevoked |= joinedGroupId != null && revokes;
     }
 
     /**
@@ -69,16 +69,16 @@ final class GroupMembership implements Shared<GroupState, GroupRecord> {
      */
     Future<GroupState> join() {
         return shared.update(state -> {
-                    isSent = false;
+                    isJoinSent = false;
                     if (state.isOnline(id)) {
                         throw new ConflictException("reader " + id + " is already online in reader group " + name
                                 + "; if it is no longer running, mark it offline first");
                     }
-                    isSent = true;
-                    return List.of(new AddReader(id), new UpdateDistance(id, mark, Map.of()));
+                    isJoinSent = true;
+                    return List.of(new AddReader(id), new UpdateDistance(id, joinNonce, Map.of()));
                 })
                 .map(state -> {
-                    joined = state.config().id();
+                    joinedGroupId = state.config().id();
                     return state;
                 })
                 .recover(cause -> Future.failedFuture(
@@ -88,11 +88,11 @@ final class GroupMembership implements Shared<GroupState, GroupRecord> {
     }
 
     /** Returns whether this membership still owns the reader name. */
-    boolean isHeld(GroupState state) {
-        return state.config().id().equals(joined) && !endedByOthers && state.isOnline(id);
+    boolean isActive(GroupState state) {
+        return state.config().id().equals(joinedGroupId) && !isRevoked && state.isOnline(id);
     }
 
-    ClosedException ended() {
+    ClosedException revokedError() {
         return new ClosedException(
                 "reader " + id + " in reader group " + name + " was marked offline, or the group was reset");
     }
@@ -110,8 +110,8 @@ final class GroupMembership implements Shared<GroupState, GroupRecord> {
     @Override
     public Future<GroupState> update(Function<? super GroupState, ? extends List<? extends GroupRecord>> changes) {
         return shared.update(state -> {
-            if (!isHeld(state)) {
-                throw ended();
+            if (!isActive(state)) {
+                throw revokedError();
             }
             return changes.apply(state);
         });
@@ -135,28 +135,28 @@ final class GroupMembership implements Shared<GroupState, GroupRecord> {
      * membership has already ended.
      *
      * @param offsets supplies the offsets at which other readers resume
-     * @param last the action to run after leaving, before the state is closed
+     * @param afterLeave the action to run after leaving, before the state is closed
      */
-    Future<Void> leave(Supplier<Map<String, Long>> offsets, Supplier<Future<?>> last) {
-        return shared.update(state -> leaving(state, offsets))
-                .compose(left -> last.get())
+    Future<Void> leave(Supplier<Map<String, Long>> offsets, Supplier<Future<?>> afterLeave) {
+        return shared.update(state -> leaveRecords(state, offsets))
+                .compose(left -> afterLeave.get())
                 .eventually(() -> {
-                    shared.end();
+                    shared.close();
                     return Future.succeededFuture();
                 })
                 .mapEmpty();
     }
 
-    private List<GroupRecord> leaving(GroupState state, Supplier<Map<String, Long>> offsets) {
-        if (isHeld(state)) {
+    private List<GroupRecord> leaveRecords(GroupState state, Supplier<Map<String, Long>> offsets) {
+        if (isActive(state)) {
             return ReaderRemoval.records(state, id, offsets.get());
         }
-        if (joined != null || !isSent) {
+        if (joinedGroupId != null || !isJoinSent) {
             return List.of();
         }
         // The outcome of the join is unknown. If it has not been applied yet, any write makes it fail.
         return List.of(
-                state.isOnline(id) && state.distances().getOrDefault(id, 0L) == mark
+                state.isOnline(id) && state.distances().getOrDefault(id, 0L) == joinNonce
                         ? new RemoveReader(id, Map.of())
                         : new ClearCheckpointsBefore(UUID.randomUUID().toString()));
     }

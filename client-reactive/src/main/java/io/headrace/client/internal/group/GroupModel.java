@@ -5,7 +5,7 @@ import io.headrace.client.ProtocolException;
 import io.headrace.client.Serializer;
 import io.headrace.client.StateModel;
 import io.headrace.client.StreamName;
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.format.GroupRecordFormat;
 import io.headrace.client.internal.group.GroupRecord.Replace;
 import io.headrace.client.internal.group.GroupRecord.Start;
@@ -53,8 +53,8 @@ final class GroupModel implements StateModel<GroupState, GroupRecord> {
      *
      * @param onRead notified of changes made by other clients
      */
-    static SharedState<GroupState, GroupRecord> share(
-            Resources resources, String scope, String group, Consumer<GroupRecord> onRead) {
+    static SharedState<GroupState, GroupRecord> createReplica(
+            LoopResources resources, String scope, String group, Consumer<GroupRecord> onRead) {
         StreamName stream = new StreamName(scope, Names.readerGroupStream(group));
         return new SharedState<>(resources, stream, new GroupModel(), onRead);
     }

@@ -2,7 +2,7 @@
 package io.headrace.client.internal.group;
 
 import io.headrace.client.KeyRange;
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -20,7 +20,8 @@ public sealed interface GroupRecord {
      * @param ends the end offsets by segment, where {@link Long#MAX_VALUE} denotes the end of the segment; successors
      *     of these segments are not read
      */
-    record Start(GroupConfig config, Map<String, Place> starts, Map<String, Long> ends) implements GroupRecord {
+    record Start(GroupConfig config, Map<String, SegmentPosition> starts, Map<String, Long> ends)
+            implements GroupRecord {
         public Start {
             starts = Map.copyOf(starts);
             ends = Map.copyOf(ends);
@@ -52,9 +53,9 @@ public sealed interface GroupRecord {
      *
      * @param distance a measure of the reader's load
      */
-    record UpdateDistance(String reader, long distance, Map<String, Place> places) implements GroupRecord {
+    record UpdateDistance(String reader, long distance, Map<String, SegmentPosition> positions) implements GroupRecord {
         public UpdateDistance {
-            places = Map.copyOf(places);
+            positions = Map.copyOf(positions);
         }
     }
 

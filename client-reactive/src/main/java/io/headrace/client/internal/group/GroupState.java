@@ -2,7 +2,7 @@
 package io.headrace.client.internal.group;
 
 import io.headrace.client.KeyRange;
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.internal.group.GroupRecord.AcquireSegment;
 import io.headrace.client.internal.group.GroupRecord.AddReader;
 import io.headrace.client.internal.group.GroupRecord.ClearCheckpointsBefore;
@@ -51,7 +51,7 @@ public record GroupState(
         SortedMap<String, Long> ends,
         SortedMap<String, Long> lastRead,
         SortedMap<String, KeyRange> ranges,
-        Checkpoints checkpoints,
+        CheckpointState checkpoints,
         boolean updating) {
     /** Smaller distances are clamped to this value. */
     static final long MIN_DISTANCE = 30_000;
@@ -68,14 +68,14 @@ public record GroupState(
 
     /** Returns a group's initial state. */
     public static GroupState of(Start start) {
-        Draft draft = new Draft(start.config());
-        start.starts().forEach((segment, place) -> {
-            draft.unassigned.put(segment, place.offset());
-            draft.lastRead.put(segment, place.offset());
-            draft.range(segment, place.range());
+        Builder builder = new Builder(start.config());
+        start.starts().forEach((segment, position) -> {
+            builder.unassigned.put(segment, position.offset());
+            builder.lastRead.put(segment, position.offset());
+            builder.putRange(segment, position.range());
         });
-        draft.ends.putAll(start.ends());
-        return draft.state();
+        builder.ends.putAll(start.ends());
+        return builder.build();
     }
 
     public boolean isOnline(String reader) {
@@ -88,26 +88,26 @@ public record GroupState(
     }
 
     /** Returns the number of assigned and unassigned segments. */
-    public int segments() {
+    public int segmentCount() {
         return unassigned.size()
                 + assigned.values().stream().mapToInt(Map::size).sum();
     }
 
     /** Returns whether all segments have been read. */
     public boolean isAtEnd() {
-        return future.isEmpty() && segments() == 0;
+        return future.isEmpty() && segmentCount() == 0;
     }
 
-    public Place place(String segment, long offset) {
-        return new Place(offset, Optional.ofNullable(ranges.get(segment)));
+    public SegmentPosition position(String segment, long offset) {
+        return new SegmentPosition(offset, Optional.ofNullable(ranges.get(segment)));
     }
 
     /** Returns a copy with additional unassigned segments at the given offsets. */
-    GroupState withSegments(Map<String, Long> more) {
-        Draft draft = new Draft(this);
-        draft.unassigned.putAll(more);
-        draft.lastRead.putAll(more);
-        return draft.state();
+    GroupState withSegments(Map<String, Long> offsets) {
+        Builder builder = new Builder(this);
+        builder.unassigned.putAll(offsets);
+        builder.lastRead.putAll(offsets);
+        return builder.build();
     }
 
     /**
@@ -116,12 +116,12 @@ public record GroupState(
      * @param known the checkpoint offsets; missing segments default to their resume offsets
      */
     GroupState withCheckpoint(Map<String, Long> known) {
-        Draft draft = new Draft(this);
+        Builder builder = new Builder(this);
         TreeMap<String, Long> all = new TreeMap<>(unassigned);
         assigned.values().forEach(all::putAll);
         all.replaceAll(known::getOrDefault);
-        draft.checkpoints = checkpoints.at(all);
-        return draft.state();
+        builder.checkpoints = checkpoints.withLast(all);
+        return builder.build();
     }
 
     /**
@@ -136,9 +136,9 @@ public record GroupState(
         if (change instanceof Replace replace) {
             return replace.state();
         }
-        Draft next = new Draft(this);
+        Builder next = new Builder(this);
         next.apply(change);
-        return next.state();
+        return next.build();
     }
 
     /**
@@ -146,53 +146,53 @@ public record GroupState(
      * with the same ID in other streams, which are then read too early. {@link #apply} must reproduce that behavior;
      * see {@code findings/pravega-client-group-of-streams.sh}.
      */
-    GroupState completed(CompleteSegment complete) {
-        Draft next = new Draft(this);
+    GroupState withCompletedSegment(CompleteSegment complete) {
+        Builder next = new Builder(this);
         next.completeSegment(complete, false);
-        return next.state();
+        return next.build();
     }
 
     /**
      * Returns the records to write for the given changes: the changes themselves, or a full state replacement if
-     * {@link #apply} and {@link #completed} would produce different results.
+     * {@link #apply} and {@link #withCompletedSegment} would produce different results.
      */
     List<GroupRecord> recordsFor(List<GroupRecord> changes) {
         GroupState state = this;
-        boolean areHarmless = true;
+        boolean areEquivalent = true;
         for (GroupRecord change : changes) {
             GroupState applied = state.apply(change);
-            state = change instanceof CompleteSegment complete ? state.completed(complete) : applied;
-            areHarmless &= state.equals(applied);
+            state = change instanceof CompleteSegment complete ? state.withCompletedSegment(complete) : applied;
+            areEquivalent &= state.equals(applied);
         }
-        return areHarmless ? changes : List.of(new Replace(state));
+        return areEquivalent ? changes : List.of(new Replace(state));
     }
 
-    private static IllegalStateException misfit(GroupRecord change) {
+    private static IllegalStateException invalidRecord(GroupRecord change) {
         return new IllegalStateException("record " + change + " is invalid in the current reader group state");
     }
 
     /** A mutable builder for the next state. */
-    private static final class Draft {
+    private static final class Builder {
         /** Handlers by record type, excluding records that replace the entire state. */
-        private static final Map<Class<?>, BiConsumer<Draft, GroupRecord>> EFFECTS = Map.ofEntries(
-                on(AddReader.class, Draft::addReader),
-                on(RemoveReader.class, Draft::removeReader),
-                on(ReleaseSegment.class, Draft::releaseSegment),
-                on(AcquireSegment.class, Draft::acquireSegment),
-                on(UpdateDistance.class, Draft::updateDistance),
-                on(CompleteSegment.class, (draft, complete) -> draft.completeSegment(complete, true)),
-                on(SetUpdating.class, (draft, set) -> draft.updating = set.updating()),
-                on(PassCheckpoint.class, Draft::passCheckpoint),
-                on(CreateCheckpoint.class, Draft::createCheckpoint),
+        private static final Map<Class<?>, BiConsumer<Builder, GroupRecord>> HANDLERS = Map.ofEntries(
+                on(AddReader.class, Builder::addReader),
+                on(RemoveReader.class, Builder::removeReader),
+                on(ReleaseSegment.class, Builder::releaseSegment),
+                on(AcquireSegment.class, Builder::acquireSegment),
+                on(UpdateDistance.class, Builder::updateDistance),
+                on(CompleteSegment.class, (builder, complete) -> builder.completeSegment(complete, true)),
+                on(SetUpdating.class, (builder, set) -> builder.updating = set.updating()),
+                on(PassCheckpoint.class, Builder::passCheckpoint),
+                on(CreateCheckpoint.class, Builder::createCheckpoint),
                 on(
                         ClearCheckpointsBefore.class,
-                        (draft, clear) -> draft.checkpoints = draft.checkpoints.clearBefore(clear.checkpoint())),
+                        (builder, clear) -> builder.checkpoints = builder.checkpoints.clearBefore(clear.checkpoint())),
                 on(
                         SetPublished.class,
-                        (draft, set) -> draft.checkpoints = draft.checkpoints.published(set.published())),
+                        (builder, set) -> builder.checkpoints = builder.checkpoints.withPublished(set.published())),
                 on(
                         RemoveOutstandingCheckpoints.class,
-                        (draft, remove) -> draft.checkpoints = draft.checkpoints.removeOutstanding()));
+                        (builder, remove) -> builder.checkpoints = builder.checkpoints.removeOutstanding()));
 
         private final GroupConfig config;
         private final SortedMap<String, Long> distances = new TreeMap<>();
@@ -202,14 +202,14 @@ public record GroupState(
         private final SortedMap<String, Long> ends = new TreeMap<>();
         private final SortedMap<String, Long> lastRead = new TreeMap<>();
         private final SortedMap<String, KeyRange> ranges = new TreeMap<>();
-        private Checkpoints checkpoints = Checkpoints.NONE;
+        private CheckpointState checkpoints = CheckpointState.NONE;
         private boolean updating;
 
-        Draft(GroupConfig config) {
+        Builder(GroupConfig config) {
             this.config = config;
         }
 
-        Draft(GroupState from) {
+        Builder(GroupState from) {
             this(from.config);
             distances.putAll(from.distances);
             assigned.putAll(from.assigned);
@@ -222,27 +222,27 @@ public record GroupState(
             updating = from.updating;
         }
 
-        GroupState state() {
+        GroupState build() {
             return new GroupState(
                     config, distances, assigned, unassigned, future, ends, lastRead, ranges, checkpoints, updating);
         }
 
-        private static <R extends GroupRecord> Map.Entry<Class<?>, BiConsumer<Draft, GroupRecord>> on(
-                Class<R> type, BiConsumer<Draft, R> effect) {
-            return Map.entry(type, (draft, change) -> effect.accept(draft, type.cast(change)));
+        private static <R extends GroupRecord> Map.Entry<Class<?>, BiConsumer<Builder, GroupRecord>> on(
+                Class<R> type, BiConsumer<Builder, R> handler) {
+            return Map.entry(type, (builder, change) -> handler.accept(builder, type.cast(change)));
         }
 
         void apply(GroupRecord change) {
-            BiConsumer<Draft, GroupRecord> effect = EFFECTS.get(change.getClass());
-            if (effect == null) {
+            BiConsumer<Builder, GroupRecord> handler = HANDLERS.get(change.getClass());
+            if (handler == null) {
                 throw new IllegalStateException("no handler registered for " + change.getClass());
             }
-            effect.accept(this, change);
+            handler.accept(this, change);
         }
 
         private void addReader(AddReader add) {
             if (assigned.containsKey(add.reader())) {
-                throw misfit(add);
+                throw invalidRecord(add);
             }
             assigned.put(add.reader(), new TreeMap<>());
             distances.put(add.reader(), Long.MAX_VALUE);
@@ -261,17 +261,17 @@ public record GroupState(
         }
 
         private void releaseSegment(ReleaseSegment release) {
-            takeFrom(release, release.reader(), release.segment());
+            unassign(release, release.reader(), release.segment());
             unassigned.put(release.segment(), release.offset());
             lastRead.replace(release.segment(), release.offset());
         }
 
-        private long takeFrom(GroupRecord change, String reader, String segment) {
+        private long unassign(GroupRecord change, String reader, String segment) {
             SortedMap<String, Long> segments =
                     new TreeMap<>(assigned.getOrDefault(reader, Collections.emptySortedMap()));
             Long offset = segments.remove(segment);
             if (offset == null) {
-                throw misfit(change);
+                throw invalidRecord(change);
             }
             assigned.put(reader, segments);
             return offset;
@@ -281,7 +281,7 @@ public record GroupState(
             SortedMap<String, Long> before = assigned.get(acquire.reader());
             Long offset = unassigned.remove(acquire.segment());
             if (before == null || offset == null) {
-                throw misfit(acquire);
+                throw invalidRecord(acquire);
             }
             SortedMap<String, Long> segments = new TreeMap<>(before);
             segments.put(acquire.segment(), offset);
@@ -291,9 +291,9 @@ public record GroupState(
         private void updateDistance(UpdateDistance update) {
             // This record is written unconditionally, so the reader may already have been removed.
             distances.replace(update.reader(), Math.max(MIN_DISTANCE, update.distance()));
-            update.places().forEach((segment, place) -> {
-                lastRead.replace(segment, place.offset());
-                range(segment, place.range());
+            update.positions().forEach((segment, position) -> {
+                lastRead.replace(segment, position.offset());
+                putRange(segment, position.range());
             });
         }
 
@@ -303,30 +303,30 @@ public record GroupState(
          */
         private void completeSegment(CompleteSegment complete, boolean inAllStreams) {
             String segment = complete.segment();
-            takeFrom(complete, complete.reader(), segment);
+            unassign(complete, complete.reader(), segment);
             lastRead.remove(segment);
-            range(segment, complete.range());
+            putRange(segment, complete.range());
             complete.successors().forEach((name, successor) -> {
-                range(name, successor.range());
+                putRange(name, successor.range());
                 if (!future.containsKey(name)) {
                     future.put(name, new TreeSet<>(successor.predecessors()));
                 }
             });
-            SegmentName completed = SegmentName.parse(segment).orElseThrow(() -> misfit(complete));
+            SegmentName completed = SegmentName.parse(segment).orElseThrow(() -> invalidRecord(complete));
             for (Map.Entry<String, SortedSet<Long>> entry : future.entrySet()) {
                 if (inAllStreams || entry.getKey().startsWith(completed.scopedStream() + '/')) {
-                    SortedSet<Long> left = new TreeSet<>(entry.getValue());
-                    left.remove(completed.id());
-                    entry.setValue(left);
+                    SortedSet<Long> remaining = new TreeSet<>(entry.getValue());
+                    remaining.remove(completed.id());
+                    entry.setValue(remaining);
                 }
             }
-            future.forEach((name, left) -> {
-                if (left.isEmpty()) {
+            future.forEach((name, remaining) -> {
+                if (remaining.isEmpty()) {
                     unassigned.put(name, 0L);
                     lastRead.putIfAbsent(name, 0L);
                 }
             });
-            future.values().removeIf(left -> left.isEmpty());
+            future.values().removeIf(remaining -> remaining.isEmpty());
         }
 
         private void createCheckpoint(CreateCheckpoint create) {
@@ -336,14 +336,14 @@ public record GroupState(
         private void passCheckpoint(PassCheckpoint pass) {
             checkpoints = checkpoints.pass(pass.checkpoint(), pass.reader(), pass.offsets());
             SortedMap<String, Long> before = assigned.get(pass.reader());
-            if (before != null && !Checkpoints.isSilent(pass.checkpoint())) {
+            if (before != null && !CheckpointState.isSilent(pass.checkpoint())) {
                 SortedMap<String, Long> segments = new TreeMap<>(before);
                 segments.replaceAll((segment, offset) -> pass.offsets().getOrDefault(segment, offset));
                 assigned.put(pass.reader(), segments);
             }
         }
 
-        private void range(String segment, Optional<KeyRange> range) {
+        private void putRange(String segment, Optional<KeyRange> range) {
             range.ifPresent(known -> ranges.put(segment, known));
         }
     }

@@ -3,15 +3,15 @@ package io.headrace.client.internal.group;
 
 import io.headrace.client.GroupEvent;
 import io.headrace.client.Position;
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.Serializer;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.LoopSubscription;
-import io.headrace.client.internal.read.Lane;
-import io.headrace.client.internal.read.Lanes;
+import io.headrace.client.internal.read.LaneScheduler;
 import io.headrace.client.internal.read.PositionLog;
+import io.headrace.client.internal.read.SegmentLane;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.disposables.Disposable;
 import io.vertx.core.Future;
@@ -30,74 +30,74 @@ import org.reactivestreams.Subscriber;
  * segment remains part of the position until a checkpoint is passed.
  */
 public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> implements GroupMember.Reader {
-    private final Loop loop;
-    private final boolean showsCheckpoints;
+    private final ClientLoop loop;
+    private final boolean emitCheckpoints;
     private final @Nullable Publisher<Position> acknowledgements;
     private final AtomicReference<@Nullable GroupSubscription<?>> latest;
 
     /** Completes when this reader has left the group, or the attempt to leave has failed. */
-    private final Promise<Void> over = Promise.promise();
+    private final Promise<Void> leftGroup = Promise.promise();
 
     /** Completes when the previous subscription, if terminated, has left the group. */
-    private Future<Void> free = Future.succeededFuture();
+    private Future<Void> previousLeft = Future.succeededFuture();
 
-    private final Acknowledged acknowledged = new Acknowledged();
+    private final AcknowledgementTracker ackTracker = new AcknowledgementTracker();
     private final GroupMember member;
-    private final Barrier barrier;
+    private final CheckpointBarrier barrier;
     private final PositionLog log = new PositionLog();
-    private final Lanes<T> lanes;
+    private final LaneScheduler<T> lanes;
 
     /**
      * The offset of the first event emitted from each segment in this turn. Retained if the subscriber cancels during
      * the turn.
      */
-    private final Map<String, Long> turnBegan = new HashMap<>();
+    private final Map<String, Long> turnStartOffsets = new HashMap<>();
 
     private boolean hasRead;
     private boolean isStopped;
-    private @Nullable Disposable listening;
-    private Loop.@Nullable Cancellable shutdownHook;
-    private @Nullable Future<Void> leaving;
+    private @Nullable Disposable ackSubscription;
+    private ClientLoop.@Nullable Cancellable shutdownHook;
+    private @Nullable Future<Void> leaveFuture;
 
     private GroupSubscription(
-            Resources resources,
+            LoopResources resources,
             String scope,
             String group,
             String id,
             Serializer<T> serializer,
             ReaderOptions options,
-            boolean showsCheckpoints,
+            boolean emitCheckpoints,
             @Nullable Publisher<Position> acknowledgements,
             AtomicReference<@Nullable GroupSubscription<?>> latest,
             Subscriber<? super GroupEvent<T>> subscriber) {
         super(resources.loop(), subscriber);
         this.loop = resources.loop();
-        this.showsCheckpoints = showsCheckpoints;
+        this.emitCheckpoints = emitCheckpoints;
         this.acknowledgements = acknowledgements;
         this.latest = latest;
-        this.barrier = new Barrier(showsCheckpoints, acknowledgements != null, acknowledged);
+        this.barrier = new CheckpointBarrier(emitCheckpoints, acknowledgements != null, ackTracker);
         this.member = new GroupMember(resources, scope, group, id, this);
-        this.lanes = new Lanes<>(resources, serializer, options, log, this, member::dataDeleted);
+        this.lanes = new LaneScheduler<>(resources, serializer, options, log, this, member::onDataDeleted);
     }
 
     /**
      * Joins a group on behalf of a subscriber.
      *
-     * @param showsCheckpoints whether checkpoints are emitted for the subscriber to pass; otherwise they are passed
+     * @param emitCheckpoints whether checkpoints are emitted for the subscriber to pass; otherwise they are passed
      *     automatically at the emitted position
      * @param acknowledgements the positions up to which the subscriber has processed events, or null to treat events as
      *     processed on emission. If set, checkpoints are not emitted and wait until all events are acknowledged.
      * @param latest holds the previous subscription with the same reader name, which may still be leaving; cleared once
      *     it has left
      */
-    public static <T> void begin(
-            Resources resources,
+    public static <T> void subscribe(
+            LoopResources resources,
             String scope,
             String group,
             String id,
             Serializer<T> serializer,
             ReaderOptions options,
-            boolean showsCheckpoints,
+            boolean emitCheckpoints,
             @Nullable Publisher<Position> acknowledgements,
             AtomicReference<@Nullable GroupSubscription<?>> latest,
             Subscriber<? super GroupEvent<T>> subscriber) {
@@ -108,7 +108,7 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
                         id,
                         serializer,
                         options,
-                        showsCheckpoints,
+                        emitCheckpoints,
                         acknowledgements,
                         latest,
                         subscriber)
@@ -117,15 +117,15 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
 
     @Override
     protected void start() {
-        shutdownHook = loop.beforeEnding(this::leaveAtShutdown);
+        shutdownHook = loop.addShutdownHook(this::leaveAtShutdown);
         if (acknowledgements != null) {
-            listening = Flowable.fromPublisher(acknowledgements)
+            ackSubscription = Flowable.fromPublisher(acknowledgements)
                     .subscribe(
                             position -> loop.execute(() -> acknowledge(position)),
                             cause -> loop.execute(() -> fail(cause)));
         }
-        free = whenFree();
-        free.onComplete(left -> loop.execute(() -> {
+        previousLeft = awaitPreviousSubscription();
+        previousLeft.onComplete(left -> loop.execute(() -> {
             if (!isDone()) {
                 member.join();
             }
@@ -136,69 +136,70 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
      * Waits for a terminated previous subscription to leave. Until then, the group rejects another reader with the same
      * name.
      */
-    private Future<Void> whenFree() {
-        GroupSubscription<?> former = latest.get();
-        if (former != null && !former.isDone()) {
+    private Future<Void> awaitPreviousSubscription() {
+        GroupSubscription<?> previous = latest.get();
+        if (previous != null && !previous.isDone()) {
             return Future.succeededFuture();
         }
         latest.set(this);
-        return former == null ? Future.succeededFuture() : former.over.future();
+        return previous == null ? Future.succeededFuture() : previous.leftGroup.future();
     }
 
     private void acknowledge(Position position) {
-        acknowledged.upTo(position);
-        String passed = barrier.passed();
+        ackTracker.acknowledge(position);
+        String passed = barrier.acknowledgedCheckpoint();
         if (passed != null) {
-            member.passed(passed);
+            member.onCheckpointPassed(passed);
         }
     }
 
     /** Leaves the group before the client closes. */
     private Future<Void> leaveAtShutdown() {
-        fail(Loop.closed());
-        Future<Void> begun = leaving;
-        return begun == null ? Future.succeededFuture() : begun;
+        fail(ClientLoop.closedError());
+        Future<Void> pending = leaveFuture;
+        return pending == null ? Future.succeededFuture() : pending;
     }
 
     @Override
-    protected void end() {
-        Loop.Cancellable registered = shutdownHook;
-        if (registered == null || leaving != null) {
+    protected void releaseResources() {
+        ClientLoop.Cancellable registered = shutdownHook;
+        if (registered == null || leaveFuture != null) {
             return; // never started, or already closed
         }
-        if (listening != null) {
-            listening.dispose();
+        if (ackSubscription != null) {
+            ackSubscription.dispose();
         }
         // The lanes retain their positions, which must be reported to the group.
-        lanes.end();
+        lanes.stopAll();
         Future<Void> left = member.leave();
-        leaving = left;
-        left.onComplete(told -> registered.cancel());
+        leaveFuture = left;
+        left.onComplete(ignored -> registered.cancel());
         // A subscription cancelled while waiting never joined, but the previous one may still be a member.
-        Future.join(left, free).onComplete(told -> {
+        Future.join(left, previousLeft).onComplete(ignored -> {
             latest.compareAndSet(this, null);
-            over.complete();
+            leftGroup.complete();
         });
     }
 
     /** Returns whether an event is available or, at a checkpoint, whether the checkpoint has yet to be emitted. */
     @Override
     protected boolean hasNext() {
-        return barrier.isDown() ? barrier.next() != null : lanes.hasNext();
+        return barrier.isBlocking() ? barrier.next() != null : lanes.hasNext();
     }
 
     @Override
     protected void emitNext() {
         String reached = barrier.next();
         if (reached != null) {
-            barrier.emitted();
+            barrier.onEmitted();
             emit(new GroupEvent.AtCheckpoint<>(reached, () -> loop.execute(() -> pass(reached))));
             return;
         }
         lanes.emitNext(event -> {
             hasRead = true;
-            turnBegan.putIfAbsent(event.pointer().segment(), event.pointer().offset());
-            acknowledged.emitted(
+            turnStartOffsets.putIfAbsent(
+                    event.pointer().segment(), event.pointer().offset());
+            ackTracker.onEmitted(
                     event.pointer().segment(),
                     event.pointer().offset() + event.pointer().length());
             emit(new GroupEvent.Read<>(event));
@@ -207,70 +208,72 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
 
     private void pass(String checkpoint) {
         barrier.pass(checkpoint);
-        member.passed(checkpoint);
+        member.onCheckpointPassed(checkpoint);
     }
 
     @Override
     protected void fetchMore() {
-        turnBegan.clear();
+        turnStartOffsets.clear();
         lanes.fetchMore();
     }
 
     @Override
     public void stopAll() {
         isStopped = true;
-        lanes.end();
+        lanes.stopAll();
     }
 
     @Override
-    public void open(String segment, Place place, long endOffset) {
+    public void open(String segment, SegmentPosition position, long endOffset) {
         if (!isDone() && !isStopped) {
-            acknowledged.open(segment, place.offset());
-            lanes.open(segment, place, endOffset, this::finished);
+            ackTracker.open(segment, position.offset());
+            lanes.open(segment, position, endOffset, this::onLaneFinished);
         }
     }
 
-    private void finished(Lane<T> lane) {
-        log.put(lane.segment(), lane.place());
+    private void onLaneFinished(SegmentLane<T> lane) {
+        log.put(lane.segment(), lane.position());
         member.onFinished(lane.segment());
     }
 
     @Override
     public long stop(String segment) {
-        return taken(segment, lanes.stop(segment));
+        return consumedOffset(segment, lanes.stop(segment));
     }
 
     /**
      * Returns the offset up to which the subscriber has definitely consumed a segment that was emitted up to
      * {@code offset}.
      */
-    private long taken(String segment, long offset) {
-        return isCancelledElsewhere() ? turnBegan.getOrDefault(segment, offset) : offset;
+    private long consumedOffset(String segment, long offset) {
+        return isCancelledOffLoop() ? turnStartOffsets.getOrDefault(segment, offset) : offset;
     }
 
     @Override
     public void close(String segment) {
         lanes.remove(segment);
         log.remove(segment);
-        acknowledged.close(segment);
+        ackTracker.close(segment);
     }
 
     @Override
-    public SortedMap<String, Place> places() {
-        SortedMap<String, Place> places = new TreeMap<>();
+    public SortedMap<String, SegmentPosition> positions() {
+        SortedMap<String, SegmentPosition> positions = new TreeMap<>();
         lanes.all().forEach(lane -> {
-            Place place = lane.place();
-            places.put(lane.segment(), new Place(taken(lane.segment(), place.offset()), place.range()));
+            SegmentPosition position = lane.position();
+            positions.put(
+                    lane.segment(),
+                    new SegmentPosition(consumedOffset(lane.segment(), position.offset()), position.range()));
         });
-        return places;
+        return positions;
     }
 
     @Override
-    public Map<String, Long> leavingOffsets() {
+    public Map<String, Long> resumeOffsets() {
         Map<String, Long> offsets = new TreeMap<>();
         // A subscriber may pass a checkpoint and leave before the checkpoint is written.
-        boolean isPassed = !showsCheckpoints || barrier.isPassed();
-        for (Lane<T> lane : lanes.all()) {
+        boolean isPassed = !emitCheckpoints || barrier.isPassed();
+        for (SegmentLane<T> lane : lanes.all()) {
             if (lane.isDataDeleted()) {
                 // A reader resuming at an earlier offset would also fail.
                 offsets.put(lane.segment(), lane.offset());
@@ -278,8 +281,8 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
                 offsets.put(
                         lane.segment(),
                         acknowledgements == null
-                                ? taken(lane.segment(), lane.offset())
-                                : acknowledged.leaveAt(lane.segment(), lane.offset()));
+                                ? consumedOffset(lane.segment(), lane.offset())
+                                : ackTracker.resumeOffset(lane.segment(), lane.offset()));
             }
         }
         return offsets;
@@ -291,7 +294,7 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
     }
 
     @Override
-    public boolean reach(String name) {
+    public boolean onCheckpoint(String name) {
         if (barrier.reach(name)) {
             return true;
         }
@@ -300,7 +303,7 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
     }
 
     @Override
-    public void forget(String name) {
+    public void onCheckpointFinished(String name) {
         barrier.lift();
         scheduleTurn();
     }

@@ -41,9 +41,9 @@ public final class GroupView {
     }
 
     public static List<PendingCheckpoint> pendingCheckpoints(GroupState state) {
-        Checkpoints checkpoints = state.checkpoints();
+        CheckpointState checkpoints = state.checkpoints();
         return checkpoints.names().stream()
-                .filter(name -> !checkpoints.isComplete(name) && !Checkpoints.isSilent(name))
+                .filter(name -> !checkpoints.isComplete(name) && !CheckpointState.isSilent(name))
                 .map(name -> new PendingCheckpoint(
                         name, checkpoints.waiting().getOrDefault(name, Collections.emptySortedSet())))
                 .toList();
@@ -54,20 +54,20 @@ public final class GroupView {
      * segments.
      */
     public static SortedMap<String, StreamCut> lastRead(GroupState state) {
-        SortedMap<String, Long> places = new TreeMap<>(state.lastRead());
-        places.putAll(state.unassigned());
-        return Cuts.byStream(places);
+        SortedMap<String, Long> positions = new TreeMap<>(state.lastRead());
+        positions.putAll(state.unassigned());
+        return StreamCutConverter.byStream(positions);
     }
 
     /** Returns the cuts at which reading would resume if all current readers went offline. */
     public static SortedMap<String, StreamCut> confirmed(GroupState state) {
-        Map<String, Long> places = new TreeMap<>(state.unassigned());
-        state.assigned().values().forEach(places::putAll);
-        return Cuts.byStream(places);
+        Map<String, Long> positions = new TreeMap<>(state.unassigned());
+        state.assigned().values().forEach(positions::putAll);
+        return StreamCutConverter.byStream(positions);
     }
 
     public static SortedMap<String, StreamCut> lastCheckpoint(GroupState state) {
-        return Cuts.byStream(state.checkpoints().last());
+        return StreamCutConverter.byStream(state.checkpoints().last());
     }
 
     /**
@@ -95,6 +95,6 @@ public final class GroupView {
     public static String silentName() {
         byte[] random = new byte[SILENT_NAME_BYTES];
         RANDOM.nextBytes(random);
-        return Checkpoints.silent(Base64.getEncoder().encodeToString(random));
+        return CheckpointState.silentName(Base64.getEncoder().encodeToString(random));
     }
 }

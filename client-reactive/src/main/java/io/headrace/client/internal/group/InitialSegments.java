@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ReaderGroupConfiguration.Bounds;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.Segments;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.group.GroupRecord.AcquireSegment;
 import io.headrace.client.internal.group.GroupRecord.AddReader;
 import io.headrace.client.internal.group.GroupRecord.CompleteSegment;
@@ -33,46 +33,46 @@ import java.util.TreeMap;
  *
  * @param completions the records that follow the start record
  */
-record InitialSegments(Map<String, Place> starts, Map<String, Long> ends, List<GroupRecord> completions) {
-    private static final String COMPLETER = "beginning";
+record InitialSegments(Map<String, SegmentPosition> starts, Map<String, Long> ends, List<GroupRecord> completions) {
+    private static final String SYNTHETIC_READER = "beginning";
 
     /** Resolves the initial segments for a group configuration. Must be called on the event loop. */
-    static Future<InitialSegments> of(Resources resources, GroupConfig config) {
-        Map<String, Place> starts = new TreeMap<>();
+    static Future<InitialSegments> of(LoopResources resources, GroupConfig config) {
+        Map<String, SegmentPosition> starts = new TreeMap<>();
         Map<String, Long> ends = new TreeMap<>();
-        List<Future<Void>> asked = new ArrayList<>();
+        List<Future<Void>> requests = new ArrayList<>();
         config.settings().streams().forEach((name, bounds) -> {
             StreamName stream = StreamName.of(name);
-            asked.add(begin(resources, stream, bounds).map(offsets -> {
-                offsets.forEach(
-                        (id, offset) -> starts.put(Segments.nameOf(stream, id), new Place(offset, Optional.empty())));
+            requests.add(startOffsets(resources, stream, bounds).map(offsets -> {
+                offsets.forEach((id, offset) -> starts.put(
+                        SegmentOperations.nameOf(stream, id), new SegmentPosition(offset, Optional.empty())));
                 return null;
             }));
-            bounds.to().ifPresent(cut -> Cuts.bySegment(cut)
+            bounds.to().ifPresent(cut -> StreamCutConverter.bySegment(cut)
                     .forEach((segment, offset) ->
                             ends.put(segment, offset == StreamCut.END_OF_SEGMENT ? Long.MAX_VALUE : offset)));
         });
-        return Future.all(asked)
+        return Future.all(requests)
                 .compose(all -> complete(resources, GroupState.of(new Start(config, starts, ends))))
                 .map(completions -> new InitialSegments(starts, ends, completions));
     }
 
     /** Resolves the start offsets by segment ID. The result is empty if the start is past the end cut. */
-    private static Future<Map<Long, Long>> begin(Resources resources, StreamName stream, Bounds bounds) {
+    private static Future<Map<Long, Long>> startOffsets(LoopResources resources, StreamName stream, Bounds bounds) {
         Future<SortedMap<Long, Long>> start = bounds.from().isPresent()
                 ? Future.succeededFuture(bounds.from().get().offsets())
                 : resources.streams().head(stream);
         Set<Long> ends = bounds.to().map(cut -> cut.offsets().keySet()).orElse(Set.of());
         SuccessorSearch search =
                 new SuccessorSearch(segment -> resources.streams().successors(stream, segment));
-        return start.compose(offsets -> search.upToEnd(offsets, ends).map(within -> {
+        return start.compose(offsets -> search.excludePastEnd(offsets, ends).map(within -> {
             Map<Long, Long> all = new TreeMap<>(offsets);
             all.keySet().retainAll(within);
             return all;
         }));
     }
 
-    private static Future<List<GroupRecord>> complete(Resources resources, GroupState start) {
+    private static Future<List<GroupRecord>> complete(LoopResources resources, GroupState start) {
         // Complete the oldest segment first, while its successors are still in the group.
         Iterator<String> finished = start.unassigned().entrySet().stream()
                 .filter(entry -> entry.getValue() < 0)
@@ -83,28 +83,29 @@ record InitialSegments(Map<String, Place> starts, Map<String, Long> ends, List<G
         if (!finished.hasNext()) {
             return Future.succeededFuture(List.of());
         }
-        AddReader join = new AddReader(COMPLETER);
-        return complete(new Successors(resources), finished, start.apply(join), new ArrayList<>(List.of(join)));
+        AddReader join = new AddReader(SYNTHETIC_READER);
+        return complete(
+                new GroupSuccessorResolver(resources), finished, start.apply(join), new ArrayList<>(List.of(join)));
     }
 
     private static Future<List<GroupRecord>> complete(
-            Successors successors, Iterator<String> finished, GroupState state, List<GroupRecord> changes) {
+            GroupSuccessorResolver successors, Iterator<String> finished, GroupState state, List<GroupRecord> changes) {
         if (!finished.hasNext()) {
-            changes.add(new RemoveReader(COMPLETER, Map.of()));
+            changes.add(new RemoveReader(SYNTHETIC_READER, Map.of()));
             return Future.succeededFuture(changes);
         }
         String segment = finished.next();
-        return successors.of(segment, state).compose(followers -> {
-            AcquireSegment acquire = new AcquireSegment(COMPLETER, segment);
-            CompleteSegment complete = new CompleteSegment(COMPLETER, segment, Optional.empty(), followers);
+        return successors.resolve(segment, state).compose(nextSegments -> {
+            AcquireSegment acquire = new AcquireSegment(SYNTHETIC_READER, segment);
+            CompleteSegment complete = new CompleteSegment(SYNTHETIC_READER, segment, Optional.empty(), nextSegments);
             changes.add(acquire);
             changes.add(complete);
-            return complete(successors, finished, state.apply(acquire).completed(complete), changes);
+            return complete(successors, finished, state.apply(acquire).withCompletedSegment(complete), changes);
         });
     }
 
     /** Returns the records that reset the group to this configuration from any state. */
-    List<GroupRecord> changes(GroupConfig config) {
+    List<GroupRecord> resetRecords(GroupConfig config) {
         Start start = new Start(config, starts, ends);
         List<GroupRecord> all = new ArrayList<>(List.of(start));
         all.addAll(GroupState.of(start).recordsFor(completions));
@@ -115,7 +116,7 @@ record InitialSegments(Map<String, Place> starts, Map<String, Long> ends, List<G
      * Returns the single initial record of a new group. A full state includes a checkpoint at the start position,
      * because the Pravega client treats a state without one as fully read.
      */
-    GroupRecord first(GroupConfig config) {
+    GroupRecord initialRecord(GroupConfig config) {
         Start start = new Start(config, starts, ends);
         if (completions.isEmpty()) {
             return start;

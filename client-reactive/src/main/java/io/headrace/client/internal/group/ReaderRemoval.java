@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.internal.group.GroupRecord.ClearCheckpointsBefore;
 import io.headrace.client.internal.group.GroupRecord.CreateCheckpoint;
 import io.headrace.client.internal.group.GroupRecord.RemoveReader;
@@ -25,15 +25,15 @@ final class ReaderRemoval {
      * @param offsets the resume offsets for the reader's segments; missing entries default to the offsets in the state
      */
     static List<GroupRecord> records(GroupState state, String reader, Map<String, Long> offsets) {
-        SortedMap<String, Place> places = new TreeMap<>();
+        SortedMap<String, SegmentPosition> positions = new TreeMap<>();
         state.segmentsOf(reader)
                 .forEach((segment, offset) ->
-                        places.put(segment, state.place(segment, offsets.getOrDefault(segment, offset))));
-        if (places.isEmpty()) {
+                        positions.put(segment, state.position(segment, offsets.getOrDefault(segment, offset))));
+        if (positions.isEmpty()) {
             return List.of(new RemoveReader(reader, offsets));
         }
         List<GroupRecord> records = new ArrayList<>();
-        records.add(new UpdateDistance(reader, 0, places));
+        records.add(new UpdateDistance(reader, 0, positions));
         boolean isLast = state.assigned().size() == 1;
         if (isLast && !state.config().settings().checkpointInterval().isZero()) {
             String checkpoint = UUID.randomUUID().toString();

@@ -14,15 +14,15 @@ public abstract class LoopSubscription<T> implements Subscription {
     /** Limits the length of a turn regardless of demand. */
     private static final int MAX_PER_TURN = 1000;
 
-    private final Loop loop;
+    private final ClientLoop loop;
     private final Subscriber<? super T> subscriber;
     private final AtomicLong demand = new AtomicLong();
     private final AtomicBoolean turnScheduled = new AtomicBoolean();
     private volatile boolean done;
-    private volatile boolean cancelledElsewhere;
+    private volatile boolean cancelledOffLoop;
     private boolean inTurn;
 
-    protected LoopSubscription(Loop loop, Subscriber<? super T> subscriber) {
+    protected LoopSubscription(ClientLoop loop, Subscriber<? super T> subscriber) {
         this.loop = loop;
         this.subscriber = subscriber;
     }
@@ -43,20 +43,20 @@ public abstract class LoopSubscription<T> implements Subscription {
     protected abstract void fetchMore();
 
     /** Releases all resources. Called on termination or cancellation, even if {@link #start} was never called. */
-    protected abstract void end();
+    protected abstract void releaseResources();
 
     /** Signals {@code onSubscribe} and schedules {@link #start}. May be called from any thread. */
     protected final void begin() {
         subscriber.onSubscribe(this);
-        boolean isBegun = loop.execute(() -> {
-            if (loop.isEnding()) {
-                fail(Loop.closed());
+        boolean isScheduled = loop.execute(() -> {
+            if (loop.isClosing()) {
+                fail(ClientLoop.closedError());
             } else if (!done) {
                 start();
             }
         });
-        if (!isBegun) {
-            fail(Loop.closed());
+        if (!isScheduled) {
+            fail(ClientLoop.closedError());
         }
     }
 
@@ -75,10 +75,10 @@ public abstract class LoopSubscription<T> implements Subscription {
     public final void cancel() {
         if (!done) {
             if (!loop.inLoop()) {
-                cancelledElsewhere = true;
+                cancelledOffLoop = true;
             }
             done = true;
-            loop.execute(this::end);
+            loop.execute(this::releaseResources);
         }
     }
 
@@ -87,8 +87,8 @@ public abstract class LoopSubscription<T> implements Subscription {
      * been processed, because RxJava subscribers start dropping items shortly before they cancel upstream. A subscriber
      * that cancels on the loop has processed every item it received.
      */
-    protected final boolean isCancelledElsewhere() {
-        return cancelledElsewhere;
+    protected final boolean isCancelledOffLoop() {
+        return cancelledOffLoop;
     }
 
     /** Returns whether the subscription has terminated or been cancelled. */
@@ -115,17 +115,17 @@ public abstract class LoopSubscription<T> implements Subscription {
     /** Schedules another turn. */
     public final void scheduleTurn() {
         if (turnScheduled.compareAndSet(false, true)) {
-            loop.execute(this::turn);
+            loop.execute(this::runTurn);
         }
     }
 
-    private void turn() {
+    private void runTurn() {
         turnScheduled.set(false);
         inTurn = true;
         try {
-            int left = MAX_PER_TURN;
+            int remaining = MAX_PER_TURN;
             while (hasDemand() && hasNext()) {
-                if (left-- == 0) {
+                if (remaining-- == 0) {
                     scheduleTurn();
                     break;
                 }
@@ -151,16 +151,16 @@ public abstract class LoopSubscription<T> implements Subscription {
     protected final void complete() {
         if (!done) {
             done = true;
-            end();
-            Loop.call(Subscriber::onComplete, subscriber);
+            releaseResources();
+            ClientLoop.invokeSafely(Subscriber::onComplete, subscriber);
         }
     }
 
     public final void fail(Throwable cause) {
         if (!done) {
             done = true;
-            end();
-            Loop.call(subscriber::onError, cause);
+            releaseResources();
+            ClientLoop.invokeSafely(subscriber::onError, cause);
         }
     }
 }

@@ -2,7 +2,7 @@
 
 /**
  * The client's event loops and the base class for subscriptions that run on them. Every stateful object in this module
- * is confined to one {@link io.headrace.client.internal.loop.Loop}. Code running on a loop must never block.
+ * is confined to one {@link io.headrace.client.internal.loop.ClientLoop}. Code running on a loop must never block.
  */
 @NullMarked
 package io.headrace.client.internal.loop;

@@ -16,22 +16,22 @@ import org.jspecify.annotations.Nullable;
 /** Tracks a producer's accepted and stored events by sequence number. Confined to the event loop. */
 final class EventSequence {
     /** An event that has not been stored yet. */
-    static final class NumberedEvent implements PendingEvent.Outcome {
+    static final class NumberedEvent implements PendingEvent.Callback {
         final PendingEvent event;
         private final Promise<Void> stored = Promise.promise();
 
         NumberedEvent(String routingKey, byte[] payload) {
             event = PendingEvent.of(routingKey, payload, this);
-            event.accepted(System.nanoTime());
+            event.markAccepted(System.nanoTime());
         }
 
         @Override
-        public void durable(long heldBytes) {
+        public void onDurable(long heldBytes) {
             stored.tryComplete();
         }
 
         @Override
-        public void failed(HeadraceException cause) {
+        public void onFailed(HeadraceException cause) {
             stored.tryFail(cause);
         }
     }
@@ -67,17 +67,17 @@ final class EventSequence {
         if (number <= stored) {
             return Future.succeededFuture(false);
         }
-        NumberedEvent before = pending.get(number);
-        if (before != null) {
-            return before.stored.future().map(false);
+        NumberedEvent existing = pending.get(number);
+        if (existing != null) {
+            return existing.stored.future().map(false);
         }
         if (number != accepted + 1) {
             return Future.failedFuture(new OutOfSequenceException(
                     "expected sequence number " + (accepted + 1) + ", got " + number, accepted));
         }
-        OverloadedException refusal = refusal(heldBytes, numbered);
-        if (refusal != null) {
-            return Future.failedFuture(refusal);
+        OverloadedException error = checkCapacity(heldBytes, numbered);
+        if (error != null) {
+            return Future.failedFuture(error);
         }
         accepted = number;
         heldBytes += numbered.event.heldBytes();
@@ -89,7 +89,7 @@ final class EventSequence {
      * Returns an exception if adding the event to {@code held} bytes would exceed the in-flight limit, otherwise null.
      */
     @Nullable
-    OverloadedException refusal(long held, NumberedEvent numbered) {
+    OverloadedException checkCapacity(long held, NumberedEvent numbered) {
         return held == 0 || held + numbered.event.heldBytes() <= maxBytes
                 ? null
                 : new OverloadedException("in-flight limit of " + maxBytes + " bytes would be exceeded: " + held
@@ -108,16 +108,16 @@ final class EventSequence {
 
     /** Marks all events up to {@code number} as stored. */
     void acknowledge(long number) {
-        List<PendingEvent> told = new ArrayList<>();
+        List<PendingEvent> acknowledged = new ArrayList<>();
         while (stored < number) {
             stored++;
             NumberedEvent numbered = pending.remove(stored);
             if (numbered != null) {
                 heldBytes -= numbered.event.heldBytes();
-                told.add(numbered.event);
+                acknowledged.add(numbered.event);
             }
         }
-        told.forEach(PendingEvent::durable);
+        acknowledged.forEach(PendingEvent::onDurable);
     }
 
     boolean isDrained() {
@@ -125,7 +125,7 @@ final class EventSequence {
     }
 
     /** Returns a future that completes when all accepted events are stored. */
-    Future<Void> drained() {
+    Future<Void> awaitDrained() {
         return isDrained()
                 ? Future.succeededFuture()
                 : pending.lastEntry().getValue().stored.future();
@@ -142,6 +142,6 @@ final class EventSequence {
     void fail(HeadraceException cause) {
         List<NumberedEvent> lost = List.copyOf(pending.values());
         pending.clear();
-        lost.forEach(numbered -> numbered.event.failed(cause));
+        lost.forEach(numbered -> numbered.event.onFailed(cause));
     }
 }

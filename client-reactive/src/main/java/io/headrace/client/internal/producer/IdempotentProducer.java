@@ -7,9 +7,9 @@ import io.headrace.client.OverloadedException;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
-import io.headrace.client.internal.Errors;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.producer.EventSequence.NumberedEvent;
 import io.headrace.codecs.wire.EventFrames;
 import io.vertx.core.Future;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * producer, suspends while idle, and terminates when it is closed or an event is lost.
  *
  * <p>A new writer fences the previous one in two steps. First it increments the generation in the
- * {@link ProducerEntry}. Then it binds the producer to its own connections ({@link Takeover}), after which the segment
+ * {@link ProducerEntry}. Then it binds the producer to its own connections ({@link ProducerFencer}), after which the segment
  * store rejects other connections and reports the last stored sequence number. Every writer checks the generation after
  * each bind and before appending ({@link ProducerSender}). If the previous writer bound first, the new one observes all
  * events that it will ever store. Otherwise the previous writer detects that it has been fenced.
@@ -31,18 +31,18 @@ import org.jspecify.annotations.Nullable;
  * loop.
  */
 public final class IdempotentProducer {
-    private final Loop loop;
+    private final ClientLoop loop;
     private final StreamName stream;
     private final WriterOptions options;
     private final String producer;
     private final ProducerEntry entry;
-    private final Takeover takeover;
+    private final ProducerFencer fencer;
     private final EventSequence events;
     private final ProducerSender sender;
-    private final Map<Map.Entry<StreamName, String>, Runnable> ofLoop;
-    private final Runnable replaced;
+    private final Map<Map.Entry<StreamName, String>, Runnable> loopProducers;
+    private final Runnable onFenced;
 
-    private @Nullable Future<Void> opening;
+    private @Nullable Future<Void> openFuture;
 
     /** The total size of events submitted before the writer opened. Their processing is deferred until then. */
     private long waitingBytes;
@@ -54,31 +54,31 @@ public final class IdempotentProducer {
     private Future<Void> streamCheck = Future.succeededFuture();
 
     /** Whether the latest stream check is still waiting for the previous one to complete. */
-    private boolean isCheckWaiting;
+    private boolean isCheckQueued;
 
     /** Non-null once the writer stops accepting events. Previously accepted events are still stored. */
-    private @Nullable Future<Void> closing;
+    private @Nullable Future<Void> closeFuture;
 
-    private @Nullable HeadraceException end;
-    private Loop.@Nullable Cancellable watch;
-    private Loop.@Nullable Cancellable ending;
+    private @Nullable HeadraceException terminalError;
+    private ClientLoop.@Nullable Cancellable timeoutTimer;
+    private ClientLoop.@Nullable Cancellable closeHook;
 
-    public IdempotentProducer(Resources resources, StreamName stream, String producer, WriterOptions options) {
+    public IdempotentProducer(LoopResources resources, StreamName stream, String producer, WriterOptions options) {
         this.loop = resources.loop();
         this.stream = stream;
         this.options = options;
         this.producer = producer;
         this.entry = new ProducerEntry(resources, stream, producer);
-        this.takeover = new Takeover(resources, stream, entry);
+        this.fencer = new ProducerFencer(resources, stream, entry);
         this.events = new EventSequence(options.maxBytesInFlight());
         this.sender = new ProducerSender(resources, stream, entry, events, this::fail);
-        this.ofLoop = resources.producers();
-        this.replaced = () -> fail(entry.takenOver());
+        this.loopProducers = resources.producers();
+        this.onFenced = () -> fail(entry.fencedError());
     }
 
     /** Completes with the last stored sequence number once all accepted events are stored. */
-    public Future<Long> last() {
-        return open().compose(opened -> events.drained())
+    public Future<Long> lastSequence() {
+        return open().compose(opened -> events.awaitDrained())
                 .compose(drained -> checkStream().map(events.stored()));
     }
 
@@ -92,16 +92,16 @@ public final class IdempotentProducer {
             return Future.failedFuture(new IllegalArgumentException(
                     "event size must be at most 8 MiB for a numbered writer, got " + payload.length + " bytes"));
         }
-        if (closing != null) {
-            return Future.failedFuture(Loop.closed());
+        if (closeFuture != null) {
+            return Future.failedFuture(ClientLoop.closedError());
         }
         // Route all keyless events to one segment, since writes to different segments are serialized.
         NumberedEvent event = new NumberedEvent(key == null ? producer : key, payload);
         Future<Void> opened = open();
         if (!opened.isComplete()) {
-            OverloadedException refusal = events.refusal(waitingBytes, event);
-            if (refusal != null) {
-                return Future.failedFuture(refusal);
+            OverloadedException error = events.checkCapacity(waitingBytes, event);
+            if (error != null) {
+                return Future.failedFuture(error);
             }
             waitingBytes += event.event.heldBytes();
         }
@@ -109,9 +109,9 @@ public final class IdempotentProducer {
     }
 
     private Future<Boolean> accept(long sequence, NumberedEvent event) {
-        HeadraceException ended = end;
-        if (ended != null) {
-            return Future.failedFuture(ended);
+        HeadraceException error = terminalError;
+        if (error != null) {
+            return Future.failedFuture(error);
         }
         long before = events.accepted();
         Future<Boolean> stored = events.accept(sequence, event);
@@ -120,7 +120,7 @@ public final class IdempotentProducer {
             return checkStream().compose(checked -> stored);
         }
         if (events.accepted() > before) {
-            armWatch();
+            scheduleTimeoutCheck();
             long now = System.nanoTime();
             if (now - refreshedNanos > options.deadline().toNanos()) {
                 refreshedNanos = now;
@@ -137,14 +137,14 @@ public final class IdempotentProducer {
      * callers that arrive during a check share the next one.
      */
     private Future<Void> checkStream() {
-        if (!isCheckWaiting) {
-            isCheckWaiting = true;
+        if (!isCheckQueued) {
+            isCheckQueued = true;
             streamCheck = streamCheck
                     .compose(before -> {
-                        isCheckWaiting = false;
+                        isCheckQueued = false;
                         return entry.checkStream();
                     })
-                    .onFailure(cause -> fail(Errors.of(cause)));
+                    .onFailure(cause -> fail(ClientErrors.of(cause)));
         }
         return streamCheck;
     }
@@ -154,85 +154,85 @@ public final class IdempotentProducer {
      * Repeated calls return the same result.
      */
     public Future<Void> close() {
-        if (opening == null) {
-            fail(Loop.closed());
+        if (openFuture == null) {
+            fail(ClientLoop.closedError());
             return Future.succeededFuture();
         }
-        if (closing == null) {
-            closing = open().compose(opened -> events.drained())
+        if (closeFuture == null) {
+            closeFuture = open().compose(opened -> events.awaitDrained())
                     .compose(drained -> streamCheck)
                     .compose(checked -> {
-                        fail(Loop.closed());
+                        fail(ClientLoop.closedError());
                         return entry.close(events.stored());
                     });
         }
-        return closing;
+        return closeFuture;
     }
 
     private Future<Void> open() {
-        HeadraceException ended = end;
-        if (ended != null) {
-            return Future.failedFuture(ended);
+        HeadraceException error = terminalError;
+        if (error != null) {
+            return Future.failedFuture(error);
         }
-        Future<Void> known = opening;
-        if (known == null) {
-            Runnable former = ofLoop.put(Map.entry(stream, producer), replaced);
-            if (former != null) {
-                former.run();
+        Future<Void> result = openFuture;
+        if (result == null) {
+            Runnable previous = loopProducers.put(Map.entry(stream, producer), onFenced);
+            if (previous != null) {
+                previous.run();
             }
-            ending = loop.whenEnding(() -> fail(Loop.closed()));
-            Loop.Cancellable late = loop.after(
+            closeHook = loop.addCloseHook(() -> fail(ClientLoop.closedError()));
+            ClientLoop.Cancellable timeout = loop.schedule(
                     options.deadline(),
                     () -> fail(new UnavailableException("timed out after " + options.deadline()
                             + " while claiming producer " + producer + " on stream " + stream)));
-            known = sender.persistently(entry::takeOver)
-                    .compose(taken -> takeover.lastNumber())
+            result = sender.withRetries(entry::claim)
+                    .compose(claimed -> fencer.recoverLastSequence())
                     .onSuccess(events::beginAfter)
-                    .onFailure(cause -> fail(Errors.of(cause)))
-                    .onComplete(done -> late.cancel())
+                    .onFailure(cause -> fail(ClientErrors.of(cause)))
+                    .onComplete(done -> timeout.cancel())
                     .mapEmpty();
-            opening = known;
+            openFuture = result;
         }
-        return known;
+        return result;
     }
 
     /** Fails all pending and future events. */
     private void fail(HeadraceException cause) {
-        if (end != null) {
+        if (terminalError != null) {
             return;
         }
-        end = Errors.after(cause, "writer for producer " + producer);
-        ofLoop.remove(Map.entry(stream, producer), replaced);
-        entry.end();
-        takeover.end(cause);
-        sender.end();
-        if (watch != null) {
-            watch.cancel();
+        terminalError = ClientErrors.afterFailure(cause, "writer for producer " + producer);
+        loopProducers.remove(Map.entry(stream, producer), onFenced);
+        entry.cancel();
+        fencer.cancel(cause);
+        sender.close();
+        if (timeoutTimer != null) {
+            timeoutTimer.cancel();
         }
-        if (ending != null) {
-            ending.cancel();
+        if (closeHook != null) {
+            closeHook.cancel();
         }
         events.fail(cause);
     }
 
     /** Schedules the periodic check for timed-out events and idleness. */
-    private void armWatch() {
-        if (watch == null) {
+    private void scheduleTimeoutCheck() {
+        if (timeoutTimer == null) {
             long before = events.accepted();
-            watch = loop.after(options.deadline().dividedBy(8), () -> watch(before));
+            timeoutTimer = loop.schedule(options.deadline().dividedBy(8), () -> checkTimeout(before));
         }
     }
 
-    private void watch(long acceptedBefore) {
-        watch = null;
-        if (events.isDrained() && events.accepted() == acceptedBefore && sender.rest()) {
+    private void checkTimeout(long acceptedBefore) {
+        timeoutTimer = null;
+        if (events.isDrained() && events.accepted() == acceptedBefore && sender.suspend()) {
             return;
         }
         if (System.nanoTime() - events.oldestNanos() > options.deadline().toNanos()) {
             fail(new UnavailableException(
                     "write to stream " + stream + " was not acknowledged within " + options.deadline()));
         } else {
-            armWatch();
+            scheduleTimeoutCheck();
         }
     }
 }

@@ -7,9 +7,9 @@ import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.UnavailableException;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.Segments;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
@@ -66,8 +66,8 @@ final class ProducerEntry {
             return new Session(generation == MAX_GENERATION ? 1 : generation + 1, isOpen, epoch);
         }
 
-        Session opened(int inEpoch) {
-            return new Session(generation, true, inEpoch);
+        Session opened(int newEpoch) {
+            return new Session(generation, true, newEpoch);
         }
 
         Session closed() {
@@ -75,7 +75,7 @@ final class ProducerEntry {
         }
     }
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final StreamName stream;
     private final String producer;
     private final UUID numberId;
@@ -86,9 +86,9 @@ final class ProducerEntry {
     private Session session = Session.of(ABSENT);
     private long number;
 
-    private boolean isEnded;
+    private boolean isCancelled;
 
-    ProducerEntry(Resources resources, StreamName stream, String producer) {
+    ProducerEntry(LoopResources resources, StreamName stream, String producer) {
         this.resources = resources;
         this.stream = stream;
         this.producer = producer;
@@ -100,17 +100,17 @@ final class ProducerEntry {
      * Returns the producer's writer ID for a segment. Each segment needs a distinct ID, because a connection routes all
      * appends of one writer to one segment.
      */
-    UUID writerId(String inSegment) {
-        return id("writer in " + inSegment, producer);
+    UUID writerId(String segmentName) {
+        return id("writer in " + segmentName, producer);
     }
 
     /**
      * Fetches the producer's last sequence number in a segment, which may be sealed. Fails with
      * {@link TruncatedException} if the segment was deleted.
      */
-    Future<Long> numberIn(long segmentId) {
-        String name = Segments.nameOf(stream, segmentId);
-        return Segments.attribute(resources, name, writerId(name))
+    Future<Long> lastSequenceIn(long segmentId) {
+        String name = SegmentOperations.nameOf(stream, segmentId);
+        return SegmentOperations.attribute(resources, name, writerId(name))
                 .recover(cause -> Future.failedFuture(
                         cause instanceof NotFoundException
                                 ? new TruncatedException(
@@ -136,11 +136,11 @@ final class ProducerEntry {
     }
 
     /** Fences all other writers by incrementing the generation. Other session fields are unchanged. */
-    Future<Void> takeOver() {
-        StreamName marks = new StreamName(stream.scope(), Names.markStream(stream.name()));
+    Future<Void> claim() {
+        StreamName markStream = new StreamName(stream.scope(), Names.markStream(stream.name()));
         return resources
                 .streams()
-                .currentSegments(marks)
+                .currentSegments(markStream)
                 .recover(cause -> Future.failedFuture(
                         cause instanceof NotFoundException
                                 ? new NotFoundException("stream " + stream + " does not exist", cause)
@@ -149,22 +149,22 @@ final class ProducerEntry {
                     if (current.isEmpty()) {
                         return Future.failedFuture(new NotFoundException("stream " + stream + " is being deleted"));
                     }
-                    StreamSegment marked = current.get(0);
-                    segment = Segments.nameOf(marks, marked.id());
-                    return bump(MAX_ATTEMPTS);
+                    StreamSegment markSegment = current.get(0);
+                    segment = SegmentOperations.nameOf(markStream, markSegment.id());
+                    return incrementGeneration(MAX_ATTEMPTS);
                 })
-                .compose(taken -> readNumber());
+                .compose(claimed -> readNumber());
     }
 
     /** Cancels a claim in progress, which would otherwise fence a newer writer. */
-    void end() {
-        isEnded = true;
+    void cancel() {
+        isCancelled = true;
     }
 
-    private Future<Void> bump(int attempts) {
+    private Future<Void> incrementGeneration(int attempts) {
         return read(sessionId).compose(found -> {
-            if (isEnded) {
-                return Future.failedFuture(Loop.closed());
+            if (isCancelled) {
+                return Future.failedFuture(ClientLoop.closedError());
             }
             Session next = Session.of(found).nextGeneration();
             // Require an explicit success, since another writer could have written the same value.
@@ -174,7 +174,7 @@ final class ProducerEntry {
                     return Future.succeededFuture();
                 }
                 return attempts > 1
-                        ? bump(attempts - 1)
+                        ? incrementGeneration(attempts - 1)
                         : Future.failedFuture(new UnavailableException(
                                 "failed to claim producer " + producer + ": too many concurrent writers"));
             });
@@ -185,14 +185,14 @@ final class ProducerEntry {
      * Fails with {@link ConflictException} if this writer has been fenced. Uses a no-op write, because a stale segment
      * store can still serve reads but cannot write.
      */
-    Future<Void> check() {
+    Future<Void> checkNotFenced() {
         return update(sessionId, session.toValue(), session.toValue())
-                .compose(done -> done ? Future.succeededFuture() : Future.failedFuture(takenOver()));
+                .compose(done -> done ? Future.succeededFuture() : Future.failedFuture(fencedError()));
     }
 
     /**
      * Fails with {@link NotFoundException} if the stream was deleted. This also detects a recreated stream, which has a
-     * different mark segment. Uses a no-op write like {@link #check}, but ignores the session value and can therefore
+     * different mark segment. Uses a no-op write like {@link #checkNotFenced}, but ignores the session value and can therefore
      * run concurrently with a session update.
      */
     Future<Void> checkStream() {
@@ -216,7 +216,7 @@ final class ProducerEntry {
     }
 
     /** Records that all events up to the given sequence number are stored. */
-    Future<Void> note(long stored) {
+    Future<Void> recordSequence(long stored) {
         if (stored <= number) {
             return Future.succeededFuture();
         }
@@ -227,12 +227,12 @@ final class ProducerEntry {
                 return Future.succeededFuture();
             }
             // A previous writer may have recorded a lower, equally valid number.
-            return readNumber().compose(read -> note(stored));
+            return readNumber().compose(read -> recordSequence(stored));
         });
     }
 
     /** Stores a new session with the same generation. */
-    Future<Void> enter(Session next) {
+    Future<Void> updateSession(Session next) {
         if (next.equals(session)) {
             return Future.succeededFuture();
         }
@@ -242,8 +242,8 @@ final class ProducerEntry {
                         : read(sessionId)
                                 .compose(found -> found == next.toValue()
                                         ? Future.<Void>succeededFuture()
-                                        : Future.failedFuture(takenOver())))
-                .onSuccess(entered -> session = next);
+                                        : Future.failedFuture(fencedError())))
+                .onSuccess(updated -> session = next);
     }
 
     /**
@@ -251,18 +251,18 @@ final class ProducerEntry {
      * then does not need to query the segments, which may have been deleted.
      */
     Future<Void> close(long stored) {
-        return note(stored).compose(noted -> enter(session.closed()));
+        return recordSequence(stored).compose(recorded -> updateSession(session.closed()));
     }
 
-    ConflictException takenOver() {
+    ConflictException fencedError() {
         return new ConflictException("producer " + producer + " on stream " + stream + " was fenced by another writer");
     }
 
     private Future<Long> read(UUID attribute) {
-        return Segments.attribute(resources, segment, attribute);
+        return SegmentOperations.attribute(resources, segment, attribute);
     }
 
     private Future<Boolean> update(UUID attribute, long value, long expected) {
-        return Segments.updateAttribute(resources, segment, attribute, value, expected);
+        return SegmentOperations.updateAttribute(resources, segment, attribute, value, expected);
     }
 }

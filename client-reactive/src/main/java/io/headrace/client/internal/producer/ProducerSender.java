@@ -6,12 +6,12 @@ import io.headrace.client.SealedException;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.UnavailableException;
-import io.headrace.client.internal.Errors;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.Segments;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.producer.ProducerEntry.Session;
-import io.headrace.client.internal.write.KeyRoutes;
+import io.headrace.client.internal.write.KeyRangeMap;
 import io.headrace.client.internal.write.PendingEvent;
 import io.headrace.client.internal.write.SegmentAppender;
 import io.headrace.client.internal.write.SegmentWriter;
@@ -48,17 +48,17 @@ final class ProducerSender implements SegmentWriter.Owner {
         /** Events are being sent. */
         SENDING,
         /** The sender has stopped permanently. */
-        ENDED
+        CLOSED
     }
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final StreamName stream;
     private final ProducerEntry entry;
     private final EventSequence events;
-    private final Consumer<HeadraceException> whenFailed;
+    private final Consumer<HeadraceException> failureHandler;
 
     private State state = State.OUTDATED;
-    private KeyRoutes<SegmentWriter> space = new KeyRoutes<>();
+    private KeyRangeMap<SegmentWriter> routes = new KeyRangeMap<>();
 
     /** The writer for the segment that received all in-flight events. */
     private @Nullable SegmentWriter current;
@@ -67,27 +67,27 @@ final class ProducerSender implements SegmentWriter.Owner {
     private long sent;
 
     ProducerSender(
-            Resources resources,
+            LoopResources resources,
             StreamName stream,
             ProducerEntry entry,
             EventSequence events,
-            Consumer<HeadraceException> whenFailed) {
+            Consumer<HeadraceException> failureHandler) {
         this.resources = resources;
         this.stream = stream;
         this.entry = entry;
         this.events = events;
-        this.whenFailed = whenFailed;
+        this.failureHandler = failureHandler;
     }
 
     /** Sends as many accepted events as currently possible. */
     void send() {
         if (state == State.OUTDATED && sent <= events.stored() && events.stored() < events.accepted()) {
             disconnect();
-            change(persistently(() -> enter(null)), State.SENDING);
+            transitionAfter(withRetries(() -> switchSegments(null)), State.SENDING);
         }
         while (state == State.SENDING && sent < events.accepted()) {
             PendingEvent next = events.get(sent + 1);
-            SegmentWriter writer = space.at(next.position());
+            SegmentWriter writer = routes.ownerAt(next.position());
             if (writer != current) {
                 if (sent > events.stored()) {
                     break;
@@ -99,7 +99,7 @@ final class ProducerSender implements SegmentWriter.Owner {
             sent++;
         }
         if (current != null) {
-            current.pump();
+            current.sendPending();
         }
     }
 
@@ -111,7 +111,7 @@ final class ProducerSender implements SegmentWriter.Owner {
     void refresh() {
         resources.streams().currentSegments(stream).onSuccess(segments -> {
             List<Long> known =
-                    space.values().stream().map(SegmentWriter::segmentId).toList();
+                    routes.values().stream().map(SegmentWriter::segmentId).toList();
             if (state == State.SENDING && segments.stream().anyMatch(segment -> !known.contains(segment.id()))) {
                 state = State.OUTDATED;
                 send();
@@ -123,55 +123,58 @@ final class ProducerSender implements SegmentWriter.Owner {
      * Records that all events are stored, since the application may exit without closing the writer, and releases the
      * connections until the next event. Returns false if another entry update is in progress.
      */
-    boolean rest() {
+    boolean suspend() {
         if (state == State.CHANGING) {
             return false;
         }
         disconnect();
-        change(persistently(() -> entry.close(events.stored())), State.OUTDATED);
+        transitionAfter(withRetries(() -> entry.close(events.stored())), State.OUTDATED);
         return true;
     }
 
     /** Stops sending and ignores further responses. */
-    void end() {
-        state = State.ENDED;
+    void close() {
+        state = State.CLOSED;
         disconnect();
     }
 
     private void disconnect() {
-        space.values().forEach(SegmentWriter::end);
-        space = new KeyRoutes<>();
+        routes.values().forEach(SegmentWriter::close);
+        routes = new KeyRangeMap<>();
         current = null;
     }
 
-    /** Pauses sending until {@code what} completes, then enters state {@code next}. */
-    private void change(Future<Void> what, State next) {
+    /** Pauses sending until {@code update} completes, then enters state {@code next}. */
+    private void transitionAfter(Future<Void> update, State next) {
         state = State.CHANGING;
-        what.onComplete(
+        update.onComplete(
                 done -> {
                     if (state == State.CHANGING) {
                         state = next;
                         send();
                     }
                 },
-                cause -> whenFailed.accept(Errors.of(cause)));
+                cause -> failureHandler.accept(ClientErrors.of(cause)));
     }
 
     /** Retries transient failures until the writer terminates, which happens when an event times out. */
-    <T> Future<T> persistently(Supplier<Future<T>> call) {
+    <T> Future<T> withRetries(Supplier<Future<T>> call) {
         // A closed writer must not modify the entry, since another writer may have claimed the producer.
         return resources
                 .loop()
-                .retry(Loop.FOREVER, left -> state == State.ENDED ? Future.failedFuture(Loop.closed()) : call.get());
+                .retry(
+                        ClientLoop.FOREVER,
+                        remaining ->
+                                state == State.CLOSED ? Future.failedFuture(ClientLoop.closedError()) : call.get());
     }
 
-    /** Switches to the stream's current segments. Fails if the controller still lists {@code former} as current. */
-    private Future<Void> enter(@Nullable SegmentWriter former) {
+    /** Switches to the stream's current segments. Fails if the controller still lists {@code previous} as current. */
+    private Future<Void> switchSegments(@Nullable SegmentWriter previous) {
         return resources.streams().currentSegments(stream).compose(segments -> {
             if (segments.isEmpty()) {
                 return Future.failedFuture(new SealedException("stream " + stream + " is sealed"));
             }
-            if (former != null && segments.stream().anyMatch(segment -> segment.id() == former.segmentId())) {
+            if (previous != null && segments.stream().anyMatch(segment -> segment.id() == previous.segmentId())) {
                 return Future.failedFuture(new UnavailableException("stream " + stream + " is being scaled"));
             }
             int epoch = segments.stream()
@@ -179,29 +182,30 @@ final class ProducerSender implements SegmentWriter.Owner {
                     .max()
                     .getAsInt();
             Session next = entry.session().opened(epoch);
-            Future<Void> noted = next.equals(entry.session()) ? Future.succeededFuture() : entry.note(events.stored());
-            return noted.compose(done -> entry.enter(next)).onSuccess(entered -> {
+            Future<Void> recorded =
+                    next.equals(entry.session()) ? Future.succeededFuture() : entry.recordSequence(events.stored());
+            return recorded.compose(done -> entry.updateSession(next)).onSuccess(updated -> {
                 disconnect();
-                space = KeyRoutes.of(segments, segment -> writer(segment.id()));
+                routes = KeyRangeMap.of(segments, segment -> writer(segment.id()));
                 sent = events.stored();
             });
         });
     }
 
     private SegmentWriter writer(long segmentId) {
-        String name = Segments.nameOf(stream, segmentId);
+        String name = SegmentOperations.nameOf(stream, segmentId);
         return new SegmentWriter(resources, segmentId, name, entry.writerId(name), this);
     }
 
     /** Handles a sealed or deleted segment by rerouting its unstored events to the segments that now own their keys. */
-    private Future<Void> leave(SegmentWriter writer) {
-        return persistently(() -> entry.numberIn(writer.segmentId()))
+    private Future<Void> rerouteFrom(SegmentWriter writer) {
+        return withRetries(() -> entry.lastSequenceIn(writer.segmentId()))
                 .recover(cause -> cause instanceof TruncatedException && !writer.isInDoubt()
                         ? Future.succeededFuture(SegmentAppender.NO_NUMBER)
                         : Future.failedFuture(cause))
-                .compose(last -> onSetUp(last).compose(own -> {
+                .compose(last -> onSetUp(last).compose(checked -> {
                     events.acknowledge(last);
-                    return persistently(() -> enter(writer));
+                    return withRetries(() -> switchSegments(writer));
                 }));
     }
 
@@ -211,8 +215,9 @@ final class ProducerSender implements SegmentWriter.Owner {
      */
     @Override
     public Future<Void> onSetUp(long lastNumber) {
-        return entry.check()
-                .compose(own -> lastNumber > sent ? Future.failedFuture(entry.takenOver()) : Future.succeededFuture());
+        return entry.checkNotFenced()
+                .compose(checked ->
+                        lastNumber > sent ? Future.failedFuture(entry.fencedError()) : Future.succeededFuture());
     }
 
     @Override
@@ -227,11 +232,11 @@ final class ProducerSender implements SegmentWriter.Owner {
 
     @Override
     public void onSealed(SegmentWriter writer) {
-        change(leave(writer), State.SENDING);
+        transitionAfter(rerouteFrom(writer), State.SENDING);
     }
 
     @Override
     public void fail(HeadraceException cause) {
-        whenFailed.accept(cause);
+        failureHandler.accept(cause);
     }
 }

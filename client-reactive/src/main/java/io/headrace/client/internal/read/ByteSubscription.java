@@ -4,10 +4,10 @@ package io.headrace.client.internal.read;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
-import io.headrace.client.internal.Errors;
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.bytes.ByteSegment;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
@@ -20,8 +20,8 @@ import org.reactivestreams.Subscription;
  * event loop. Buffers are fetched one at a time and only on demand, so no data is queued.
  */
 public final class ByteSubscription implements Subscription, SegmentFetcher.Sink {
-    private final Loop loop;
-    private final Resources resources;
+    private final ClientLoop loop;
+    private final LoopResources resources;
     private final long from;
     private final long to;
     private final int bufferBytes;
@@ -30,10 +30,10 @@ public final class ByteSubscription implements Subscription, SegmentFetcher.Sink
     private volatile boolean done;
 
     private @Nullable SegmentFetcher fetcher;
-    private Loop.@Nullable Cancellable ending;
+    private ClientLoop.@Nullable Cancellable closeHook;
 
     private ByteSubscription(
-            Resources resources, long from, long to, int bufferBytes, Subscriber<? super ByteBuffer> subscriber) {
+            LoopResources resources, long from, long to, int bufferBytes, Subscriber<? super ByteBuffer> subscriber) {
         this.loop = resources.loop();
         this.resources = resources;
         this.from = from;
@@ -43,17 +43,17 @@ public final class ByteSubscription implements Subscription, SegmentFetcher.Sink
     }
 
     /** Creates and starts a subscription for {@code subscriber}. */
-    public static void begin(
-            Resources resources,
+    public static void subscribe(
+            LoopResources resources,
             StreamName stream,
             long from,
             long to,
             int bufferBytes,
             Subscriber<? super ByteBuffer> subscriber) {
-        ByteSubscription reading = new ByteSubscription(resources, from, to, bufferBytes, subscriber);
-        subscriber.onSubscribe(reading);
-        if (!reading.loop.execute(() -> reading.start(new ByteSegment(resources, stream)))) {
-            reading.onFailed(Loop.closed());
+        ByteSubscription subscription = new ByteSubscription(resources, from, to, bufferBytes, subscriber);
+        subscriber.onSubscribe(subscription);
+        if (!subscription.loop.execute(() -> subscription.start(new ByteSegment(resources, stream)))) {
+            subscription.onFailed(ClientLoop.closedError());
         }
     }
 
@@ -61,8 +61,8 @@ public final class ByteSubscription implements Subscription, SegmentFetcher.Sink
         if (done) {
             return;
         }
-        ending = loop.whenEnding(() -> onFailed(Loop.closed()));
-        segment.name().onComplete(this::open, cause -> onFailed(Errors.of(cause)));
+        closeHook = loop.addCloseHook(() -> onFailed(ClientLoop.closedError()));
+        segment.name().onComplete(this::open, cause -> onFailed(ClientErrors.of(cause)));
     }
 
     private void open(String segment) {
@@ -75,7 +75,7 @@ public final class ByteSubscription implements Subscription, SegmentFetcher.Sink
     @Override
     public void request(long buffers) {
         if (buffers <= 0) {
-            loop.execute(() -> end(new IllegalArgumentException(
+            loop.execute(() -> fail(new IllegalArgumentException(
                     "request must be positive (Reactive Streams rule 3.9), got " + buffers)));
             return;
         }
@@ -92,9 +92,9 @@ public final class ByteSubscription implements Subscription, SegmentFetcher.Sink
     }
 
     private void fetchMore() {
-        SegmentFetcher open = fetcher;
-        if (!done && open != null && (demand.get() > 0 || open.offset() >= to)) {
-            open.read(bufferBytes);
+        SegmentFetcher current = fetcher;
+        if (!done && current != null && (demand.get() > 0 || current.offset() >= to)) {
+            current.read(bufferBytes);
         }
     }
 
@@ -104,8 +104,8 @@ public final class ByteSubscription implements Subscription, SegmentFetcher.Sink
             return;
         }
         demand.getAndUpdate(n -> n == Long.MAX_VALUE ? n : n - 1);
-        SegmentFetcher open = fetcher;
-        boolean isLast = open == null || open.offset() >= to;
+        SegmentFetcher current = fetcher;
+        boolean isLast = current == null || current.offset() >= to;
         if (!isLast) {
             fetchMore(); // overlap the next fetch with the subscriber's processing
         }
@@ -113,7 +113,7 @@ public final class ByteSubscription implements Subscription, SegmentFetcher.Sink
             subscriber.onNext(bytes.nioBuffer());
         } catch (Throwable e) {
             // The exception must not propagate to the shared connection.
-            end(e);
+            fail(e);
         }
         if (isLast) {
             fetchMore();
@@ -125,34 +125,34 @@ public final class ByteSubscription implements Subscription, SegmentFetcher.Sink
         if (!done) {
             done = true;
             close();
-            Loop.call(Subscriber::onComplete, subscriber);
+            ClientLoop.invokeSafely(Subscriber::onComplete, subscriber);
         }
     }
 
     @Override
     public void onTruncated(long startOffset) {
-        end(new TruncatedException("data was deleted before it was read", startOffset));
+        fail(new TruncatedException("data was deleted before it was read", startOffset));
     }
 
     @Override
     public void onFailed(HeadraceException cause) {
-        end(cause);
+        fail(cause);
     }
 
-    private void end(Throwable cause) {
+    private void fail(Throwable cause) {
         if (!done) {
             done = true;
             close();
-            Loop.call(subscriber::onError, cause);
+            ClientLoop.invokeSafely(subscriber::onError, cause);
         }
     }
 
     private void close() {
-        if (ending != null) {
-            ending.cancel();
+        if (closeHook != null) {
+            closeHook.cancel();
         }
         if (fetcher != null) {
-            fetcher.end();
+            fetcher.close();
         }
     }
 }

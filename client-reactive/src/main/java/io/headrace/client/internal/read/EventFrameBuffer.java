@@ -15,41 +15,41 @@ import org.jspecify.annotations.Nullable;
  * reassembled in a buffer that grows with the received data, regardless of its declared length. Not thread-safe.
  */
 public final class EventFrameBuffer {
-    private static final int FIRST_BYTES = 1024;
+    private static final int INITIAL_CAPACITY = 1024;
 
     private final int maxEventBytes;
     private final Deque<ByteBuf> pieces = new ArrayDeque<>();
 
     /** The partially assembled event, or null if the next piece starts at an event boundary. */
-    private @Nullable ByteBuf begun;
+    private @Nullable ByteBuf partialEvent;
 
-    private long heldBytes;
+    private long bufferedBytes;
 
     public EventFrameBuffer(int maxEventBytes) {
         this.maxEventBytes = maxEventBytes;
     }
 
     /** Returns the number of unconsumed bytes. */
-    public long heldBytes() {
-        return heldBytes;
+    public long bufferedBytes() {
+        return bufferedBytes;
     }
 
     /** Returns the declared payload size of the partial event, or 0 if no complete header is buffered. */
-    public int begunBytes() {
-        ByteBuf start = begun;
-        return start == null || start.readableBytes() < EventFrames.HEADER_BYTES ? 0 : length(start);
+    public int partialEventSize() {
+        ByteBuf partial = partialEvent;
+        return partial == null || partial.readableBytes() < EventFrames.HEADER_BYTES ? 0 : length(partial);
     }
 
     public void add(ByteBuf bytes) {
         pieces.add(bytes);
-        heldBytes += bytes.readableBytes();
+        bufferedBytes += bytes.readableBytes();
     }
 
     /** Discards all buffered bytes. Called when subsequent data is not contiguous. */
     public void clear() {
         pieces.clear();
-        begun = null;
-        heldBytes = 0;
+        partialEvent = null;
+        bufferedBytes = 0;
     }
 
     /**
@@ -59,16 +59,16 @@ public final class EventFrameBuffer {
      */
     public @Nullable ByteBuf next() {
         for (ByteBuf piece = pieces.peek(); piece != null; piece = pieces.peek()) {
-            ByteBuf start = begun;
-            if (start != null) {
-                take(start, piece);
+            ByteBuf partial = partialEvent;
+            if (partial != null) {
+                fill(partial, piece);
             }
-            ByteBuf event = read(start == null ? piece : start);
+            ByteBuf event = read(partial == null ? piece : partial);
             if (event != null) {
-                begun = null;
-                heldBytes -= EventFrames.sizeOf(event);
-            } else if (start == null) {
-                begun = Unpooled.buffer(FIRST_BYTES).writeBytes(piece);
+                partialEvent = null;
+                bufferedBytes -= EventFrames.sizeOf(event);
+            } else if (partial == null) {
+                partialEvent = Unpooled.buffer(INITIAL_CAPACITY).writeBytes(piece);
             }
             if (!piece.isReadable()) {
                 pieces.remove();
@@ -92,25 +92,26 @@ public final class EventFrameBuffer {
      * Copies bytes from {@code piece}, up to the end of the event. The capacity grows by doubling, so it stays
      * proportional to the received data.
      */
-    private static void take(ByteBuf start, ByteBuf piece) {
-        int missing = missing(start);
+    private static void fill(ByteBuf partial, ByteBuf piece) {
+        int missing = missingBytes(partial);
         int bytes = Math.min(missing, piece.readableBytes());
-        if (start.writableBytes() < bytes) {
-            long doubled = Math.max(2L * start.capacity(), (long) start.writerIndex() + bytes);
-            start.capacity((int) Math.min(doubled, (long) start.writerIndex() + missing));
+        if (partial.writableBytes() < bytes) {
+            long doubled = Math.max(2L * partial.capacity(), (long) partial.writerIndex() + bytes);
+            partial.capacity((int) Math.min(doubled, (long) partial.writerIndex() + missing));
         }
-        start.writeBytes(piece, bytes);
+        partial.writeBytes(piece, bytes);
     }
 
     /** Returns the number of bytes needed to complete the event, or its header if that is incomplete. */
-    private static int missing(ByteBuf start) {
-        int there = start.readableBytes();
-        int needed =
-                there < EventFrames.HEADER_BYTES ? EventFrames.HEADER_BYTES : EventFrames.HEADER_BYTES + length(start);
-        return needed - there;
+    private static int missingBytes(ByteBuf partial) {
+        int available = partial.readableBytes();
+        int needed = available < EventFrames.HEADER_BYTES
+                ? EventFrames.HEADER_BYTES
+                : EventFrames.HEADER_BYTES + length(partial);
+        return needed - available;
     }
 
-    private static int length(ByteBuf start) {
-        return start.getInt(start.readerIndex() + Integer.BYTES);
+    private static int length(ByteBuf partial) {
+        return partial.getInt(partial.readerIndex() + Integer.BYTES);
     }
 }

@@ -2,7 +2,7 @@
 package io.headrace.client.internal.read;
 
 import io.headrace.client.Position;
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -12,32 +12,33 @@ import java.util.Map;
  * longer changes.
  */
 public final class PositionLog {
-    private static final int STEPS = 1024;
+    private static final int MAX_STEPS = 1024;
 
     /** A set of base positions and the offset updates that followed. */
     private static final class History {
-        final Map<String, Place> before;
-        final String[] segments = new String[STEPS];
-        final long[] offsets = new long[STEPS];
+        final Map<String, SegmentPosition> base;
+        final String[] segments = new String[MAX_STEPS];
+        final long[] offsets = new long[MAX_STEPS];
 
-        History(Map<String, Place> before) {
-            this.before = before;
+        History(Map<String, SegmentPosition> base) {
+            this.base = base;
         }
     }
 
     /** A point-in-time view of the log. */
     public record Snapshot(History history, int steps) {
         public Position position() {
-            return new Position(places());
+            return new Position(positions());
         }
 
-        private Map<String, Place> places() {
-            Map<String, Place> places = new HashMap<>(history.before);
+        private Map<String, SegmentPosition> positions() {
+            Map<String, SegmentPosition> positions = new HashMap<>(history.base);
             for (int i = 0; i < steps; i++) {
                 long offset = history.offsets[i];
-                places.computeIfPresent(history.segments[i], (segment, place) -> new Place(offset, place.range()));
+                positions.computeIfPresent(
+                        history.segments[i], (segment, position) -> new SegmentPosition(offset, position.range()));
             }
-            return places;
+            return positions;
         }
     }
 
@@ -45,47 +46,47 @@ public final class PositionLog {
     private int steps;
 
     /** Whether a {@link Snapshot} references the current history, whose base positions must then not be modified. */
-    private boolean isFinal;
+    private boolean isFrozen;
 
     /** Adds a segment or replaces its position. */
-    public void put(String segment, Place place) {
-        changeable().put(segment, place);
+    public void put(String segment, SegmentPosition position) {
+        mutablePositions().put(segment, position);
     }
 
     /** Removes a segment from the position. */
     public void remove(String segment) {
-        changeable().remove(segment);
+        mutablePositions().remove(segment);
     }
 
     /**
      * Returns the current positions for modification. They are copied only when necessary, since a reader may start
      * with thousands of segments.
      */
-    private Map<String, Place> changeable() {
-        if (isFinal || steps > 0) {
-            begin();
+    private Map<String, SegmentPosition> mutablePositions() {
+        if (isFrozen || steps > 0) {
+            startNewHistory();
         }
-        return history.before;
+        return history.base;
     }
 
     /** Advances a tracked segment to {@code offset}. */
-    public void step(String segment, long offset) {
-        if (steps == STEPS) {
-            begin();
+    public void advance(String segment, long offset) {
+        if (steps == MAX_STEPS) {
+            startNewHistory();
         }
         history.segments[steps] = segment;
         history.offsets[steps] = offset;
         steps++;
     }
 
-    public Snapshot now() {
-        isFinal = true;
+    public Snapshot snapshot() {
+        isFrozen = true;
         return new Snapshot(history, steps);
     }
 
-    private void begin() {
-        history = new History(now().places());
+    private void startNewHistory() {
+        history = new History(snapshot().positions());
         steps = 0;
-        isFinal = false;
+        isFrozen = false;
     }
 }

@@ -4,12 +4,12 @@ package io.headrace.client.internal.read;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.ProtocolException;
 import io.headrace.client.UnavailableException;
-import io.headrace.client.internal.Errors;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.wire.StoreConnection;
-import io.headrace.client.internal.wire.Stores;
-import io.headrace.client.internal.wire.Stores.Use;
+import io.headrace.client.internal.wire.StoreConnectionPool;
+import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
 import io.headrace.codecs.flow.Backoff;
 import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
 import io.headrace.codecs.wire.FailureReply.SegmentIsSealed;
@@ -30,7 +30,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
      * A read that took longer than this was waiting for data on the server, since unresponsive connections time out
      * sooner.
      */
-    private static final Duration HELD = Duration.ofSeconds(10);
+    private static final Duration LONG_POLL_THRESHOLD = Duration.ofSeconds(10);
 
     /** Receives fetched data. */
     public interface Sink {
@@ -50,28 +50,28 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
         void onFailed(HeadraceException cause);
     }
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final String segment;
     private final Sink sink;
 
     /** The offset at which to stop, or {@link Long#MAX_VALUE} to read to the end of the segment. */
     private final long endOffset;
 
-    private final Backoff backoff = Loop.newBackoff();
+    private final Backoff backoff = ClientLoop.newBackoff();
 
     private long offset;
-    private int asked;
-    private boolean ended;
-    private long troubleSinceNanos;
-    private boolean inTrouble;
+    private int requestedBytes;
+    private boolean isClosed;
+    private long failingSinceNanos;
+    private boolean isFailing;
 
     // Per-connection state.
     private @Nullable StoreConnection connection;
     private long requestId;
     private long sentNanos;
-    private Loop.@Nullable Cancellable pause;
+    private ClientLoop.@Nullable Cancellable retryTimer;
 
-    public SegmentFetcher(Resources resources, String segment, long offset, long endOffset, Sink sink) {
+    public SegmentFetcher(LoopResources resources, String segment, long offset, long endOffset, Sink sink) {
         this.resources = resources;
         this.segment = segment;
         this.offset = offset;
@@ -90,7 +90,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
 
     /** Returns whether a request is in flight. */
     public boolean isReading() {
-        return asked > 0;
+        return requestedBytes > 0;
     }
 
     /**
@@ -98,52 +98,53 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
      * available.
      */
     public void read(int bytes) {
-        resources.loop().check();
-        if (ended || asked > 0) {
+        resources.loop().checkInLoop();
+        if (isClosed || requestedBytes > 0) {
             return;
         }
         if (offset >= endOffset) {
-            end();
+            close();
             sink.onEnd();
             return;
         }
-        asked = (int) Math.min(bytes, endOffset - offset);
-        ask();
+        requestedBytes = (int) Math.min(bytes, endOffset - offset);
+        connectAndSend();
     }
 
     /** Moves the read offset. Must not be called while a request is in flight. */
-    public void seek(long to) {
-        offset = to;
+    public void seek(long target) {
+        offset = target;
     }
 
-    public void end() {
-        ended = true;
-        unlink();
-        if (pause != null) {
-            pause.cancel();
+    public void close() {
+        isClosed = true;
+        releaseConnection();
+        if (retryTimer != null) {
+            retryTimer.cancel();
         }
     }
 
-    private void ask() {
-        StoreConnection known = connection;
-        if (known != null) {
-            send(known);
+    private void connectAndSend() {
+        StoreConnection current = connection;
+        if (current != null) {
+            send(current);
         } else {
-            resources.stores().connect(segment, Use.REQUEST).onComplete(this::connected, this::retry);
+            resources.stores().connect(segment, Purpose.REQUEST).onComplete(this::onConnected, this::retry);
         }
     }
 
-    private void connected(StoreConnection to) {
-        if (!ended) {
-            connection = to;
-            requestId = to.begin(this);
-            send(to);
+    private void onConnected(StoreConnection target) {
+        if (!isClosed) {
+            connection = target;
+            requestId = target.register(this);
+            send(target);
         }
     }
 
-    private void send(StoreConnection to) {
+    private void send(StoreConnection target) {
         sentNanos = System.nanoTime();
-        to.send(new ReadSegment(segment, offset, asked, resources.stores().token(segment), requestId));
+        target.send(new ReadSegment(
+                segment, offset, requestedBytes, resources.stores().token(segment), requestId));
     }
 
     @Override
@@ -151,20 +152,20 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
         if (reply instanceof SegmentRead read) {
             onRead(read);
         } else if (reply instanceof SegmentIsSealed) {
-            end();
+            close();
             sink.onEnd();
         } else if (reply instanceof SegmentIsTruncated truncated) {
-            asked = 0;
+            requestedBytes = 0;
             sink.onTruncated(truncated.startOffset());
         } else if (reply instanceof NoSuchSegment) {
-            end();
+            close();
             sink.onTruncated(-1);
         } else {
-            HeadraceException cause = Stores.refusal(segment, reply);
+            HeadraceException cause = StoreConnectionPool.toError(segment, reply);
             if (cause.isRetryable()) {
-                askAgain(cause);
+                retryRead(cause);
             } else {
-                end();
+                close();
                 sink.onFailed(cause);
             }
         }
@@ -172,23 +173,23 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
 
     private void onRead(SegmentRead read) {
         ByteBuf data = read.data();
-        if (read.offset() != offset || data.readableBytes() > asked) {
-            end();
+        if (read.offset() != offset || data.readableBytes() > requestedBytes) {
+            close();
             sink.onFailed(new ProtocolException("read of segment " + segment + " at offset " + offset
                     + " unexpectedly returned " + data.readableBytes() + " bytes at offset " + read.offset()));
             return;
         }
         if (!data.isReadable() && !read.endOfSegment()) {
             // The store cancelled a waiting read, possibly because the segment is about to move.
-            askAgain(new UnavailableException("segment store cancelled a read of segment " + segment));
+            retryRead(new UnavailableException("segment store cancelled a read of segment " + segment));
             return;
         }
-        endTrouble();
-        asked = 0;
+        resetRetryState();
+        requestedBytes = 0;
         offset += data.readableBytes();
         boolean last = read.endOfSegment();
         if (last) {
-            end();
+            close();
         }
         if (data.isReadable()) {
             sink.onBytes(data);
@@ -199,10 +200,10 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     }
 
     @Override
-    public void onLost(HeadraceException cause) {
+    public void onConnectionLost(HeadraceException cause) {
         connection = null;
-        if (asked > 0) {
-            askAgain(cause);
+        if (requestedBytes > 0) {
+            retryRead(cause);
         }
     }
 
@@ -210,43 +211,43 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
      * Retries a read that returned no data. A long wait on the server shows that earlier failures are resolved, so it
      * resets the retry state.
      */
-    private void askAgain(HeadraceException cause) {
-        if (System.nanoTime() - sentNanos > HELD.toNanos()) {
-            endTrouble();
+    private void retryRead(HeadraceException cause) {
+        if (System.nanoTime() - sentNanos > LONG_POLL_THRESHOLD.toNanos()) {
+            resetRetryState();
         }
         retry(cause);
     }
 
-    private void endTrouble() {
-        backoff.succeeded();
-        inTrouble = false;
+    private void resetRetryState() {
+        backoff.reset();
+        isFailing = false;
     }
 
     private void retry(Throwable cause) {
-        if (ended) {
+        if (isClosed) {
             return;
         }
-        unlink();
-        resources.stores().forgetOwner(segment);
-        HeadraceException known = Errors.of(cause);
+        releaseConnection();
+        resources.stores().invalidateOwner(segment);
+        HeadraceException error = ClientErrors.of(cause);
         long now = System.nanoTime();
-        if (!inTrouble) {
-            inTrouble = true;
-            troubleSinceNanos = now;
+        if (!isFailing) {
+            isFailing = true;
+            failingSinceNanos = now;
         }
-        if (!known.isRetryable()
-                || now - troubleSinceNanos > resources.options().deadline().toNanos()) {
-            end();
-            sink.onFailed(known);
+        if (!error.isRetryable()
+                || now - failingSinceNanos > resources.options().deadline().toNanos()) {
+            close();
+            sink.onFailed(error);
             return;
         }
-        pause = resources.loop().after(backoff.nextWithJitter(), this::ask);
+        retryTimer = resources.loop().schedule(backoff.nextWithJitter(), this::connectAndSend);
     }
 
-    private void unlink() {
-        StoreConnection from = connection;
-        if (from != null) {
-            from.end(requestId);
+    private void releaseConnection() {
+        StoreConnection current = connection;
+        if (current != null) {
+            current.unregister(requestId);
         }
         connection = null;
     }

@@ -4,7 +4,7 @@ package io.headrace.client.internal.read;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.ProtocolException;
 import io.headrace.client.TruncatedException;
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.codecs.wire.EventFrames;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Future;
@@ -32,18 +32,18 @@ public record SegmentPage(List<StoredEvent> events, long nextOffset) {
     }
 
     /**
-     * Reads events starting at {@code from}, until {@code to} is reached or at least {@code enoughBytes} bytes have
+     * Reads events starting at {@code from}, until {@code to} is reached or at least {@code targetBytes} bytes have
      * been read. The range must exist and be aligned to event boundaries. Must be called on the event loop.
      */
     public static Future<SegmentPage> read(
-            Resources resources, String segment, long from, long to, int maxEventBytes, int enoughBytes) {
-        Reading reading = new Reading(resources, segment, from, to, maxEventBytes, enoughBytes);
-        reading.fetcher.read(READ_BYTES);
-        return reading.done.future();
+            LoopResources resources, String segment, long from, long to, int maxEventBytes, int targetBytes) {
+        PageReader reader = new PageReader(resources, segment, from, to, maxEventBytes, targetBytes);
+        reader.fetcher.read(READ_BYTES);
+        return reader.done.future();
     }
 
-    private static final class Reading implements SegmentFetcher.Sink {
-        private final int enoughBytes;
+    private static final class PageReader implements SegmentFetcher.Sink {
+        private final int targetBytes;
         private final long from;
         private final EventFrameBuffer frames;
         private final SegmentFetcher fetcher;
@@ -51,8 +51,8 @@ public record SegmentPage(List<StoredEvent> events, long nextOffset) {
         private final List<StoredEvent> events = new ArrayList<>();
         private long offset;
 
-        Reading(Resources resources, String segment, long from, long to, int maxEventBytes, int enoughBytes) {
-            this.enoughBytes = enoughBytes;
+        PageReader(LoopResources resources, String segment, long from, long to, int maxEventBytes, int targetBytes) {
+            this.targetBytes = targetBytes;
             this.from = from;
             this.frames = new EventFrameBuffer(maxEventBytes);
             this.fetcher = new SegmentFetcher(resources, segment, from, to, this);
@@ -68,11 +68,11 @@ public record SegmentPage(List<StoredEvent> events, long nextOffset) {
                     events.add(new StoredEvent(event, offset));
                 }
             } catch (ProtocolException e) {
-                fetcher.end();
+                fetcher.close();
                 done.tryFail(e);
                 return;
             }
-            if (offset - from >= enoughBytes) {
+            if (offset - from >= targetBytes) {
                 finish();
             } else {
                 fetcher.read(READ_BYTES);
@@ -80,13 +80,13 @@ public record SegmentPage(List<StoredEvent> events, long nextOffset) {
         }
 
         private void finish() {
-            fetcher.end();
+            fetcher.close();
             done.tryComplete(new SegmentPage(events, offset));
         }
 
         @Override
         public void onEnd() {
-            if (frames.heldBytes() > 0) {
+            if (frames.bufferedBytes() > 0) {
                 done.tryFail(new ProtocolException("segment " + fetcher.segment() + " ends in the middle of an event"));
             } else {
                 finish();
@@ -95,7 +95,7 @@ public record SegmentPage(List<StoredEvent> events, long nextOffset) {
 
         @Override
         public void onTruncated(long startOffset) {
-            fetcher.end();
+            fetcher.close();
             done.tryFail(new TruncatedException("segment " + fetcher.segment() + " was truncated", startOffset));
         }
 

@@ -2,14 +2,14 @@
 package io.headrace.client.internal.read;
 
 import io.headrace.client.Event;
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.SegmentEvent;
 import io.headrace.client.SegmentRange;
 import io.headrace.client.Serializer;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.Segments;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.LoopSubscription;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,28 +26,28 @@ public final class SegmentSubscription<T> extends LoopSubscription<SegmentEvent<
      * The target batch size: large enough to amortize per-item overhead, and small enough for a few batches to be
      * queued downstream.
      */
-    private static final int ITEM_BYTES = 256 << 10;
+    private static final int BATCH_BYTES = 256 << 10;
 
-    private final Loop loop;
+    private final ClientLoop loop;
     private final PositionLog log = new PositionLog();
-    private final Lanes<T> lanes;
-    private final Consumer<SegmentSubscription<T>> whenBegun;
+    private final LaneScheduler<T> lanes;
+    private final Consumer<SegmentSubscription<T>> onStarted;
 
     /** End-of-segment notifications that have not been emitted yet. */
-    private final Deque<SegmentEvent<T>> ends = new ArrayDeque<>();
+    private final Deque<SegmentEvent<T>> endEvents = new ArrayDeque<>();
 
-    private Loop.@Nullable Cancellable ending;
+    private ClientLoop.@Nullable Cancellable closeHook;
 
     private SegmentSubscription(
-            Resources resources,
+            LoopResources resources,
             Serializer<T> serializer,
             ReaderOptions options,
-            Consumer<SegmentSubscription<T>> whenBegun,
+            Consumer<SegmentSubscription<T>> onStarted,
             Subscriber<? super SegmentEvent<T>> subscriber) {
         super(resources.loop(), subscriber);
         this.loop = resources.loop();
-        this.whenBegun = whenBegun;
-        this.lanes = new Lanes<>(
+        this.onStarted = onStarted;
+        this.lanes = new LaneScheduler<>(
                 resources,
                 serializer,
                 options,
@@ -59,38 +59,38 @@ public final class SegmentSubscription<T> extends LoopSubscription<SegmentEvent<
     /**
      * Creates and starts a subscription for {@code subscriber}.
      *
-     * @param whenBegun called on the event loop once segments can be added
+     * @param onStarted called on the event loop once segments can be added
      */
-    public static <T> void begin(
-            Resources resources,
+    public static <T> void subscribe(
+            LoopResources resources,
             Serializer<T> serializer,
             ReaderOptions options,
-            Consumer<SegmentSubscription<T>> whenBegun,
+            Consumer<SegmentSubscription<T>> onStarted,
             Subscriber<? super SegmentEvent<T>> subscriber) {
-        new SegmentSubscription<>(resources, serializer, options, whenBegun, subscriber).begin();
+        new SegmentSubscription<>(resources, serializer, options, onStarted, subscriber).begin();
     }
 
     @Override
     protected void start() {
-        ending = loop.whenEnding(() -> fail(Loop.closed()));
-        whenBegun.accept(this);
+        closeHook = loop.addCloseHook(() -> fail(ClientLoop.closedError()));
+        onStarted.accept(this);
     }
 
     /** Starts reading a segment, unless it is already being read. */
     public void add(SegmentRange range) {
-        String name = Segments.nameOf(range.stream(), range.segmentId());
-        if (!isDone() && !lanes.has(name)) {
+        String name = SegmentOperations.nameOf(range.stream(), range.segmentId());
+        if (!isDone() && !lanes.contains(name)) {
             lanes.open(
                     name,
-                    new Place(range.fromOffset(), Optional.empty()),
+                    new SegmentPosition(range.fromOffset(), Optional.empty()),
                     range.toOffset(),
-                    lane -> finishSegment(name, new SegmentEvent.Finished<>(name, lane.fetchedTo())));
+                    lane -> finishSegment(name, new SegmentEvent.Finished<>(name, lane.fetchOffset())));
         }
     }
 
-    private void finishSegment(String segment, SegmentEvent<T> how) {
+    private void finishSegment(String segment, SegmentEvent<T> endEvent) {
         remove(segment);
-        ends.add(how);
+        endEvents.add(endEvent);
         scheduleTurn();
     }
 
@@ -109,18 +109,18 @@ public final class SegmentSubscription<T> extends LoopSubscription<SegmentEvent<
 
     @Override
     protected boolean hasNext() {
-        return !ends.isEmpty() || lanes.hasNext();
+        return !endEvents.isEmpty() || lanes.hasNext();
     }
 
     @Override
     protected void emitNext() {
-        SegmentEvent<T> end = ends.poll();
+        SegmentEvent<T> end = endEvents.poll();
         if (end != null) {
             emit(end);
             return;
         }
         List<Event<T>> events = new ArrayList<>();
-        lanes.emitSome(ITEM_BYTES, events::add);
+        lanes.emitBatch(BATCH_BYTES, events::add);
         if (!events.isEmpty()) {
             emit(new SegmentEvent.Read<>(events.get(0).pointer().segment(), events));
         }
@@ -132,10 +132,10 @@ public final class SegmentSubscription<T> extends LoopSubscription<SegmentEvent<
     }
 
     @Override
-    protected void end() {
-        if (ending != null) {
-            ending.cancel();
+    protected void releaseResources() {
+        if (closeHook != null) {
+            closeHook.cancel();
         }
-        lanes.end();
+        lanes.stopAll();
     }
 }

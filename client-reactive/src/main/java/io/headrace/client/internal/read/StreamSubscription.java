@@ -4,7 +4,7 @@ package io.headrace.client.internal.read;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.NotFoundException;
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.Serializer;
@@ -13,10 +13,10 @@ import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
 import io.headrace.client.TruncatedException;
-import io.headrace.client.internal.Errors;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.Segments;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.LoopSubscription;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Future;
@@ -32,8 +32,8 @@ import org.reactivestreams.Subscriber;
 
 /** A subscription to a stream's events. Resolves the initial segments and follows their successors as they finish. */
 public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
-    private final Loop loop;
-    private final Resources resources;
+    private final ClientLoop loop;
+    private final LoopResources resources;
     private final StreamName stream;
     private final ReadFrom from;
 
@@ -41,17 +41,17 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
     private final SortedMap<Long, Long> ends;
 
     private final PositionLog log = new PositionLog();
-    private final SegmentOrder order = new SegmentOrder();
+    private final SegmentOrderTracker order = new SegmentOrderTracker();
     private final SuccessorSearch search;
-    private final Lanes<T> lanes;
+    private final LaneScheduler<T> lanes;
 
     /** The number of pending controller lookups, any of which may yield more segments to read. */
-    private int questions;
+    private int pendingLookups;
 
-    private Loop.@Nullable Cancellable ending;
+    private ClientLoop.@Nullable Cancellable closeHook;
 
     private StreamSubscription(
-            Resources resources,
+            LoopResources resources,
             StreamName stream,
             Serializer<T> serializer,
             ReaderOptions options,
@@ -65,12 +65,12 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
         this.from = from;
         this.ends = end == null ? Collections.emptySortedMap() : end.offsets();
         this.search = new SuccessorSearch(segment -> resources.streams().successors(stream, segment));
-        this.lanes = new Lanes<>(resources, serializer, options, log, this, (segment, cause) -> fail(cause));
+        this.lanes = new LaneScheduler<>(resources, serializer, options, log, this, (segment, cause) -> fail(cause));
     }
 
     /** Creates and starts a subscription for {@code subscriber}. */
-    public static <T> void begin(
-            Resources resources,
+    public static <T> void subscribe(
+            LoopResources resources,
             StreamName stream,
             Serializer<T> serializer,
             ReaderOptions options,
@@ -82,7 +82,7 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
 
     /** Fetches the event at {@code pointer}. */
     public static <T> Single<T> fetch(
-            Resources resources, EventPointer pointer, Serializer<T> serializer, ReaderOptions options) {
+            LoopResources resources, EventPointer pointer, Serializer<T> serializer, ReaderOptions options) {
         return resources.loop().single(() -> SegmentPage.read(
                         resources,
                         pointer.segment(),
@@ -104,72 +104,74 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
 
     @Override
     protected void start() {
-        ending = loop.whenEnding(() -> fail(Loop.closed()));
-        ask(() -> StartPlaces.of(resources, stream, from).compose(this::upToEnd), places -> {
-            places.keySet().forEach(order::begin);
-            places.forEach(this::open);
-        });
+        closeHook = loop.addCloseHook(() -> fail(ClientLoop.closedError()));
+        runLookup(
+                () -> StartPositionResolver.resolve(resources, stream, from).compose(this::excludePastEnd),
+                positions -> {
+                    positions.keySet().forEach(order::start);
+                    positions.forEach(this::open);
+                });
     }
 
-    private Future<SortedMap<Long, Place>> upToEnd(SortedMap<Long, Place> places) {
+    private Future<SortedMap<Long, SegmentPosition>> excludePastEnd(SortedMap<Long, SegmentPosition> positions) {
         Map<Long, Long> offsets = new TreeMap<>();
-        places.forEach((id, place) -> offsets.put(id, place.offset()));
-        return search.upToEnd(offsets, ends.keySet()).map(within -> {
-            SortedMap<Long, Place> all = new TreeMap<>(places);
+        positions.forEach((id, position) -> offsets.put(id, position.offset()));
+        return search.excludePastEnd(offsets, ends.keySet()).map(within -> {
+            SortedMap<Long, SegmentPosition> all = new TreeMap<>(positions);
             all.keySet().retainAll(within);
             return all;
         });
     }
 
     /** Runs a controller lookup. The result handler may start further lookups. */
-    private <R> void ask(Supplier<Future<R>> question, Consumer<R> then) {
-        questions++;
-        Future<R> answer;
+    private <R> void runLookup(Supplier<Future<R>> lookup, Consumer<R> handler) {
+        pendingLookups++;
+        Future<R> response;
         try {
-            answer = question.get();
+            response = lookup.get();
         } catch (RuntimeException e) {
             fail(e);
             return;
         }
-        answer.onComplete(
+        response.onComplete(
                 result -> {
                     if (!isDone()) {
-                        then.accept(result);
-                        questions--;
-                        checkEnd();
+                        handler.accept(result);
+                        pendingLookups--;
+                        completeIfFinished();
                     }
                 },
-                cause -> fail(Errors.of(cause)));
+                cause -> fail(ClientErrors.of(cause)));
     }
 
-    private void open(long id, Place place) {
-        String name = Segments.nameOf(stream, id);
-        if (place.offset() < 0) {
-            log.put(name, place);
-            follow(id, name);
+    private void open(long id, SegmentPosition position) {
+        String name = SegmentOperations.nameOf(stream, id);
+        if (position.offset() < 0) {
+            log.put(name, position);
+            followSuccessors(id, name);
             return;
         }
         long endOffset = ends.getOrDefault(id, Long.MAX_VALUE);
-        lanes.open(name, place, endOffset == StreamCut.END_OF_SEGMENT ? Long.MAX_VALUE : endOffset, lane -> {
+        lanes.open(name, position, endOffset == StreamCut.END_OF_SEGMENT ? Long.MAX_VALUE : endOffset, lane -> {
             lanes.remove(name);
-            follow(id, name);
+            followSuccessors(id, name);
         });
     }
 
     /** Continues with the successors of a fully read segment. */
-    private void follow(long id, String name) {
+    private void followSuccessors(long id, String name) {
         if (ends.getOrDefault(id, StreamCut.END_OF_SEGMENT) != StreamCut.END_OF_SEGMENT) {
-            checkEnd();
+            completeIfFinished();
             return;
         }
-        log.put(name, new Place(Place.FINISHED, Optional.empty()));
-        ask(() -> search.of(id, order.open(), ends.keySet()), successors -> {
+        log.put(name, new SegmentPosition(SegmentPosition.FINISHED, Optional.empty()));
+        runLookup(() -> search.findSuccessors(id, order.openSegments(), ends.keySet()), successors -> {
             order.finish(id, successors).forEach(this::open);
-            if (questions == 1) {
+            if (pendingLookups == 1) {
                 // If reading started during a scaling operation, the segment order is unknown until all lookups have
                 // completed.
                 for (long retired : order.takeRetired()) {
-                    log.remove(Segments.nameOf(stream, retired));
+                    log.remove(SegmentOperations.nameOf(stream, retired));
                 }
             }
         });
@@ -177,11 +179,11 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
 
     private void open(Successor successor) {
         StreamSegment segment = successor.segment();
-        open(segment.id(), new Place(0, Segments.range(segment)));
+        open(segment.id(), new SegmentPosition(0, SegmentOperations.range(segment)));
     }
 
-    private void checkEnd() {
-        if (!isDone() && questions == 0 && lanes.all().isEmpty()) {
+    private void completeIfFinished() {
+        if (!isDone() && pendingLookups == 0 && lanes.all().isEmpty()) {
             complete();
         }
     }
@@ -202,10 +204,10 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
     }
 
     @Override
-    protected void end() {
-        if (ending != null) {
-            ending.cancel();
+    protected void releaseResources() {
+        if (closeHook != null) {
+            closeHook.cancel();
         }
-        lanes.end();
+        lanes.stopAll();
     }
 }

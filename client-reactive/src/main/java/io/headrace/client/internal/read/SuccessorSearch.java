@@ -30,12 +30,12 @@ public final class SuccessorSearch {
      * @param epoch an epoch that existed at the time of the lookup; if the segment had no successors yet, they will
      *     belong to a later epoch
      */
-    private record Lookup(int epoch, Future<List<Successor>> answer) {}
+    private record Lookup(int epoch, Future<List<Successor>> response) {}
 
     private final LongFunction<Future<List<Successor>>> successors;
 
     /** Lookups by segment ID. Cached because thousands of searches may traverse the same thousands of segments. */
-    private final SortedMap<Long, Lookup> asked = new TreeMap<>();
+    private final SortedMap<Long, Lookup> lookups = new TreeMap<>();
 
     /**
      * Creates a search. The caller must discard it after a failed lookup, since later lookups may also fail.
@@ -55,36 +55,37 @@ public final class SuccessorSearch {
      *     stale
      * @param ends the segment IDs of the end cut; empty if unbounded
      */
-    public Future<List<Successor>> of(long segment, Collection<Long> known, Collection<Long> ends) {
+    public Future<List<Successor>> findSuccessors(long segment, Collection<Long> known, Collection<Long> ends) {
         if (!known.isEmpty()) {
             // Searches never traverse segments older than all known segments.
-            asked.headMap(Collections.min(known)).clear();
+            lookups.headMap(Collections.min(known)).clear();
         }
         return successors.apply(segment).compose(all -> {
-            List<Successor> followers = all.stream()
-                    .filter(one -> ends.contains(one.segment().id()) || Collections.disjoint(one.predecessors(), ends))
+            List<Successor> candidates = all.stream()
+                    .filter(candidate -> ends.contains(candidate.segment().id())
+                            || Collections.disjoint(candidate.predecessors(), ends))
                     .toList();
             Set<Long> missing = new TreeSet<>();
-            followers.stream()
-                    .filter(one -> !known.contains(one.segment().id()))
-                    .forEach(one -> missing.addAll(one.predecessors()));
+            candidates.stream()
+                    .filter(candidate -> !known.contains(candidate.segment().id()))
+                    .forEach(candidate -> missing.addAll(candidate.predecessors()));
             missing.removeAll(known);
-            return notBehind(ends, missing).compose(within -> {
+            return unreachableFrom(ends, missing).compose(within -> {
                 missing.removeAll(within); // the remaining segments are past the end cut
-                return notBehind(known, within).map(never -> followers.stream()
-                        .filter(one ->
-                                ends.contains(one.segment().id()) || Collections.disjoint(one.predecessors(), missing))
-                        .map(one -> without(never, one))
+                return unreachableFrom(known, within).map(unreachable -> candidates.stream()
+                        .filter(candidate -> ends.contains(candidate.segment().id())
+                                || Collections.disjoint(candidate.predecessors(), missing))
+                        .map(candidate -> withoutPredecessors(unreachable, candidate))
                         .toList());
             });
         });
     }
 
-    private static Successor without(Set<Long> never, Successor successor) {
+    private static Successor withoutPredecessors(Set<Long> unreachable, Successor successor) {
         return new Successor(
                 successor.segment(),
                 successor.predecessors().stream()
-                        .filter(id -> !never.contains(id))
+                        .filter(id -> !unreachable.contains(id))
                         .toList());
     }
 
@@ -94,7 +95,7 @@ public final class SuccessorSearch {
      * @param starts the start offsets by segment ID
      * @param ends the segment IDs of the end cut; empty if unbounded
      */
-    public Future<Set<Long>> upToEnd(Map<Long, Long> starts, Collection<Long> ends) {
+    public Future<Set<Long>> excludePastEnd(Map<Long, Long> starts, Collection<Long> ends) {
         Set<Long> before = new TreeSet<>(ends);
         starts.forEach((id, offset) -> {
             if (offset >= 0) {
@@ -104,7 +105,7 @@ public final class SuccessorSearch {
         });
         Set<Long> others = new TreeSet<>(starts.keySet());
         others.removeAll(ends);
-        return notBehind(before, others).map(within -> {
+        return unreachableFrom(before, others).map(within -> {
             Set<Long> all = new TreeSet<>(starts.keySet());
             all.removeIf(id -> others.contains(id) && !within.contains(id));
             return all;
@@ -112,58 +113,58 @@ public final class SuccessorSearch {
     }
 
     /** Finds the {@code segments} that are not direct or transitive successors of any of {@code others}. */
-    private Future<Set<Long>> notBehind(Collection<Long> others, Collection<Long> segments) {
+    private Future<Set<Long>> unreachableFrom(Collection<Long> others, Collection<Long> segments) {
         if (segments.isEmpty()) {
             return Future.succeededFuture(Set.of());
         }
         Promise<Set<Long>> found = Promise.promise();
-        follow(new TreeSet<>(others), new TreeSet<>(segments), found);
+        traverse(new TreeSet<>(others), new TreeSet<>(segments), found);
         return found.future();
     }
 
     /**
-     * Traverses the successors of {@code from}, oldest first, and removes them from {@code left}. Modifies both sets.
+     * Traverses the successors of {@code frontier}, oldest first, and removes them from {@code remaining}. Modifies both sets.
      */
-    private void follow(SortedSet<Long> from, SortedSet<Long> left, Promise<Set<Long>> found) {
-        while (!left.isEmpty()
-                && !from.isEmpty()
-                && SegmentName.epochOf(from.first()) < SegmentName.epochOf(left.last())) {
-            long oldest = from.first();
-            from.remove(oldest);
-            Future<List<Successor>> answer = ask(oldest, SegmentName.epochOf(left.last()));
-            if (!answer.succeeded()) {
-                answer.onComplete(
-                        followers -> {
-                            pass(followers, from, left);
-                            follow(from, left, found);
+    private void traverse(SortedSet<Long> frontier, SortedSet<Long> remaining, Promise<Set<Long>> found) {
+        while (!remaining.isEmpty()
+                && !frontier.isEmpty()
+                && SegmentName.epochOf(frontier.first()) < SegmentName.epochOf(remaining.last())) {
+            long oldest = frontier.first();
+            frontier.remove(oldest);
+            Future<List<Successor>> response = lookUp(oldest, SegmentName.epochOf(remaining.last()));
+            if (!response.succeeded()) {
+                response.onComplete(
+                        candidates -> {
+                            visit(candidates, frontier, remaining);
+                            traverse(frontier, remaining, found);
                         },
                         found::fail);
                 return;
             }
-            pass(answer.result(), from, left);
+            visit(response.result(), frontier, remaining);
         }
-        found.complete(left);
+        found.complete(remaining);
     }
 
-    private static void pass(List<Successor> followers, SortedSet<Long> from, SortedSet<Long> left) {
-        for (Successor one : followers) {
-            left.remove(one.segment().id());
-            from.add(one.segment().id());
+    private static void visit(List<Successor> candidates, SortedSet<Long> frontier, SortedSet<Long> remaining) {
+        for (Successor candidate : candidates) {
+            remaining.remove(candidate.segment().id());
+            frontier.add(candidate.segment().id());
         }
     }
 
     /** Looks up a segment's successors. The result includes at least all successors created up to {@code epoch}. */
-    private Future<List<Successor>> ask(long segment, int epoch) {
-        Lookup before = asked.get(segment);
-        if (before != null && (epoch <= before.epoch || isSealed(before.answer))) {
-            return before.answer;
+    private Future<List<Successor>> lookUp(long segment, int epoch) {
+        Lookup cached = lookups.get(segment);
+        if (cached != null && (epoch <= cached.epoch || isSealed(cached.response))) {
+            return cached.response;
         }
-        Future<List<Successor>> answer = successors.apply(segment);
-        asked.put(segment, new Lookup(epoch, answer));
-        return answer;
+        Future<List<Successor>> response = successors.apply(segment);
+        lookups.put(segment, new Lookup(epoch, response));
+        return response;
     }
 
-    private static boolean isSealed(Future<List<Successor>> answer) {
-        return answer.succeeded() && !answer.result().isEmpty();
+    private static boolean isSealed(Future<List<Successor>> response) {
+        return response.succeeded() && !response.result().isEmpty();
     }
 }

@@ -6,8 +6,8 @@ import io.headrace.client.Serializer;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamWatermark;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.Segments;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.format.Watermark;
 import io.headrace.codecs.name.Names;
 import io.netty.buffer.Unpooled;
@@ -29,12 +29,12 @@ public final class WatermarkReader {
     private WatermarkReader() {}
 
     /** Returns the name of the mark stream for {@code stream}. */
-    public static StreamName streamOf(StreamName stream) {
+    public static StreamName markStreamOf(StreamName stream) {
         return new StreamName(stream.scope(), Names.markStream(stream.name()));
     }
 
     /** Returns a read-only serializer for the watermarks of {@code stream}. */
-    public static Serializer<StreamWatermark> of(StreamName stream) {
+    public static Serializer<StreamWatermark> serializer(StreamName stream) {
         return new Serializer<>() {
             @Override
             public byte[] serialize(StreamWatermark event) {
@@ -56,33 +56,33 @@ public final class WatermarkReader {
     }
 
     /** Fetches the stream's latest watermark, if any. */
-    public static Future<Optional<Watermark>> last(Resources resources, StreamName stream) {
+    public static Future<Optional<Watermark>> last(LoopResources resources, StreamName stream) {
         AtomicReference<Watermark> last = new AtomicReference<>();
-        return each(resources, stream, last::set).map(read -> Optional.ofNullable(last.get()));
+        return forEach(resources, stream, last::set).map(read -> Optional.ofNullable(last.get()));
     }
 
     /**
-     * Passes all existing watermarks to {@code marks}, in order. No watermarks exist until a writer has reported a
+     * Passes all existing watermarks to {@code consumer}, in order. No watermarks exist until a writer has reported a
      * timestamp.
      */
-    static Future<Void> each(Resources resources, StreamName stream, Consumer<Watermark> marks) {
-        StreamName markStream = streamOf(stream);
+    static Future<Void> forEach(LoopResources resources, StreamName stream, Consumer<Watermark> consumer) {
+        StreamName markStream = markStreamOf(stream);
         // The segment number is not always 0, because a recreated stream continues with new numbers.
-        return Segments.singleAtHead(resources, markStream)
-                .compose(id -> Segments.info(resources, Segments.nameOf(markStream, id)))
-                .compose(info -> each(resources, info.segment(), info.startOffset(), info.writeOffset(), marks))
+        return SegmentOperations.singleAtHead(resources, markStream)
+                .compose(id -> SegmentOperations.info(resources, SegmentOperations.nameOf(markStream, id)))
+                .compose(info -> forEach(resources, info.segment(), info.startOffset(), info.writeOffset(), consumer))
                 .recover(cause ->
                         cause instanceof NotFoundException ? Future.succeededFuture() : Future.failedFuture(cause));
     }
 
-    private static Future<Void> each(
-            Resources resources, String segment, long from, long to, Consumer<Watermark> marks) {
+    private static Future<Void> forEach(
+            LoopResources resources, String segment, long from, long to, Consumer<Watermark> consumer) {
         return from >= to
                 ? Future.succeededFuture()
                 : SegmentPage.read(resources, segment, from, to, MAX_WATERMARK_BYTES, PAGE_BYTES)
                         .compose(page -> {
-                            page.events().forEach(event -> marks.accept(Watermark.read(event.payload())));
-                            return each(resources, segment, page.nextOffset(), to, marks);
+                            page.events().forEach(event -> consumer.accept(Watermark.read(event.payload())));
+                            return forEach(resources, segment, page.nextOffset(), to, consumer);
                         });
     }
 }

@@ -7,8 +7,8 @@ import io.headrace.client.SealedException;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.TruncatedException;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.Segments;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.read.SegmentPage;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
@@ -34,38 +34,38 @@ public final class RevisionLog {
      * @param start the first retained offset
      * @param tail the offset of the next entry
      */
-    public record Ends(long start, long tail) {}
+    public record OffsetRange(long start, long tail) {}
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final StreamName stream;
     private @Nullable String segment;
     private @Nullable RevisionWriter writer;
 
-    public RevisionLog(Resources resources, StreamName stream) {
+    public RevisionLog(LoopResources resources, StreamName stream) {
         this.resources = resources;
         this.stream = stream;
     }
 
     /** Fails pending writes and ignores further responses. */
-    public void end() {
+    public void close() {
         if (writer != null) {
-            writer.end();
+            writer.close();
         }
     }
 
     /** Resolves the segment name. Fails with {@link SealedException} if the stream is sealed. */
     private Future<String> segment() {
-        String known = segment;
-        if (known != null) {
-            return Future.succeededFuture(known);
+        String cached = segment;
+        if (cached != null) {
+            return Future.succeededFuture(cached);
         }
         return resources.streams().currentSegments(stream).compose(current -> {
             Optional<StreamSegment> first =
-                    current.stream().filter(one -> one.low() <= 0).findFirst();
+                    current.stream().filter(candidate -> candidate.low() <= 0).findFirst();
             if (first.isEmpty()) {
                 return Future.failedFuture(new SealedException("stream " + stream + " is sealed"));
             }
-            String found = Segments.nameOf(stream, first.get().id());
+            String found = SegmentOperations.nameOf(stream, first.get().id());
             segment = found;
             return Future.succeededFuture(found);
         });
@@ -75,7 +75,7 @@ public final class RevisionLog {
      * Runs an action on the segment. If the segment was deleted, clears the cached name, since a recreated stream has a
      * different segment.
      */
-    private <R> Future<R> inSegment(Function<String, Future<R>> action) {
+    private <R> Future<R> withSegment(Function<String, Future<R>> action) {
         return segment().compose(name -> action.apply(name).onFailure(cause -> {
             if (cause instanceof NotFoundException && name.equals(segment)) {
                 segment = null;
@@ -97,20 +97,21 @@ public final class RevisionLog {
                 .filter(revision -> !revision.segment().equals(name))
                 .findFirst()
                 // The cached segment may itself have been deleted; fetching its offsets detects that.
-                .map(other -> ends().<Void>compose(there ->
-                        Future.failedFuture(new NotFoundException("revision " + other + " does not belong to segment "
-                                + name + "; it refers to a different or deleted stream"))))
+                .map(other -> offsetRange()
+                        .<Void>compose(ignored -> Future.failedFuture(
+                                new NotFoundException("revision " + other + " does not belong to segment " + name
+                                        + "; it refers to a different or deleted stream"))))
                 .orElse(Future.succeededFuture()));
     }
 
-    public Future<Ends> ends() {
-        return inSegment(name -> Segments.info(resources, name))
-                .map(info -> new Ends(info.startOffset(), info.writeOffset()));
+    public Future<OffsetRange> offsetRange() {
+        return withSegment(name -> SegmentOperations.info(resources, name))
+                .map(info -> new OffsetRange(info.startOffset(), info.writeOffset()));
     }
 
-    /** Reads entries between two offsets, up to approximately {@code enoughBytes} bytes. */
-    public Future<SegmentPage> read(long from, long to, int enoughBytes) {
-        return inSegment(name -> SegmentPage.read(resources, name, from, to, EventFrames.MAX_EVENT, enoughBytes));
+    /** Reads entries between two offsets, up to approximately {@code targetBytes} bytes. */
+    public Future<SegmentPage> read(long from, long to, int targetBytes) {
+        return withSegment(name -> SegmentPage.read(resources, name, from, to, EventFrames.MAX_EVENT, targetBytes));
     }
 
     /**
@@ -118,28 +119,28 @@ public final class RevisionLog {
      * if the condition failed.
      */
     public Future<Optional<Long>> append(byte[] payload, long expected) {
-        return inSegment(name -> writer(name).write(payload, expected))
+        return withSegment(name -> writer(name).write(payload, expected))
                 .map(written ->
                         written ? Optional.of(expected + EventFrames.HEADER_BYTES + payload.length) : Optional.empty());
     }
 
     /** Appends an entry unconditionally. */
     public Future<Void> append(byte[] payload) {
-        return inSegment(name -> writer(name).write(payload, -1)).mapEmpty();
+        return withSegment(name -> writer(name).write(payload, -1)).mapEmpty();
     }
 
     private RevisionWriter writer(String name) {
-        RevisionWriter known = writer;
-        if (known == null) {
-            known = new RevisionWriter(resources, name);
-            writer = known;
+        RevisionWriter cached = writer;
+        if (cached == null) {
+            cached = new RevisionWriter(resources, name);
+            writer = cached;
         }
-        return known;
+        return cached;
     }
 
     /** Fetches the marked offset, or empty if no mark is set. */
     public Future<OptionalLong> mark() {
-        return inSegment(name -> Segments.attribute(resources, name, MARK))
+        return withSegment(name -> SegmentOperations.attribute(resources, name, MARK))
                 .map(value -> value == NO_MARK ? OptionalLong.empty() : OptionalLong.of(value));
     }
 
@@ -147,16 +148,16 @@ public final class RevisionLog {
      * Compares and sets the mark. {@code expected} may be {@link #NO_MARK}. Completes with false if the current mark
      * differs.
      */
-    public Future<Boolean> moveMark(long expected, long next) {
-        return inSegment(name -> Segments.updateAttribute(resources, name, MARK, next, expected));
+    public Future<Boolean> compareAndSetMark(long expected, long next) {
+        return withSegment(name -> SegmentOperations.updateAttribute(resources, name, MARK, next, expected));
     }
 
     /** Deletes all entries before {@code offset}. Idempotent. */
     public Future<Void> truncate(long offset) {
-        return inSegment(name -> Segments.truncate(resources, name, offset));
+        return withSegment(name -> SegmentOperations.truncate(resources, name, offset));
     }
 
-    public static TruncatedException truncated(String segment, long start) {
+    public static TruncatedException truncatedError(String segment, long start) {
         return new TruncatedException(
                 "entries before offset " + start + " in segment " + segment + " have been deleted", start);
     }

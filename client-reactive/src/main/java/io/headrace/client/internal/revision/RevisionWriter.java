@@ -3,10 +3,10 @@ package io.headrace.client.internal.revision;
 
 import io.headrace.client.HeadraceException;
 import io.headrace.client.UnavailableException;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.write.SegmentAppender;
-import io.headrace.codecs.wire.AppendBlocks;
+import io.headrace.codecs.wire.AppendBlockEncoder;
 import io.headrace.codecs.wire.AppendCommand.ConditionalAppend;
 import io.headrace.codecs.wire.EventFrames;
 import io.headrace.codecs.wire.WireEncoder;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** Writes entries to a segment, one at a time. Confined to the event loop. */
 final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.PendingEntry> {
     /** The idle time after which the connection is released. A retired connection cannot close while it is in use. */
-    private static final Duration MAX_IDLE = Duration.ofSeconds(5);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
 
     /**
      * An in-flight entry.
@@ -44,7 +44,7 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
         @Override
         public ByteBuf encode(ByteBufAllocator allocator, UUID writerId, long lastNumber, long requestId) {
             if (expected < 0) {
-                return AppendBlocks.encode(allocator, writerId, List.of(payload), lastNumber, requestId);
+                return AppendBlockEncoder.encode(allocator, writerId, List.of(payload), lastNumber, requestId);
             }
             ByteBuf event = Unpooled.buffer(bytes());
             EventFrames.write(event, payload);
@@ -53,15 +53,15 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
         }
     }
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final String segment;
     private final SegmentAppender<PendingEntry> appender;
-    private final SerialExecutor entries = new SerialExecutor();
+    private final SerialExecutor executor = new SerialExecutor();
 
     /** The timer that releases the idle connection. */
-    private Loop.@Nullable Cancellable idle;
+    private ClientLoop.@Nullable Cancellable idleTimer;
 
-    RevisionWriter(Resources resources, String segment) {
+    RevisionWriter(LoopResources resources, String segment) {
         this.resources = resources;
         this.segment = segment;
         this.appender = new SegmentAppender<>(resources, segment, UUID.randomUUID(), this);
@@ -73,24 +73,24 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
             return Future.failedFuture(new IllegalArgumentException(
                     "entry size must be at most " + EventFrames.MAX_EVENT + " bytes, got " + payload.length));
         }
-        return entries.run(() -> begin(new PendingEntry(Unpooled.wrappedBuffer(payload), expected, Promise.promise())));
+        return executor.run(() -> send(new PendingEntry(Unpooled.wrappedBuffer(payload), expected, Promise.promise())));
     }
 
-    private Future<Boolean> begin(PendingEntry entry) {
-        if (idle != null) {
-            idle.cancel();
+    private Future<Boolean> send(PendingEntry entry) {
+        if (idleTimer != null) {
+            idleTimer.cancel();
         }
         appender.append(entry);
-        Loop.Cancellable ending = resources.loop().whenEnding(this::end);
-        Loop.Cancellable deadline = resources
+        ClientLoop.Cancellable closeHook = resources.loop().addCloseHook(this::close);
+        ClientLoop.Cancellable deadline = resources
                 .loop()
-                .after(
+                .schedule(
                         resources.options().deadline(),
                         () -> onFailed(new UnavailableException("write to segment " + segment + " timed out")));
         return entry.result.future().onComplete(done -> {
-            ending.cancel();
+            closeHook.cancel();
             deadline.cancel();
-            idle = resources.loop().after(MAX_IDLE, appender::disconnect);
+            idleTimer = resources.loop().schedule(IDLE_TIMEOUT, appender::disconnect);
         });
     }
 
@@ -119,7 +119,7 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
     }
 
     /** Stops sending and ignores further responses. */
-    void end() {
-        onFailed(Loop.closed());
+    void close() {
+        onFailed(ClientLoop.closedError());
     }
 }

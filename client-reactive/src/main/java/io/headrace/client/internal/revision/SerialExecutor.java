@@ -10,61 +10,61 @@ import java.util.function.Supplier;
 
 /** Runs asynchronous actions one at a time, in submission order. Confined to one event loop. */
 final class SerialExecutor {
-    private static final int MAX_WAITING = 1000;
+    private static final int MAX_QUEUED = 1000;
 
-    private final Deque<Runnable> waiting = new ArrayDeque<>();
+    private final Deque<Runnable> queue = new ArrayDeque<>();
     private boolean busy;
 
-    /** Whether {@link #next} is running. Prevents deep recursion when actions complete synchronously. */
-    private boolean beginning;
+    /** Whether {@link #dispatch} is running. Prevents deep recursion when actions complete synchronously. */
+    private boolean isDispatching;
 
     /** Queues an action. Fails with {@link OverloadedException} if the queue is full. */
     <R> Future<R> run(Supplier<Future<R>> action) {
-        if (waiting.size() >= MAX_WAITING) {
+        if (queue.size() >= MAX_QUEUED) {
             return Future.failedFuture(
-                    new OverloadedException("too many queued operations (limit " + MAX_WAITING + ")"));
+                    new OverloadedException("too many queued operations (limit " + MAX_QUEUED + ")"));
         }
         Promise<R> promise = Promise.promise();
-        waiting.add(() -> begin(action, promise));
-        next();
+        queue.add(() -> start(action, promise));
+        dispatch();
         return promise.future();
     }
 
-    private void next() {
-        if (beginning) {
+    private void dispatch() {
+        if (isDispatching) {
             return;
         }
-        beginning = true;
+        isDispatching = true;
         try {
-            while (!busy && !waiting.isEmpty()) {
+            while (!busy && !queue.isEmpty()) {
                 busy = true;
-                waiting.remove().run();
+                queue.remove().run();
             }
         } finally {
-            beginning = false;
+            isDispatching = false;
         }
     }
 
-    private <R> void begin(Supplier<Future<R>> action, Promise<R> promise) {
-        Future<R> begun;
+    private <R> void start(Supplier<Future<R>> action, Promise<R> promise) {
+        Future<R> future;
         try {
-            begun = action.get();
+            future = action.get();
         } catch (Throwable e) {
-            begun = Future.failedFuture(e);
+            future = Future.failedFuture(e);
         }
-        begun.onComplete(
+        future.onComplete(
                 result -> {
                     promise.tryComplete(result);
-                    end();
+                    onActionCompleted();
                 },
                 cause -> {
                     promise.tryFail(cause);
-                    end();
+                    onActionCompleted();
                 });
     }
 
-    private void end() {
+    private void onActionCompleted() {
         busy = false;
-        next();
+        dispatch();
     }
 }

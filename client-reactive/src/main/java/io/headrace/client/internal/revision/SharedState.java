@@ -7,10 +7,10 @@ import io.headrace.client.StateModel;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.UnavailableException;
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.format.StateFrames;
 import io.headrace.client.internal.read.SegmentPage;
-import io.headrace.client.internal.revision.RevisionLog.Ends;
+import io.headrace.client.internal.revision.RevisionLog.OffsetRange;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  * A local replica of state stored in a revisioned stream. Operations run sequentially. All writes except
  * {@link #append} are conditional on the replica being up to date. Confined to the event loop.
  */
-public final class SharedState<S, U> implements Shared<S, U> {
+public final class SharedState<S, U> implements StateReplica<S, U> {
     private static final int PAGE_BYTES = 256 << 10;
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final StreamName stream;
     private final StateModel<S, U> model;
     private final Consumer<? super U> onRead;
@@ -39,7 +39,7 @@ public final class SharedState<S, U> implements Shared<S, U> {
     private @Nullable S state;
 
     /** Whether the replica is stale because reading restarted and has not reached a snapshot yet. */
-    private boolean isOld;
+    private boolean isStale;
 
     /** The offset of the next unread entry, or -1 if reading must restart. */
     private long offset = -1;
@@ -53,7 +53,7 @@ public final class SharedState<S, U> implements Shared<S, U> {
      * @param onRead called after applying each change read from the stream, which includes other clients' changes and
      *     this replica's unconditional appends
      */
-    public SharedState(Resources resources, StreamName stream, StateModel<S, U> model, Consumer<? super U> onRead) {
+    public SharedState(LoopResources resources, StreamName stream, StateModel<S, U> model, Consumer<? super U> onRead) {
         this.resources = resources;
         this.stream = stream;
         this.model = model;
@@ -62,17 +62,17 @@ public final class SharedState<S, U> implements Shared<S, U> {
     }
 
     /** Closes the replica and fails pending writes. */
-    public void end() {
-        log.end();
+    public void close() {
+        log.close();
     }
 
     @Override
     public S current() {
-        S known = state;
-        if (known == null) {
+        S latest = state;
+        if (latest == null) {
             throw new IllegalStateException("state of stream " + stream + " has not been fetched");
         }
-        return known;
+        return latest;
     }
 
     /** Returns the number of bytes known to have been written since the last snapshot. */
@@ -97,47 +97,47 @@ public final class SharedState<S, U> implements Shared<S, U> {
     }
 
     /** Writes the initial state. Completes with false if the stream is already initialized. */
-    public Future<Boolean> initialize(S first) {
-        return begin(StateFrames.state(model.states().serialize(first)));
+    public Future<Boolean> initialize(S initial) {
+        return writeInitial(StateFrames.state(model.states().serialize(initial)));
     }
 
     /**
      * Initializes the state from a change, for models that support this. Completes with false if the stream is already
      * initialized.
      */
-    public Future<Boolean> beginWith(U first) {
-        return begin(StateFrames.state(model.changes().serialize(first)));
+    public Future<Boolean> initializeWith(U initial) {
+        return writeInitial(StateFrames.state(model.changes().serialize(initial)));
     }
 
-    private Future<Boolean> begin(byte[] frame) {
-        return run(() -> log.ends()
-                .compose(ends -> ends.tail() > ends.start()
+    private Future<Boolean> writeInitial(byte[] frame) {
+        return run(() -> log.offsetRange()
+                .compose(range -> range.tail() > range.start()
                         ? Future.succeededFuture(false)
-                        : log.append(frame, ends.start()).map(written -> written.isPresent())));
+                        : log.append(frame, range.start()).map(written -> written.isPresent())));
     }
 
     @Override
     public Future<S> update(Function<? super S, ? extends List<? extends U>> changes) {
-        long endNanos = System.nanoTime() + resources.options().deadline().toNanos();
-        return run(() -> state == null || isOld || offset < 0
-                ? catchUp().compose(known -> attempt(changes, endNanos))
-                : attempt(changes, endNanos));
+        long deadlineNanos = System.nanoTime() + resources.options().deadline().toNanos();
+        return run(() -> state == null || isStale || offset < 0
+                ? catchUp().compose(latest -> attempt(changes, deadlineNanos))
+                : attempt(changes, deadlineNanos));
     }
 
-    private Future<S> attempt(Function<? super S, ? extends List<? extends U>> changes, long endNanos) {
+    private Future<S> attempt(Function<? super S, ? extends List<? extends U>> changes, long deadlineNanos) {
         S before = current();
-        List<? extends U> wanted = changes.apply(before);
-        if (wanted.isEmpty()) {
+        List<? extends U> updates = changes.apply(before);
+        if (updates.isEmpty()) {
             return Future.succeededFuture(before);
         }
-        if (System.nanoTime() > endNanos) {
+        if (System.nanoTime() > deadlineNanos) {
             return Future.failedFuture(new UnavailableException(
                     "update of stream " + stream + " timed out: every attempt conflicted with another writer"));
         }
-        S after = model.applyAll(before, wanted);
-        return log.append(frame(wanted), offset).compose(written -> {
+        S after = model.applyAll(before, updates);
+        return log.append(frame(updates), offset).compose(written -> {
             if (written.isEmpty()) {
-                return catchUp().compose(fetched -> attempt(changes, endNanos));
+                return catchUp().compose(fetched -> attempt(changes, deadlineNanos));
             }
             state = after;
             offset = written.get();
@@ -161,9 +161,9 @@ public final class SharedState<S, U> implements Shared<S, U> {
      * concurrently.
      */
     public Future<Void> compact() {
-        return run(() -> catchUp().compose(known -> {
+        return run(() -> catchUp().compose(latest -> {
             long start = offset;
-            byte[] frame = StateFrames.state(model.states().serialize(known));
+            byte[] frame = StateFrames.state(model.states().serialize(latest));
             return log.append(frame, start).compose(written -> {
                 if (written.isEmpty()) {
                     return Future.succeededFuture();
@@ -179,20 +179,20 @@ public final class SharedState<S, U> implements Shared<S, U> {
         if (before.isPresent() && before.getAsLong() >= next) {
             return Future.succeededFuture();
         }
-        return log.moveMark(before.orElse(RevisionLog.NO_MARK), next)
+        return log.compareAndSetMark(before.orElse(RevisionLog.NO_MARK), next)
                 .compose(moved ->
                         moved && before.isPresent() ? log.truncate(before.getAsLong()) : Future.succeededFuture());
     }
 
     private Future<S> catchUp() {
-        return log.ends()
-                .compose(ends -> offset < ends.start() ? restart() : readTo(ends))
+        return log.offsetRange()
+                .compose(range -> offset < range.start() ? restart() : readTo(range))
                 .compose(read -> {
-                    S known = state;
-                    return known == null || isOld
+                    S latest = state;
+                    return latest == null || isStale
                             ? Future.<S>failedFuture(
                                     new NotFoundException("state in stream " + stream + " has not been initialized"))
-                            : Future.succeededFuture(known);
+                            : Future.succeededFuture(latest);
                 })
                 .recover(cause -> {
                     if (cause instanceof TruncatedException) {
@@ -205,20 +205,20 @@ public final class SharedState<S, U> implements Shared<S, U> {
 
     /** Restarts reading at the last snapshot, or at the oldest entry if no snapshot is marked. */
     private Future<Void> restart() {
-        return log.mark().compose(marked -> log.ends().compose(ends -> {
-            isOld = true;
-            mark = marked.orElse(ends.start());
-            offset = Math.max(mark, ends.start());
-            return readTo(ends);
+        return log.mark().compose(marked -> log.offsetRange().compose(range -> {
+            isStale = true;
+            mark = marked.orElse(range.start());
+            offset = Math.max(mark, range.start());
+            return readTo(range);
         }));
     }
 
-    private Future<Void> readTo(Ends ends) {
-        return offset >= ends.tail()
+    private Future<Void> readTo(OffsetRange range) {
+        return offset >= range.tail()
                 ? Future.succeededFuture()
-                : log.read(offset, ends.tail(), PAGE_BYTES).compose(page -> {
+                : log.read(offset, range.tail(), PAGE_BYTES).compose(page -> {
                     read(page);
-                    return readTo(ends);
+                    return readTo(range);
                 });
     }
 
@@ -235,10 +235,10 @@ public final class SharedState<S, U> implements Shared<S, U> {
 
     private void read(ByteBuf payload) {
         StateFrames.Frame frame = StateFrames.read(payload);
-        if (frame instanceof StateFrames.State whole) {
-            state = model.states().deserialize(bytes(whole.bytes()));
-            isOld = false;
-        } else if (frame instanceof StateFrames.Changes changes && state != null && !isOld) {
+        if (frame instanceof StateFrames.State snapshot) {
+            state = model.states().deserialize(bytes(snapshot.bytes()));
+            isStale = false;
+        } else if (frame instanceof StateFrames.Changes changes && state != null && !isStale) {
             List<U> read = changes.all().stream()
                     .map(change -> model.changes().deserialize(bytes(change)))
                     .toList();

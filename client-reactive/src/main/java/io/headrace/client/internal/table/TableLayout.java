@@ -5,9 +5,9 @@ import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableKey;
 import io.headrace.client.TableName;
 import io.headrace.client.TableRange;
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.control.TableCalls;
-import io.headrace.client.internal.write.KeyRoutes;
+import io.headrace.client.internal.write.KeyRangeMap;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.name.SegmentName;
@@ -20,7 +20,7 @@ import java.util.List;
 /**
  * Maps a table's keys to partitions and defines the stored key format: the primary key followed by the secondary key.
  */
-record TableLayout(TableConfiguration settings, KeyRoutes<Partition> partitions) {
+record TableLayout(TableConfiguration settings, KeyRangeMap<Partition> partitions) {
 
     /** A table segment. */
     record Partition(long id, String segment) {}
@@ -50,11 +50,11 @@ record TableLayout(TableConfiguration settings, KeyRoutes<Partition> partitions)
         }
     }
 
-    static Future<TableLayout> of(Resources resources, TableName table) {
+    static Future<TableLayout> of(LoopResources resources, TableName table) {
         TableCalls calls = new TableCalls(resources.controller());
         return calls.configuration(table).compose(settings -> calls.segments(table)
-                .map(segments ->
-                        new TableLayout(settings, KeyRoutes.of(segments, segment -> partition(table, segment.id())))));
+                .map(segments -> new TableLayout(
+                        settings, KeyRangeMap.of(segments, segment -> partition(table, segment.id())))));
     }
 
     private static Partition partition(TableName table, long id) {
@@ -66,7 +66,7 @@ record TableLayout(TableConfiguration settings, KeyRoutes<Partition> partitions)
 
     /** Returns the partition that holds the given primary key. */
     Partition partitionOf(byte[] primary) {
-        return partitions.at(RoutingKeyHash.tableKeyPosition(primary));
+        return partitions.ownerAt(RoutingKeyHash.tableKeyPosition(primary));
     }
 
     /**
@@ -74,13 +74,13 @@ record TableLayout(TableConfiguration settings, KeyRoutes<Partition> partitions)
      *
      * @throws IllegalArgumentException if the key lengths do not match the table configuration
      */
-    byte[] stored(TableKey key) {
+    byte[] encodeKey(TableKey key) {
         byte[] primary = primary(key.primary());
         if (key.secondary().remaining() != settings.secondaryKeyBytes()) {
             throw new IllegalArgumentException("secondary key must be " + settings.secondaryKeyBytes() + " bytes, got "
                     + key.secondary().remaining());
         }
-        return joined(primary, bytes(key.secondary()));
+        return concat(primary, bytes(key.secondary()));
     }
 
     private byte[] primary(ByteBuffer primary) {
@@ -92,7 +92,7 @@ record TableLayout(TableConfiguration settings, KeyRoutes<Partition> partitions)
     }
 
     /** Splits a stored key into its primary and secondary parts. */
-    TableKey parts(byte[] stored) {
+    TableKey decodeKey(byte[] stored) {
         int primary = settings.primaryKeyBytes();
         return new TableKey(
                 ByteBuffer.wrap(stored, 0, primary).slice(),
@@ -106,19 +106,19 @@ record TableLayout(TableConfiguration settings, KeyRoutes<Partition> partitions)
      */
     KeyBounds bounds(TableRange range) {
         int length = settings.primaryKeyBytes() + settings.secondaryKeyBytes();
-        if (range instanceof TableRange.Secondaries one) {
-            byte[] primary = primary(one.primary());
+        if (range instanceof TableRange.Secondaries secondaries) {
+            byte[] primary = primary(secondaries.primary());
             return new KeyBounds(
-                    padded(joined(primary, bytes(one.from())), length, (byte) 0),
-                    padded(joined(primary, bytes(one.to())), length, (byte) -1),
+                    pad(concat(primary, bytes(secondaries.from())), length, (byte) 0),
+                    pad(concat(primary, bytes(secondaries.to())), length, (byte) -1),
                     List.of(partitionOf(primary)));
         }
-        TableRange.Primaries all = (TableRange.Primaries) range;
-        checkBound(all.from());
-        checkBound(all.to());
+        TableRange.Primaries primaries = (TableRange.Primaries) range;
+        checkBound(primaries.from());
+        checkBound(primaries.to());
         return new KeyBounds(
-                padded(bytes(all.from()), length, (byte) 0),
-                padded(bytes(all.to()), length, (byte) -1),
+                pad(bytes(primaries.from()), length, (byte) 0),
+                pad(bytes(primaries.to()), length, (byte) -1),
                 partitions.values());
     }
 
@@ -129,17 +129,17 @@ record TableLayout(TableConfiguration settings, KeyRoutes<Partition> partitions)
         }
     }
 
-    private static byte[] padded(byte[] bound, int length, byte with) {
+    private static byte[] pad(byte[] bound, int length, byte padding) {
         if (bound.length > length) {
             throw new IllegalArgumentException(
                     "range bound must not exceed the key length of " + length + " bytes, got " + bound.length);
         }
         byte[] padded = Arrays.copyOf(bound, length);
-        Arrays.fill(padded, bound.length, length, with);
+        Arrays.fill(padded, bound.length, length, padding);
         return padded;
     }
 
-    private static byte[] joined(byte[] first, byte[] second) {
+    private static byte[] concat(byte[] first, byte[] second) {
         byte[] joined = Arrays.copyOf(first, first.length + second.length);
         System.arraycopy(second, 0, joined, first.length, second.length);
         return joined;

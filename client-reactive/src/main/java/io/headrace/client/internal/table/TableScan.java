@@ -3,9 +3,9 @@ package io.headrace.client.internal.table;
 
 import io.headrace.client.TableEntry;
 import io.headrace.client.TableRange;
-import io.headrace.client.internal.Errors;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.LoopSubscription;
 import io.headrace.client.internal.table.TableLayout.KeyBounds;
 import io.headrace.client.internal.table.TableLayout.Partition;
@@ -38,30 +38,30 @@ import org.reactivestreams.Subscriber;
  * @param <P> the page item type
  */
 public final class TableScan<P, T> extends LoopSubscription<T> {
-    private static final int MAX_PAGE = 256;
+    private static final int MAX_PAGE_SIZE = 256;
 
     /** The minimum size of subsequent pages when items are small, since some subscribers request one item at a time. */
-    private static final int MIN_LATER_PAGE = 16;
+    private static final int MIN_SUBSEQUENT_PAGE_SIZE = 16;
 
     /** The limit on the combined size of all segments' pages, estimated from the size of previous items. */
     private static final long MAX_BYTES = 4L << 20;
 
     /** The assumed item size in bytes before the first page is received. */
-    private static final long FIRST_ITEM_BYTES = 16 << 10;
+    private static final long ESTIMATED_ITEM_BYTES = 16 << 10;
 
     /** Fetches pages and converts their items. */
     private interface Source<P, T> {
-        Future<List<P>> page(Partition partition, int count, IteratorArgs args);
+        Future<List<P>> fetchPage(Partition partition, int count, IteratorArgs args);
 
         TableKey keyOf(P item);
 
         /** Returns the item's size in bytes. */
         long bytesOf(P item);
 
-        T make(TableLayout layout, Partition partition, P item);
+        T convert(TableLayout layout, Partition partition, P item);
     }
 
-    private final Loop loop;
+    private final ClientLoop loop;
     private final Source<P, T> source;
     private final Supplier<Future<TableLayout>> layout;
     private final TableRange range;
@@ -71,10 +71,10 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
     private final PriorityQueue<Cursor> ready = new PriorityQueue<>((a, b) -> Arrays.compareUnsigned(a.next, b.next));
 
     private boolean started;
-    private Loop.@Nullable Cancellable ending;
+    private ClientLoop.@Nullable Cancellable closeHook;
 
     private TableScan(
-            Resources resources,
+            LoopResources resources,
             Source<P, T> source,
             Supplier<Future<TableLayout>> layout,
             TableRange range,
@@ -88,20 +88,20 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
 
     /** Starts an entry scan for {@code subscriber}. */
     public static <K, V> void entries(
-            Resources resources,
-            TableAccess<K, V> access,
+            LoopResources resources,
+            TableAccessor<K, V> access,
             TableRange range,
             Subscriber<? super TableEntry<K, V>> subscriber) {
-        begin(
+        subscribe(
                 resources,
                 access,
                 range,
                 new Source<TableRequest.TableEntry, TableEntry<K, V>>() {
                     @Override
-                    public Future<List<TableRequest.TableEntry>> page(
+                    public Future<List<TableRequest.TableEntry>> fetchPage(
                             Partition partition, int count, IteratorArgs args) {
                         String segment = partition.segment();
-                        return access.ask(
+                        return access.send(
                                         segment,
                                         (id, token) -> new ReadTableEntries(id, segment, token, count, args),
                                         TableEntriesRead.class)
@@ -120,7 +120,7 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
                     }
 
                     @Override
-                    public TableEntry<K, V> make(
+                    public TableEntry<K, V> convert(
                             TableLayout layout, Partition partition, TableRequest.TableEntry item) {
                         return access.entry(layout, partition, item);
                     }
@@ -130,16 +130,16 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
 
     /** Starts a key scan for {@code subscriber}. */
     public static <K> void keys(
-            Resources resources, TableAccess<K, ?> access, TableRange range, Subscriber<? super K> subscriber) {
-        begin(
+            LoopResources resources, TableAccessor<K, ?> access, TableRange range, Subscriber<? super K> subscriber) {
+        subscribe(
                 resources,
                 access,
                 range,
                 new Source<TableKey, K>() {
                     @Override
-                    public Future<List<TableKey>> page(Partition partition, int count, IteratorArgs args) {
+                    public Future<List<TableKey>> fetchPage(Partition partition, int count, IteratorArgs args) {
                         String segment = partition.segment();
-                        return access.ask(
+                        return access.send(
                                         segment,
                                         (id, token) -> new ReadTableKeys(id, segment, token, count, args),
                                         TableKeysRead.class)
@@ -157,16 +157,16 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
                     }
 
                     @Override
-                    public K make(TableLayout layout, Partition partition, TableKey item) {
+                    public K convert(TableLayout layout, Partition partition, TableKey item) {
                         return access.key(layout, item);
                     }
                 },
                 subscriber);
     }
 
-    private static <P, T> void begin(
-            Resources resources,
-            TableAccess<?, ?> access,
+    private static <P, T> void subscribe(
+            LoopResources resources,
+            TableAccessor<?, ?> access,
             TableRange range,
             Source<P, T> source,
             Subscriber<? super T> subscriber) {
@@ -175,12 +175,12 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
 
     @Override
     protected void start() {
-        ending = loop.whenEnding(() -> fail(Loop.closed()));
+        closeHook = loop.addCloseHook(() -> fail(ClientLoop.closedError()));
         layout.get()
                 .onComplete(
-                        known -> {
+                        resolved -> {
                             try {
-                                open(known, known.bounds(range));
+                                open(resolved, resolved.bounds(range));
                             } catch (IllegalArgumentException e) {
                                 fail(e);
                             }
@@ -194,7 +194,7 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
         }
         for (Partition partition : bounds.partitions()) {
             cursors.add(
-                    new Cursor(partition, bounds.from(), bounds.to(), item -> source.make(layout, partition, item)));
+                    new Cursor(partition, bounds.from(), bounds.to(), item -> source.convert(layout, partition, item)));
         }
         started = true;
         scheduleTurn();
@@ -220,9 +220,9 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
     }
 
     @Override
-    protected void end() {
-        if (ending != null) {
-            ending.cancel();
+    protected void releaseResources() {
+        if (closeHook != null) {
+            closeHook.cancel();
         }
         cursors.clear();
         ready.clear();
@@ -232,7 +232,7 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
     private final class Cursor {
         private final Partition partition;
         private final byte[] to;
-        private final Function<P, T> make;
+        private final Function<P, T> converter;
         private final Deque<P> items = new ArrayDeque<>();
 
         /** The key of the first buffered item, or the start of the next page if the buffer is empty. */
@@ -241,14 +241,14 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
         /** The average item size of the last page in bytes, or 0 before the first page. */
         private long itemBytes;
 
-        private boolean asking;
-        private boolean ended;
+        private boolean isFetching;
+        private boolean isExhausted;
 
-        Cursor(Partition partition, byte[] from, byte[] to, Function<P, T> make) {
+        Cursor(Partition partition, byte[] from, byte[] to, Function<P, T> converter) {
             this.partition = partition;
             this.next = from;
             this.to = to;
-            this.make = make;
+            this.converter = converter;
         }
 
         T take() {
@@ -258,32 +258,32 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
                 next = keyOf(following);
                 ready.add(this);
             } else {
-                ended = !increment(next) || Arrays.compareUnsigned(next, to) > 0;
-                if (ended) {
+                isExhausted = !increment(next) || Arrays.compareUnsigned(next, to) > 0;
+                if (isExhausted) {
                     cursors.remove(this);
                 }
             }
-            return make.apply(item);
+            return converter.apply(item);
         }
 
         void fetchMore() {
-            if (asking || ended || !items.isEmpty()) {
+            if (isFetching || isExhausted || !items.isEmpty()) {
                 return;
             }
-            asking = true;
+            isFetching = true;
             int count = pageSize(demand(), cursors.size(), itemBytes);
             IteratorArgs args = new IteratorArgs(
                     Unpooled.EMPTY_BUFFER, Unpooled.wrappedBuffer(next.clone()), Unpooled.wrappedBuffer(to));
-            source.page(partition, count, args).onComplete(this::onPage, cause -> fail(Errors.of(cause)));
+            source.fetchPage(partition, count, args).onComplete(this::onPage, cause -> fail(ClientErrors.of(cause)));
         }
 
         private void onPage(List<P> page) {
-            asking = false;
+            isFetching = false;
             if (isDone()) {
                 return;
             }
             if (page.isEmpty()) {
-                ended = true;
+                isExhausted = true;
                 cursors.remove(this);
             } else {
                 items.addAll(page);
@@ -306,11 +306,11 @@ public final class TableScan<P, T> extends LoopSubscription<T> {
      * @param segments the number of segments being scanned
      * @param itemBytes this segment's average item size, or 0 if unknown
      */
-    static int pageSize(long wanted, int segments, long itemBytes) {
-        long part = (Math.min(wanted, (long) MAX_PAGE * segments) + segments - 1) / segments;
-        long count = itemBytes == 0 ? part : Math.max(part, MIN_LATER_PAGE);
-        long fit = MAX_BYTES / segments / (itemBytes == 0 ? FIRST_ITEM_BYTES : itemBytes);
-        return (int) Math.max(1, Math.min(count, fit));
+    static int pageSize(long requested, int segments, long itemBytes) {
+        long share = (Math.min(requested, (long) MAX_PAGE_SIZE * segments) + segments - 1) / segments;
+        long count = itemBytes == 0 ? share : Math.max(share, MIN_SUBSEQUENT_PAGE_SIZE);
+        long maxItems = MAX_BYTES / segments / (itemBytes == 0 ? ESTIMATED_ITEM_BYTES : itemBytes);
+        return (int) Math.max(1, Math.min(count, maxItems));
     }
 
     /** Increments the key in place. Returns false on overflow. */

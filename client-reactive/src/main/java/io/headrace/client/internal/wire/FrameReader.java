@@ -40,18 +40,18 @@ final class FrameReader {
     private void readFrames(ByteBuf bytes) {
         while (bytes.isReadable()) {
             if (!header.isReadable() && bytes.readableBytes() >= FrameHeader.BYTES) {
-                begin(bytes.readInt(), bytes.readInt(), bytes);
+                startFrame(bytes.readInt(), bytes.readInt(), bytes);
             } else {
                 bytes.readBytes(header, Math.min(header.writableBytes(), bytes.readableBytes()));
                 if (!header.isWritable()) {
-                    begin(header.getInt(0), header.getInt(FrameHeader.LENGTH_OFFSET), bytes);
+                    startFrame(header.getInt(0), header.getInt(FrameHeader.LENGTH_OFFSET), bytes);
                 }
             }
         }
     }
 
-    private void begin(int type, int claimedLength, ByteBuf bytes) {
-        int length = FrameHeader.checkPayloadLength(claimedLength);
+    private void startFrame(int type, int declaredLength, ByteBuf bytes) {
+        int length = FrameHeader.checkPayloadLength(declaredLength);
         if (bytes.readableBytes() >= length) {
             header.clear();
             commands.accept(WireDecoder.decode(type, bytes.readSlice(length)));
@@ -61,13 +61,13 @@ final class FrameReader {
         payload = Unpooled.buffer(length, length).writeBytes(bytes);
     }
 
-    private void fill(ByteBuf unfinished, ByteBuf bytes) {
-        bytes.readBytes(unfinished, Math.min(unfinished.writableBytes(), bytes.readableBytes()));
-        if (!unfinished.isWritable()) {
+    private void fill(ByteBuf partial, ByteBuf bytes) {
+        bytes.readBytes(partial, Math.min(partial.writableBytes(), bytes.readableBytes()));
+        if (!partial.isWritable()) {
             payload = null;
             int type = header.getInt(0);
             header.clear();
-            commands.accept(WireDecoder.decode(type, unfinished));
+            commands.accept(WireDecoder.decode(type, partial));
         }
     }
 }

@@ -20,10 +20,10 @@ final class SocketChannels {
      * The maximum size of a socket read. With Netty's default of up to sixteen 64 KiB reads per loop iteration,
      * catch-up reads are 10% slower.
      */
-    private static final int MOST_RECEIVED = 256 << 10;
+    private static final int MAX_RECEIVE_BYTES = 256 << 10;
 
-    private static final int LEAST_RECEIVED = 64;
-    private static final int FIRST_RECEIVED = 2048;
+    private static final int MIN_RECEIVE_BYTES = 64;
+    private static final int INITIAL_RECEIVE_BYTES = 2048;
 
     private SocketChannels() {}
 
@@ -38,10 +38,10 @@ final class SocketChannels {
         context.channel()
                 .config()
                 .setRecvByteBufAllocator(
-                        new AdaptiveRecvByteBufAllocator(LEAST_RECEIVED, FIRST_RECEIVED, MOST_RECEIVED));
+                        new AdaptiveRecvByteBufAllocator(MIN_RECEIVE_BYTES, INITIAL_RECEIVE_BYTES, MAX_RECEIVE_BYTES));
         context.pipeline().addBefore(context.name(), null, new ChannelInboundHandlerAdapter() {
             @Override
-            public void channelRead(ChannelHandlerContext here, Object received) {
+            public void channelRead(ChannelHandlerContext ctx, Object received) {
                 ByteBuf bytes = (ByteBuf) received;
                 try {
                     loop.emit(bytes, receiver::accept);
@@ -83,11 +83,11 @@ final class SocketChannels {
         ChannelHandlerContext context = context(socket);
         context.pipeline().addBefore(context.name(), null, new ChannelInboundHandlerAdapter() {
             @Override
-            public void channelWritabilityChanged(ChannelHandlerContext here) {
-                if (here.channel().isWritable()) {
+            public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+                if (ctx.channel().isWritable()) {
                     task.run();
                 }
-                here.fireChannelWritabilityChanged();
+                ctx.fireChannelWritabilityChanged();
             }
         });
     }

@@ -3,7 +3,7 @@ package io.headrace.client.internal.wire;
 
 import io.headrace.client.HeadraceException;
 import io.headrace.client.UnavailableException;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.codecs.wire.Reply;
 import io.headrace.codecs.wire.Request;
 import io.headrace.codecs.wire.WireCommand;
@@ -37,7 +37,7 @@ public final class StoreConnection {
     private static final int MAX_SILENT_INTERVALS = 3;
 
     /** The connection stays open as long as the store sends data at least this often. */
-    public static final Duration PATIENCE = PROBE_INTERVAL.multipliedBy(MAX_SILENT_INTERVALS);
+    public static final Duration KEEP_ALIVE_TIMEOUT = PROBE_INTERVAL.multipliedBy(MAX_SILENT_INTERVALS);
 
     /** The write queue size above which appends are paused. */
     private static final int MAX_UNSENT_BYTES = 512 << 10;
@@ -48,47 +48,47 @@ public final class StoreConnection {
         void onReply(Reply reply);
 
         /** Called once when the connection is lost, unless the exchange was already unregistered. */
-        void onLost(HeadraceException cause);
+        void onConnectionLost(HeadraceException cause);
     }
 
-    private final Loop loop;
+    private final ClientLoop loop;
     private final NetSocket socket;
     private final HostAndPort node;
-    private final Runnable whenClosed;
+    private final Runnable closeHandler;
     private final FrameReader frames = new FrameReader(this::onCommand);
-    private final List<Runnable> whenWritable = new ArrayList<>();
+    private final List<Runnable> writableTasks = new ArrayList<>();
     private final Map<Long, Exchange> exchanges = new LinkedHashMap<>();
-    private Loop.Cancellable probe;
+    private ClientLoop.Cancellable probeTimer;
     private long lastRequestId;
     private int silentIntervals;
     private long unsentBytes;
     private boolean flushScheduled;
     private boolean retired;
-    private boolean unused;
+    private boolean wasIdle;
     private boolean closed;
 
     /** Must be called on the socket's event loop, immediately after connecting. */
-    StoreConnection(Loop loop, NetSocket socket, HostAndPort node, Runnable whenClosed) {
+    StoreConnection(ClientLoop loop, NetSocket socket, HostAndPort node, Runnable closeHandler) {
         this.loop = loop;
         this.socket = socket;
         this.node = node;
-        this.whenClosed = whenClosed;
+        this.closeHandler = closeHandler;
         socket.setWriteQueueMaxSize(MAX_UNSENT_BYTES);
         SocketChannels.onWritable(socket, this::onWritable);
         SocketChannels.onBytes(socket, this::onBytes);
         socket.exceptionHandler(cause -> abort("failed: " + cause));
-        socket.closeHandler(nothing -> onClosed("was closed by the peer"));
-        probe = loop.after(PROBE_INTERVAL, this::probe);
+        socket.closeHandler(ignored -> onClosed("was closed by the peer"));
+        probeTimer = loop.schedule(PROBE_INTERVAL, this::probe);
         send(WireCommand.Hello.CURRENT);
     }
 
     /** Registers an exchange and returns its request ID. */
-    public long begin(Exchange exchange) {
-        loop.check();
+    public long register(Exchange exchange) {
+        loop.checkInLoop();
         long id = ++lastRequestId;
         if (closed) {
             // Notify asynchronously, because the caller is not ready for callbacks yet.
-            loop.execute(() -> exchange.onLost(lost("is closed")));
+            loop.execute(() -> exchange.onConnectionLost(connectionLostError("is closed")));
         } else {
             exchanges.put(id, exchange);
         }
@@ -96,7 +96,7 @@ public final class StoreConnection {
     }
 
     /** Unregisters an exchange, which then receives no further callbacks. */
-    public void end(long requestId) {
+    public void unregister(long requestId) {
         exchanges.remove(requestId);
     }
 
@@ -110,7 +110,7 @@ public final class StoreConnection {
      * detect the missing frames.
      */
     public void send(Function<ByteBufAllocator, ByteBuf> encoder) {
-        loop.check();
+        loop.checkInLoop();
         if (closed) {
             return;
         }
@@ -143,14 +143,14 @@ public final class StoreConnection {
 
     /** Runs {@code task} once when the socket becomes writable. The task is discarded if the connection is lost. */
     public void whenWritable(Runnable task) {
-        whenWritable.add(task);
+        writableTasks.add(task);
     }
 
     private void onWritable() {
         // Run the tasks asynchronously, because this callback fires during a write.
         loop.execute(() -> {
-            List<Runnable> tasks = List.copyOf(whenWritable);
-            whenWritable.clear();
+            List<Runnable> tasks = List.copyOf(writableTasks);
+            writableTasks.clear();
             tasks.forEach(Runnable::run);
         });
     }
@@ -162,14 +162,14 @@ public final class StoreConnection {
     public Future<Reply> request(LongFunction<? extends Request> request, Duration deadline) {
         Promise<Reply> promise = Promise.promise();
         PendingRequest pending = new PendingRequest(promise);
-        pending.id = begin(pending);
-        Request made = request.apply(pending.id);
-        pending.timer = loop.after(deadline, () -> {
-            end(pending.id);
+        pending.id = register(pending);
+        Request command = request.apply(pending.id);
+        pending.timer = loop.schedule(deadline, () -> {
+            unregister(pending.id);
             promise.tryFail(new UnavailableException("segment store " + node + " did not respond to "
-                    + made.getClass().getSimpleName() + " within " + deadline));
+                    + command.getClass().getSimpleName() + " within " + deadline));
         });
-        send(made);
+        send(command);
         return promise.future();
     }
 
@@ -229,13 +229,13 @@ public final class StoreConnection {
             return;
         }
         boolean idle = exchanges.isEmpty();
-        if (retired && unused && idle) {
+        if (retired && wasIdle && idle) {
             abort("was retired");
             return;
         }
-        unused = idle;
+        wasIdle = idle;
         send(WireCommand.KeepAlive.INSTANCE);
-        probe = loop.after(PROBE_INTERVAL, this::probe);
+        probeTimer = loop.schedule(PROBE_INTERVAL, this::probe);
     }
 
     private void onClosed(String reason) {
@@ -243,22 +243,22 @@ public final class StoreConnection {
             return;
         }
         closed = true;
-        probe.cancel();
-        whenClosed.run();
+        probeTimer.cancel();
+        closeHandler.run();
         List<Exchange> all = List.copyOf(exchanges.values());
         exchanges.clear();
-        whenWritable.clear();
-        all.forEach(exchange -> exchange.onLost(lost(reason)));
+        writableTasks.clear();
+        all.forEach(exchange -> exchange.onConnectionLost(connectionLostError(reason)));
     }
 
-    private UnavailableException lost(String reason) {
+    private UnavailableException connectionLostError(String reason) {
         return new UnavailableException("connection to segment store " + node + " " + reason);
     }
 
     private final class PendingRequest implements Exchange {
         private final Promise<Reply> promise;
         private long id;
-        private Loop.@Nullable Cancellable timer;
+        private ClientLoop.@Nullable Cancellable timer;
 
         PendingRequest(Promise<Reply> promise) {
             this.promise = promise;
@@ -266,18 +266,18 @@ public final class StoreConnection {
 
         @Override
         public void onReply(Reply reply) {
-            done();
+            cleanUp();
             promise.tryComplete(reply);
         }
 
         @Override
-        public void onLost(HeadraceException cause) {
-            done();
+        public void onConnectionLost(HeadraceException cause) {
+            cleanUp();
             promise.tryFail(cause);
         }
 
-        private void done() {
-            end(id);
+        private void cleanUp() {
+            unregister(id);
             if (timer != null) {
                 timer.cancel();
             }

@@ -2,7 +2,7 @@
 package io.headrace.client.internal.write;
 
 import io.headrace.client.HeadraceException;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
 import io.netty.buffer.ByteBuf;
@@ -18,15 +18,15 @@ public final class PendingEvent {
      * Receives the result of a write exactly once: on the writer's event loop, or on the calling thread if the event is
      * rejected immediately.
      */
-    public interface Outcome {
+    public interface Callback {
         /**
          * Called when the event is durable.
          *
          * @param heldBytes the event's memory footprint in bytes; always positive
          */
-        void durable(long heldBytes);
+        void onDurable(long heldBytes);
 
-        void failed(HeadraceException cause);
+        void onFailed(HeadraceException cause);
     }
 
     private final byte[] payload;
@@ -35,31 +35,31 @@ public final class PendingEvent {
     private final boolean framed;
 
     private final double position;
-    private final Outcome outcome;
+    private final Callback callback;
 
     /** Accessed only on the event loop. */
     private long acceptedNanos;
 
-    /** The link used by {@link Inbox}. */
+    /** The link used by {@link PendingEventQueue}. */
     private @Nullable PendingEvent next;
 
-    private PendingEvent(byte[] payload, boolean framed, double position, Outcome outcome) {
+    private PendingEvent(byte[] payload, boolean framed, double position, Callback callback) {
         this.payload = payload;
         this.framed = framed;
         this.position = position;
-        this.outcome = outcome;
+        this.callback = callback;
     }
 
     /** Creates an event. Without a routing key, it is routed to a random segment. */
-    public static PendingEvent of(@Nullable String routingKey, byte[] payload, Outcome outcome) {
+    public static PendingEvent of(@Nullable String routingKey, byte[] payload, Callback callback) {
         double position =
                 routingKey == null ? ThreadLocalRandom.current().nextDouble() : RoutingKeyHash.position(routingKey);
-        return new PendingEvent(payload, true, position, outcome);
+        return new PendingEvent(payload, true, position, callback);
     }
 
     /** Creates a byte stream piece of at most {@link EventFrames#MAX_EVENT} bytes, which is stored without a header. */
-    public static PendingEvent piece(byte[] bytes, Outcome outcome) {
-        return new PendingEvent(bytes, false, 0, outcome);
+    public static PendingEvent piece(byte[] bytes, Callback callback) {
+        return new PendingEvent(bytes, false, 0, callback);
     }
 
     byte[] payload() {
@@ -76,12 +76,12 @@ public final class PendingEvent {
         return acceptedNanos;
     }
 
-    public void accepted(long nanos) {
+    public void markAccepted(long nanos) {
         acceptedNanos = nanos;
     }
 
-    void link(@Nullable PendingEvent to) {
-        next = to;
+    void link(@Nullable PendingEvent event) {
+        next = event;
     }
 
     /** Clears the link and returns the previously linked event. */
@@ -92,12 +92,12 @@ public final class PendingEvent {
         return linked;
     }
 
-    public void durable() {
-        Loop.call(told -> told.durable(heldBytes()), outcome);
+    public void onDurable() {
+        ClientLoop.invokeSafely(target -> target.onDurable(heldBytes()), callback);
     }
 
-    public void failed(HeadraceException cause) {
-        Loop.call(told -> told.failed(cause), outcome);
+    public void onFailed(HeadraceException cause) {
+        ClientLoop.invokeSafely(target -> target.onFailed(cause), callback);
     }
 
     /** Returns the event's size in the segment. */

@@ -5,12 +5,12 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.ProtocolException;
 import io.headrace.client.SealedException;
-import io.headrace.client.internal.Errors;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.wire.StoreConnection;
-import io.headrace.client.internal.wire.Stores;
-import io.headrace.client.internal.wire.Stores.Use;
+import io.headrace.client.internal.wire.StoreConnectionPool;
+import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
 import io.headrace.codecs.flow.Backoff;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.AppendCommand.SetupAppend;
@@ -88,7 +88,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         /** Called for each append once it is durable, in order. */
         void onDurable(A append);
 
-        /** Called when appends have become durable or the result of {@link #ready} may have changed. */
+        /** Called when appends have become durable or the result of {@link #ensureReady} may have changed. */
         default void onProgress() {}
 
         /** Called when a conditional append was not stored because the segment length did not match. */
@@ -122,20 +122,20 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         STOPPED
     }
 
-    private record Numbered<A>(A append, long lastNumber) {}
+    private record NumberedAppend<A>(A append, long lastNumber) {}
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final String segment;
     private final UUID writerId;
     private final Handler<A> handler;
 
     /** Sent but unacknowledged appends. Their outcome is unknown while disconnected. */
-    private final Deque<Numbered<A>> sent = new ArrayDeque<>();
+    private final Deque<NumberedAppend<A>> sent = new ArrayDeque<>();
 
     /** Appends waiting to be sent, ordered after those in {@link #sent}. */
-    private final Deque<Numbered<A>> unsent = new ArrayDeque<>();
+    private final Deque<NumberedAppend<A>> unsent = new ArrayDeque<>();
 
-    private final Backoff backoff = Loop.newBackoff();
+    private final Backoff backoff = ClientLoop.newBackoff();
     private State state = State.IDLE;
     private long sentBytes;
     private long lastNumber;
@@ -147,9 +147,9 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     // Per-connection state.
     private @Nullable StoreConnection connection;
     private long requestId;
-    private boolean awaitsWritable;
+    private boolean isAwaitingWritable;
 
-    public SegmentAppender(Resources resources, String segment, UUID writerId, Handler<A> handler) {
+    public SegmentAppender(LoopResources resources, String segment, UUID writerId, Handler<A> handler) {
         this.resources = resources;
         this.segment = segment;
         this.writerId = writerId;
@@ -160,12 +160,12 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
      * Returns whether an append would be sent immediately. If not, connects if necessary and calls
      * {@link Handler#onProgress} when the result may have changed.
      */
-    public boolean ready() {
+    public boolean ensureReady() {
         if (state == State.IDLE) {
             connect();
         }
-        StoreConnection to = connection;
-        return to != null && unsent.isEmpty() && maySend(to);
+        StoreConnection conn = connection;
+        return conn != null && unsent.isEmpty() && maySend(conn);
     }
 
     /** Continues event numbering after {@code number}, which must exceed all previous numbers. */
@@ -176,7 +176,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     /** Queues an append and sends it as soon as possible. */
     public void append(A append) {
         lastNumber += append.eventCount();
-        unsent.add(new Numbered<>(append, lastNumber));
+        unsent.add(new NumberedAppend<>(append, lastNumber));
         if (state == State.IDLE) {
             connect();
         } else {
@@ -196,7 +196,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
 
     /** Returns the oldest unacknowledged append, or null if all are acknowledged. */
     public @Nullable A oldest() {
-        Numbered<A> first = sent.isEmpty() ? unsent.peek() : sent.peek();
+        NumberedAppend<A> first = sent.isEmpty() ? unsent.peek() : sent.peek();
         return first == null ? null : first.append;
     }
 
@@ -212,12 +212,12 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
 
     /** Releases the connection until the next append. Must not be called while appends are in flight. */
     public void disconnect() {
-        StoreConnection from = connection;
-        if (from != null) {
-            from.end(requestId);
+        StoreConnection conn = connection;
+        if (conn != null) {
+            conn.unregister(requestId);
         }
         connection = null;
-        awaitsWritable = false;
+        isAwaitingWritable = false;
         attempt++;
         if (state != State.STOPPED) {
             state = State.IDLE;
@@ -236,9 +236,9 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     public List<A> takeAll() {
         disconnect();
         state = State.IDLE;
-        takeBack();
+        requeueSent();
         List<A> all = new ArrayList<>(unsent.size());
-        unsent.forEach(one -> all.add(one.append));
+        unsent.forEach(entry -> all.add(entry.append));
         unsent.clear();
         return all;
     }
@@ -246,7 +246,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     private void connect() {
         state = State.CONNECTING;
         attempt++;
-        Use use = SegmentName.isOfReaderGroup(segment) ? Use.CHANGE_GROUP : Use.APPEND;
+        Purpose use = SegmentName.isReaderGroupSegment(segment) ? Purpose.GROUP_UPDATE : Purpose.APPEND;
         await(resources.stores().connect(segment, use), this::setUp);
     }
 
@@ -264,64 +264,65 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
                 },
                 cause -> {
                     if (attempt == current) {
-                        lost(cause);
+                        handleConnectionFailure(cause);
                     }
                 });
     }
 
-    private void setUp(StoreConnection to) {
+    private void setUp(StoreConnection conn) {
         state = State.SETTING_UP;
-        connection = to;
-        requestId = to.begin(this);
-        to.send(new SetupAppend(requestId, writerId, segment, resources.stores().token(segment)));
+        connection = conn;
+        requestId = conn.register(this);
+        conn.send(
+                new SetupAppend(requestId, writerId, segment, resources.stores().token(segment)));
     }
 
-    private void begin(long stored) {
+    private void completeSetup(long stored) {
         int current = attempt;
-        backoff.succeeded();
+        backoff.reset();
         acknowledge(stored);
         if (attempt == current) {
-            takeBack();
+            requeueSent();
             state = State.READY;
-            proceed();
+            resumeSending();
         }
     }
 
     /** Requeues sent appends that were not stored. */
-    private void takeBack() {
+    private void requeueSent() {
         while (!sent.isEmpty()) {
             unsent.addFirst(sent.removeLast());
         }
         sentBytes = 0;
     }
 
-    private void proceed() {
+    private void resumeSending() {
         sendAll();
         handler.onProgress();
     }
 
     private void sendAll() {
-        StoreConnection to = connection;
-        while (to != null && !unsent.isEmpty() && maySend(to)) {
-            Numbered<A> next = unsent.remove();
+        StoreConnection conn = connection;
+        while (conn != null && !unsent.isEmpty() && maySend(conn)) {
+            NumberedAppend<A> next = unsent.remove();
             sent.add(next);
             sentBytes += next.append.bytes();
-            to.send(allocator -> next.append.encode(allocator, writerId, next.lastNumber, requestId));
+            conn.send(allocator -> next.append.encode(allocator, writerId, next.lastNumber, requestId));
         }
     }
 
-    /** Returns whether the next append can be sent. If not, {@link #proceed} is called when that may have changed. */
-    private boolean maySend(StoreConnection to) {
+    /** Returns whether the next append can be sent. If not, {@link #resumeSending} is called when that may have changed. */
+    private boolean maySend(StoreConnection conn) {
         if (state != State.READY || sentBytes >= MAX_BYTES_IN_FLIGHT) {
             return false;
         }
-        boolean isWritable = to.isWritable();
-        if (!isWritable && !awaitsWritable) {
-            awaitsWritable = true;
-            to.whenWritable(() -> {
-                if (connection == to) {
-                    awaitsWritable = false;
-                    proceed();
+        boolean isWritable = conn.isWritable();
+        if (!isWritable && !isAwaitingWritable) {
+            isAwaitingWritable = true;
+            conn.whenWritable(() -> {
+                if (connection == conn) {
+                    isAwaitingWritable = false;
+                    resumeSending();
                 }
             });
         }
@@ -333,26 +334,28 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         if (reply instanceof DataAppended appended) {
             writeOffset = Math.max(writeOffset, appended.currentSegmentWriteOffset());
             acknowledge(appended.eventNumber());
-            proceed();
+            resumeSending();
         } else if (reply instanceof AppendSetup setup) {
-            StoreConnection to = connection;
-            if (state == State.SETTING_UP && to != null) {
-                await(handler.onSetUp(to, setup.lastEventNumber()), agreed -> begin(setup.lastEventNumber()));
+            StoreConnection conn = connection;
+            if (state == State.SETTING_UP && conn != null) {
+                await(
+                        handler.onSetUp(conn, setup.lastEventNumber()),
+                        accepted -> completeSetup(setup.lastEventNumber()));
             }
         } else if (reply instanceof ConditionalCheckFailed failed) {
             onConditionFailed(failed.eventNumber());
         } else {
-            onRefused(Stores.refusal(segment, reply));
+            onRejected(StoreConnectionPool.toError(segment, reply));
         }
     }
 
-    private void onRefused(HeadraceException cause) {
+    private void onRejected(HeadraceException cause) {
         if (cause.isRetryable()) {
-            lost(cause);
+            handleConnectionFailure(cause);
             return;
         }
         if (state == State.READY) {
-            takeBack(); // responses are ordered, so appends that are still unacknowledged were not stored
+            requeueSent(); // responses are ordered, so appends that are still unacknowledged were not stored
         }
         stop();
         if (cause instanceof SealedException || cause instanceof NotFoundException) {
@@ -363,7 +366,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     }
 
     private void acknowledge(long number) {
-        for (Numbered<A> first = sent.peek(); first != null && first.lastNumber <= number; first = sent.peek()) {
+        for (NumberedAppend<A> first = sent.peek(); first != null && first.lastNumber <= number; first = sent.peek()) {
             removeFirst();
             handler.onDurable(first.append);
         }
@@ -374,40 +377,40 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     }
 
     private void onConditionFailed(long number) {
-        Numbered<A> first = sent.peek();
+        NumberedAppend<A> first = sent.peek();
         if (first != null && first.lastNumber == number) {
             removeFirst();
             handler.onConditionFailed(first.append);
-            proceed();
+            resumeSending();
         }
     }
 
     @Override
-    public void onLost(HeadraceException cause) {
+    public void onConnectionLost(HeadraceException cause) {
         if (connection != null) {
-            lost(cause);
+            handleConnectionFailure(cause);
         }
     }
 
-    private void lost(Throwable cause) {
+    private void handleConnectionFailure(Throwable cause) {
         disconnect();
-        resources.stores().forgetOwner(segment);
-        HeadraceException known = Errors.of(cause);
-        if (!known.isRetryable()) {
+        resources.stores().invalidateOwner(segment);
+        HeadraceException error = ClientErrors.of(cause);
+        if (!error.isRetryable()) {
             stop();
-            handler.onFailed(known);
+            handler.onFailed(error);
             return;
         }
         state = State.PAUSED;
         int current = attempt;
-        var unused = resources.loop().after(backoff.nextWithJitter(), () -> {
+        var unused = resources.loop().schedule(backoff.nextWithJitter(), () -> {
             if (attempt == current) {
-                endPause();
+                onBackoffElapsed();
             }
         });
     }
 
-    private void endPause() {
+    private void onBackoffElapsed() {
         state = State.IDLE;
         if (inFlight() > 0) {
             connect();

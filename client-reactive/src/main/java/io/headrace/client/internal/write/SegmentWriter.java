@@ -4,10 +4,10 @@ package io.headrace.client.internal.write;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.SealedException;
-import io.headrace.client.internal.Errors;
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.wire.StoreConnection;
-import io.headrace.codecs.wire.AppendBlocks;
+import io.headrace.codecs.wire.AppendBlockEncoder;
 import io.headrace.codecs.wire.AppendCommand.AppendBlockEnd;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -38,10 +38,10 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     /** The number of in-flight blocks at which a partial block waits for more events. */
     private static final int MAX_BLOCKS = 8;
 
-    /** Like {@link #MAX_BLOCKS}, for blocks smaller than {@link #SMALL_BYTES}. */
+    /** Like {@link #MAX_BLOCKS}, for blocks smaller than {@link #SMALL_BLOCK_BYTES}. */
     private static final int MAX_SMALL_BLOCKS = 2;
 
-    private static final int SMALL_BYTES = 32 << 10;
+    private static final int SMALL_BLOCK_BYTES = 32 << 10;
 
     /** Receives write results. */
     public interface Owner {
@@ -73,7 +73,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         public ByteBuf encode(ByteBufAllocator allocator, UUID writerId, long lastNumber, long requestId) {
             AppendBlockEnd end =
                     new AppendBlockEnd(writerId, bytes, Unpooled.EMPTY_BUFFER, events.size(), lastNumber, requestId);
-            return AppendBlocks.encode(allocator, end, this);
+            return AppendBlockEncoder.encode(allocator, end, this);
         }
 
         @Override
@@ -84,7 +84,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         }
     }
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final long segmentId;
     private final String segment;
     private final Owner owner;
@@ -96,7 +96,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     private long unsentBytes;
 
     /** Appends the first unsent event if it is too large for a block. Other appends wait until it completes. */
-    private @Nullable LargeAppend large;
+    private @Nullable LargeEventAppender largeAppender;
 
     /** The segment length after the last large event, or -1 if unknown. */
     private long largeOffset = -1;
@@ -104,7 +104,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     /** Whether the segment was deleted while the outcome of a large event was unknown. */
     private boolean isLargeInDoubt;
 
-    public SegmentWriter(Resources resources, long segmentId, String segment, UUID writerId, Owner owner) {
+    public SegmentWriter(LoopResources resources, long segmentId, String segment, UUID writerId, Owner owner) {
         this.resources = resources;
         this.segmentId = segmentId;
         this.segment = segment;
@@ -158,10 +158,10 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     }
 
     /** Stops sending and ignores further responses. */
-    public void end() {
-        if (large != null) {
-            large.cancel();
-            large = null;
+    public void close() {
+        if (largeAppender != null) {
+            largeAppender.cancel();
+            largeAppender = null;
         }
         appender.stop();
     }
@@ -172,25 +172,26 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     }
 
     /** Sends as many blocks as the window allows. Call once after a series of {@link #add} calls. */
-    public void pump() {
-        resources.loop().check();
-        while (large == null && mayBegin() && appender.ready()) {
+    public void sendPending() {
+        resources.loop().checkInLoop();
+        while (largeAppender == null && canSendBlock() && appender.ensureReady()) {
             PendingEvent first = unsent.element();
             if (!first.isLarge()) {
                 appender.append(nextBlock());
             } else if (appender.inFlight() == 0) {
-                beginLarge(first);
+                appendLargeEvent(first);
             } else {
                 return;
             }
         }
     }
 
-    private boolean mayBegin() {
+    private boolean canSendBlock() {
         if (unsentBytes >= BLOCK_BYTES) {
             return appender.sentBytes() < WINDOW_BYTES;
         }
-        return !unsent.isEmpty() && appender.inFlight() < (unsentBytes < SMALL_BYTES ? MAX_SMALL_BLOCKS : MAX_BLOCKS);
+        return !unsent.isEmpty()
+                && appender.inFlight() < (unsentBytes < SMALL_BLOCK_BYTES ? MAX_SMALL_BLOCKS : MAX_BLOCKS);
     }
 
     private Block nextBlock() {
@@ -220,7 +221,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     @Override
     public void onProgress() {
         owner.onProgress();
-        pump();
+        sendPending();
     }
 
     @Override
@@ -233,25 +234,25 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         owner.fail(cause);
     }
 
-    private void beginLarge(PendingEvent event) {
-        LargeAppend append = new LargeAppend(resources, segment, event);
-        large = append;
+    private void appendLargeEvent(PendingEvent event) {
+        LargeEventAppender append = new LargeEventAppender(resources, segment, event);
+        largeAppender = append;
         append.run()
                 .onComplete(
                         length -> {
-                            if (large == append) {
-                                onLargeDone(event, length);
+                            if (largeAppender == append) {
+                                onLargeEventDurable(event, length);
                             }
                         },
                         cause -> {
-                            if (large == append) {
-                                onLargeFailed(append, Errors.of(cause));
+                            if (largeAppender == append) {
+                                onLargeEventFailed(append, ClientErrors.of(cause));
                             }
                         });
     }
 
-    private void onLargeDone(PendingEvent event, long length) {
-        large = null;
+    private void onLargeEventDurable(PendingEvent event, long length) {
+        largeAppender = null;
         largeOffset = Math.max(largeOffset, length);
         unsentBytes -= event.storedBytes();
         unsent.remove();
@@ -259,9 +260,9 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         onProgress();
     }
 
-    private void onLargeFailed(LargeAppend append, HeadraceException cause) {
-        isLargeInDoubt = cause instanceof NotFoundException && append.hasAskedForMerge();
-        end();
+    private void onLargeEventFailed(LargeEventAppender append, HeadraceException cause) {
+        isLargeInDoubt = cause instanceof NotFoundException && append.isMergeRequested();
+        close();
         if (cause instanceof SealedException || cause instanceof NotFoundException) {
             owner.onSealed(this);
         } else {

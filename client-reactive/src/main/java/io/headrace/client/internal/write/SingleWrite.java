@@ -36,43 +36,43 @@ public final class SingleWrite<T> extends Single<T> {
 
     @Override
     protected void subscribeActual(SingleObserver<? super T> observer) {
-        Written<T> written = new Written<>(event, observer);
-        observer.onSubscribe(written);
-        if (written.isDisposed()) {
+        WriteCallback<T> callback = new WriteCallback<>(event, observer);
+        observer.onSubscribe(callback);
+        if (callback.isDisposed()) {
             return;
         }
         PendingEvent pending;
         try {
-            pending = PendingEvent.of(routingKey, serializer.serialize(event), written);
+            pending = PendingEvent.of(routingKey, serializer.serialize(event), callback);
         } catch (Throwable e) {
             Exceptions.throwIfFatal(e);
-            written.error(e);
+            callback.error(e);
             return;
         }
         writer.offer(pending);
     }
 
     /** Forwards the result to the observer. The boolean value becomes true on termination or disposal. */
-    private static final class Written<T> extends AtomicBoolean implements PendingEvent.Outcome, Disposable {
+    private static final class WriteCallback<T> extends AtomicBoolean implements PendingEvent.Callback, Disposable {
         private static final long serialVersionUID = 1L;
 
         private final transient T event;
         private final transient SingleObserver<? super T> observer;
 
-        Written(T event, SingleObserver<? super T> observer) {
+        WriteCallback(T event, SingleObserver<? super T> observer) {
             this.event = event;
             this.observer = observer;
         }
 
         @Override
-        public void durable(long heldBytes) {
+        public void onDurable(long heldBytes) {
             if (!getAndSet(true)) {
                 observer.onSuccess(event);
             }
         }
 
         @Override
-        public void failed(HeadraceException cause) {
+        public void onFailed(HeadraceException cause) {
             error(cause);
         }
 

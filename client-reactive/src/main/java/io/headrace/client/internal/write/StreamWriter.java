@@ -8,9 +8,9 @@ import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
-import io.headrace.client.internal.Errors;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.reactivex.rxjava3.core.Completable;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -38,51 +38,51 @@ import org.jspecify.annotations.Nullable;
 public final class StreamWriter implements SegmentWriter.Owner {
     private static final int MAX_EVENTS_PER_TURN = 4096;
 
-    private final Resources resources;
-    private final Loop loop;
+    private final LoopResources resources;
+    private final ClientLoop loop;
     private final StreamName stream;
     private final WriteTarget target;
     private final WriterOptions options;
 
-    private final Inbox offered = new Inbox();
+    private final PendingEventQueue offered = new PendingEventQueue();
     private final AtomicLong heldBytes = new AtomicLong();
 
     /** Null until the segments have been fetched. */
-    private @Nullable KeyRoutes<SegmentWriter> keySpace;
+    private @Nullable KeyRangeMap<SegmentWriter> keySpace;
 
-    private @Nullable Future<KeyRoutes<SegmentWriter>> asking;
+    private @Nullable Future<KeyRangeMap<SegmentWriter>> segmentLookup;
 
     private boolean started;
-    private final Deque<PendingEvent> withoutSegment = new ArrayDeque<>();
+    private final Deque<PendingEvent> unrouted = new ArrayDeque<>();
     private final Map<Long, SegmentWriter> writers = new HashMap<>();
 
     /** Writers that received events in this turn. */
-    private final Set<SegmentWriter> touched = new LinkedHashSet<>();
+    private final Set<SegmentWriter> dirtyWriters = new LinkedHashSet<>();
 
     /** The error with which new events are rejected, or null while the writer is open. */
-    private @Nullable HeadraceException end;
+    private @Nullable HeadraceException terminalError;
 
     /** The error that failed pending events, or null if no events have failed. */
     private @Nullable HeadraceException failure;
 
-    private Loop.@Nullable Cancellable watch;
+    private ClientLoop.@Nullable Cancellable timeoutTimer;
 
     /** Registered while events may be in flight. */
-    private Loop.@Nullable Cancellable ending;
+    private ClientLoop.@Nullable Cancellable closeHook;
 
-    private final List<Promise<Void>> whenDrained = new ArrayList<>();
+    private final List<Promise<Void>> drainWaiters = new ArrayList<>();
 
     /** Creates a non-transactional event writer. */
-    public StreamWriter(Resources resources, StreamName stream, WriterOptions options) {
+    public StreamWriter(LoopResources resources, StreamName stream, WriterOptions options) {
         this(resources, stream, WriteTarget.stream(resources, stream), options);
     }
 
     /** Creates a byte stream writer. */
-    public static StreamWriter ofBytes(Resources resources, StreamName stream, WriterOptions options) {
+    public static StreamWriter ofBytes(LoopResources resources, StreamName stream, WriterOptions options) {
         return new StreamWriter(resources, stream, WriteTarget.bytes(resources, stream), options);
     }
 
-    StreamWriter(Resources resources, StreamName stream, WriteTarget target, WriterOptions options) {
+    StreamWriter(LoopResources resources, StreamName stream, WriteTarget target, WriterOptions options) {
         this.resources = resources;
         this.loop = resources.loop();
         this.stream = stream;
@@ -92,16 +92,16 @@ public final class StreamWriter implements SegmentWriter.Owner {
 
     /** Accepts an event, or fails it if it would exceed the in-flight limit. */
     public void offer(PendingEvent event) {
-        OverloadedException refusal = refusal(event.heldBytes());
-        if (refusal == null) {
+        OverloadedException error = checkCapacity(event.heldBytes());
+        if (error == null) {
             offerUnchecked(event);
         } else {
-            event.failed(refusal);
+            event.onFailed(error);
         }
     }
 
     /** Returns an exception if {@code bytes} additional bytes would exceed the in-flight limit, otherwise null. */
-    public @Nullable OverloadedException refusal(long bytes) {
+    public @Nullable OverloadedException checkCapacity(long bytes) {
         long held = heldBytes.get();
         return held == 0 || held + bytes <= options.maxBytesInFlight()
                 ? null
@@ -116,16 +116,16 @@ public final class StreamWriter implements SegmentWriter.Owner {
     public void offerUnchecked(PendingEvent event) {
         heldBytes.addAndGet(event.heldBytes());
         if (offered.offer(event) && !loop.execute(this::drain)) {
-            refuseNew();
+            rejectOffered();
         }
     }
 
     /** Fails newly offered events after the event loop has closed. May be called from any thread. */
-    private void refuseNew() {
+    private void rejectOffered() {
         for (PendingEvent event = offered.takeNew(); event != null; ) {
             PendingEvent next = event.unlink();
             heldBytes.addAndGet(-event.heldBytes());
-            event.failed(Loop.closed());
+            event.onFailed(ClientLoop.closedError());
             event = next;
         }
     }
@@ -139,18 +139,18 @@ public final class StreamWriter implements SegmentWriter.Owner {
      */
     public Completable close() {
         return loop.completable(() -> {
-            boolean isAll;
+            boolean isDrained;
             do {
-                isAll = drain();
-            } while (!isAll);
+                isDrained = drain();
+            } while (!isDrained);
             if (failure != null) {
                 return Future.failedFuture(failure);
             }
-            if (end == null) {
-                end = new ClosedException("writer for stream " + stream + " is closed");
+            if (terminalError == null) {
+                terminalError = new ClosedException("writer for stream " + stream + " is closed");
             }
             Promise<Void> drained = Promise.promise();
-            whenDrained.add(drained);
+            drainWaiters.add(drained);
             checkDrained();
             return drained.future();
         });
@@ -158,42 +158,42 @@ public final class StreamWriter implements SegmentWriter.Owner {
 
     /** Discards all pending events. */
     void discard() {
-        loop.execute(() -> fail(target.ended()));
+        loop.execute(() -> fail(target.notWritableError()));
     }
 
     /** Reports a timestamp to the controller; see {@link io.headrace.client.EventWriter#noteTime}. */
     public Completable noteTime(long millis) {
-        return loop.completable(() -> segments().compose(space -> {
+        return loop.completable(() -> segments().compose(routes -> {
             Map<Long, Long> position = new HashMap<>();
-            space.values().forEach(writer -> position.put(writer.segmentId(), writer.writeOffset()));
+            routes.values().forEach(writer -> position.put(writer.segmentId(), writer.writeOffset()));
             return resources.streams().noteTime(stream, options.name(), millis, position);
         }));
     }
 
-    private Future<KeyRoutes<SegmentWriter>> segments() {
-        KeyRoutes<SegmentWriter> known = keySpace;
-        if (known != null) {
-            return Future.succeededFuture(known);
+    private Future<KeyRangeMap<SegmentWriter>> segments() {
+        KeyRangeMap<SegmentWriter> cached = keySpace;
+        if (cached != null) {
+            return Future.succeededFuture(cached);
         }
-        Future<KeyRoutes<SegmentWriter>> asked = asking;
-        if (asked == null || asked.isComplete()) {
-            asked = target.segments().map(this::begin);
-            asking = asked;
+        Future<KeyRangeMap<SegmentWriter>> lookup = segmentLookup;
+        if (lookup == null || lookup.isComplete()) {
+            lookup = target.segments().map(this::initRoutes);
+            segmentLookup = lookup;
         }
-        return asked;
+        return lookup;
     }
 
     /** Builds the routing table from the current segments and routes the waiting events first. */
-    private KeyRoutes<SegmentWriter> begin(List<StreamSegment> current) {
+    private KeyRangeMap<SegmentWriter> initRoutes(List<StreamSegment> current) {
         if (current.isEmpty()) {
-            throw target.ended();
+            throw target.notWritableError();
         }
-        KeyRoutes<SegmentWriter> space = KeyRoutes.of(current, segment -> writer(segment.id()));
-        keySpace = space;
-        withoutSegment.forEach(this::route);
-        withoutSegment.clear();
-        pumpTouched();
-        return space;
+        KeyRangeMap<SegmentWriter> routes = KeyRangeMap.of(current, segment -> writer(segment.id()));
+        keySpace = routes;
+        unrouted.forEach(this::route);
+        unrouted.clear();
+        flushDirtyWriters();
+        return routes;
     }
 
     /**
@@ -202,37 +202,37 @@ public final class StreamWriter implements SegmentWriter.Owner {
      */
     private boolean drain() {
         long now = System.nanoTime();
-        int taken = 0;
+        int count = 0;
         for (PendingEvent event = offered.poll(); event != null; event = offered.poll()) {
-            event.accepted(now);
-            HeadraceException ended = end;
-            if (ended != null) {
+            event.markAccepted(now);
+            HeadraceException error = terminalError;
+            if (error != null) {
                 heldBytes.addAndGet(-event.heldBytes());
-                event.failed(ended);
+                event.onFailed(error);
             } else {
                 route(event);
             }
-            if (++taken == MAX_EVENTS_PER_TURN) {
+            if (++count == MAX_EVENTS_PER_TURN) {
                 break;
             }
         }
-        if (offered.hasRest() && !loop.execute(this::drain)) {
+        if (offered.hasRemaining() && !loop.execute(this::drain)) {
             drain(); // the loop is closed, so drain synchronously
         }
-        pumpTouched();
-        armWatch();
-        return taken < MAX_EVENTS_PER_TURN;
+        flushDirtyWriters();
+        scheduleTimeoutCheck();
+        return count < MAX_EVENTS_PER_TURN;
     }
 
     private void route(PendingEvent event) {
-        KeyRoutes<SegmentWriter> space = keySpace;
-        if (space == null) {
-            withoutSegment.add(event);
+        KeyRangeMap<SegmentWriter> routes = keySpace;
+        if (routes == null) {
+            unrouted.add(event);
             start();
         } else {
-            SegmentWriter writer = space.at(event.position());
+            SegmentWriter writer = routes.ownerAt(event.position());
             writer.add(event);
-            touched.add(writer);
+            dirtyWriters.add(writer);
         }
     }
 
@@ -241,7 +241,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
             return;
         }
         started = true;
-        segments().onFailure(cause -> fail(Errors.of(cause)));
+        segments().onFailure(cause -> fail(ClientErrors.of(cause)));
     }
 
     private SegmentWriter writer(long segmentId) {
@@ -249,40 +249,40 @@ public final class StreamWriter implements SegmentWriter.Owner {
                 segmentId, id -> new SegmentWriter(resources, id, target.nameOf(id), UUID.randomUUID(), this));
     }
 
-    private void pumpTouched() {
-        touched.forEach(SegmentWriter::pump);
-        touched.clear();
+    private void flushDirtyWriters() {
+        dirtyWriters.forEach(SegmentWriter::sendPending);
+        dirtyWriters.clear();
     }
 
     @Override
     public void onSealed(SegmentWriter sealed) {
         target.successors(sealed.segmentId())
-                .onComplete(successors -> replace(sealed, successors), cause -> fail(Errors.of(cause)));
+                .onComplete(successors -> replace(sealed, successors), cause -> fail(ClientErrors.of(cause)));
     }
 
     private void replace(SegmentWriter sealed, List<StreamSegment> successors) {
-        KeyRoutes<SegmentWriter> space = keySpace;
-        if (space == null || writers.remove(sealed.segmentId()) == null) {
+        KeyRangeMap<SegmentWriter> routes = keySpace;
+        if (routes == null || writers.remove(sealed.segmentId()) == null) {
             return; // this writer has already failed
         }
         if (successors.isEmpty() || sealed.isInDoubt()) {
             writers.put(sealed.segmentId(), sealed);
             fail(
                     successors.isEmpty()
-                            ? target.ended()
+                            ? target.notWritableError()
                             : new UnavailableException("cannot determine whether events were stored in stream " + stream
                                     + ": the response was lost and the segment has since been deleted"));
             return;
         }
-        space.replace(sealed, successors, segment -> writer(segment.id()));
+        routes.replace(sealed, successors, segment -> writer(segment.id()));
         sealed.takeAll().forEach(this::route);
-        pumpTouched();
+        flushDirtyWriters();
     }
 
     @Override
     public void onDurable(List<PendingEvent> events) {
-        forget(events);
-        events.forEach(PendingEvent::durable);
+        releaseBytes(events);
+        events.forEach(PendingEvent::onDurable);
     }
 
     @Override
@@ -290,7 +290,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
         checkDrained();
     }
 
-    private void forget(List<PendingEvent> events) {
+    private void releaseBytes(List<PendingEvent> events) {
         long bytes = 0;
         for (PendingEvent event : events) {
             bytes += event.heldBytes();
@@ -299,53 +299,53 @@ public final class StreamWriter implements SegmentWriter.Owner {
     }
 
     private void checkDrained() {
-        if (whenDrained.isEmpty()
-                || !withoutSegment.isEmpty()
+        if (drainWaiters.isEmpty()
+                || !unrouted.isEmpty()
                 || writers.values().stream().anyMatch(o -> !o.isIdle())) {
             return;
         }
-        writers.values().forEach(SegmentWriter::end);
-        List<Promise<Void>> waiting = List.copyOf(whenDrained);
-        whenDrained.clear();
+        writers.values().forEach(SegmentWriter::close);
+        List<Promise<Void>> waiting = List.copyOf(drainWaiters);
+        drainWaiters.clear();
         waiting.forEach(Promise::tryComplete);
     }
 
     /** Fails all pending and future events. */
     @Override
     public void fail(HeadraceException cause) {
-        end = Errors.after(cause, "writer for stream " + stream);
+        terminalError = ClientErrors.afterFailure(cause, "writer for stream " + stream);
         failure = cause;
-        List<PendingEvent> lost = new ArrayList<>(withoutSegment);
-        withoutSegment.clear();
+        List<PendingEvent> lost = new ArrayList<>(unrouted);
+        unrouted.clear();
         for (SegmentWriter writer : writers.values()) {
-            writer.end();
+            writer.close();
             lost.addAll(writer.takeAll());
         }
         writers.clear();
         keySpace = null;
-        forget(lost);
-        lost.forEach(event -> event.failed(cause));
-        List<Promise<Void>> waiting = List.copyOf(whenDrained);
-        whenDrained.clear();
+        releaseBytes(lost);
+        lost.forEach(event -> event.onFailed(cause));
+        List<Promise<Void>> waiting = List.copyOf(drainWaiters);
+        drainWaiters.clear();
         waiting.forEach(promise -> promise.tryFail(cause));
     }
 
     /** Schedules the periodic timeout check while events are in flight. */
-    private void armWatch() {
-        if (watch == null && heldBytes.get() > 0) {
-            if (ending == null) {
-                ending = loop.whenEnding(() -> fail(Loop.closed()));
+    private void scheduleTimeoutCheck() {
+        if (timeoutTimer == null && heldBytes.get() > 0) {
+            if (closeHook == null) {
+                closeHook = loop.addCloseHook(() -> fail(ClientLoop.closedError()));
             }
-            watch = loop.after(options.deadline().dividedBy(8), this::watch);
+            timeoutTimer = loop.schedule(options.deadline().dividedBy(8), this::checkTimeout);
         }
     }
 
-    private void watch() {
-        watch = null;
+    private void checkTimeout() {
+        timeoutTimer = null;
         long oldest = writers.values().stream()
                 .mapToLong(SegmentWriter::oldestNanos)
                 .reduce(System.nanoTime(), (a, b) -> a - b < 0 ? a : b);
-        PendingEvent waiting = withoutSegment.peek();
+        PendingEvent waiting = unrouted.peek();
         if (waiting != null && waiting.acceptedNanos() - oldest < 0) {
             oldest = waiting.acceptedNanos();
         }
@@ -354,10 +354,10 @@ public final class StreamWriter implements SegmentWriter.Owner {
             fail(new UnavailableException(
                     "write to stream " + stream + " was not acknowledged within " + options.deadline()));
         }
-        armWatch();
-        if (watch == null && ending != null) {
-            ending.cancel();
-            ending = null;
+        scheduleTimeoutCheck();
+        if (timeoutTimer == null && closeHook != null) {
+            closeHook.cancel();
+            closeHook = null;
             // Release the connections, since a retired connection cannot close while it is in use.
             writers.values().forEach(SegmentWriter::disconnect);
         }

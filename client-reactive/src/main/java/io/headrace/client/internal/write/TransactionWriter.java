@@ -4,10 +4,10 @@ package io.headrace.client.internal.write;
 import io.headrace.client.StreamName;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriterOptions;
-import io.headrace.client.internal.Resources;
+import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.control.TransactionCalls;
-import io.headrace.client.internal.control.TransactionCalls.Begun;
-import io.headrace.client.internal.loop.Loop;
+import io.headrace.client.internal.control.TransactionCalls.StartedTransaction;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Future;
@@ -22,70 +22,74 @@ public final class TransactionWriter {
     /** The wire value for an absent timestamp. */
     private static final long NO_TIME = Long.MIN_VALUE;
 
-    private final Resources resources;
+    private final LoopResources resources;
     private final TransactionCalls calls;
     private final StreamName stream;
     private final UUID id;
     private final WriterOptions options;
     private final StreamWriter events;
-    private Loop.@Nullable Cancellable ping;
+    private ClientLoop.@Nullable Cancellable pingTimer;
     private boolean ended;
 
     private TransactionWriter(
-            Resources resources, TransactionCalls calls, StreamName stream, Begun begun, WriterOptions options) {
+            LoopResources resources,
+            TransactionCalls calls,
+            StreamName stream,
+            StartedTransaction started,
+            WriterOptions options) {
         this.resources = resources;
         this.calls = calls;
         this.stream = stream;
-        this.id = begun.id();
+        this.id = started.id();
         this.options = options;
         this.events =
-                new StreamWriter(resources, stream, WriteTarget.transaction(stream, id, begun.segments()), options);
+                new StreamWriter(resources, stream, WriteTarget.transaction(stream, id, started.segments()), options);
         schedulePing();
     }
 
     /** Begins a transaction. */
-    public static Single<TransactionWriter> begin(Resources resources, StreamName stream, WriterOptions options) {
+    public static Single<TransactionWriter> begin(LoopResources resources, StreamName stream, WriterOptions options) {
         TransactionCalls calls = new TransactionCalls(resources.controller());
-        return opened(
+        return openWriter(
                 resources,
                 () -> calls.begin(stream, options.lease())
-                        .map(begun -> new TransactionWriter(resources, calls, stream, begun, options)),
+                        .map(started -> new TransactionWriter(resources, calls, stream, started, options)),
                 TransactionWriter::abandon);
     }
 
     /** Resumes a transaction started elsewhere. Its epoch, and therefore its segments, are derived from its ID. */
     public static Single<TransactionWriter> resume(
-            Resources resources, StreamName stream, UUID id, WriterOptions options) {
+            LoopResources resources, StreamName stream, UUID id, WriterOptions options) {
         TransactionCalls calls = new TransactionCalls(resources.controller());
         int epoch = (int) (id.getMostSignificantBits() >> 32);
-        return opened(
+        return openWriter(
                 resources,
                 () -> calls.status(stream, id)
                         .compose(status -> resources.streams().epochSegments(stream, epoch))
-                        .map(segments ->
-                                new TransactionWriter(resources, calls, stream, new Begun(id, segments), options)),
-                TransactionWriter::end);
+                        .map(segments -> new TransactionWriter(
+                                resources, calls, stream, new StartedTransaction(id, segments), options)),
+                TransactionWriter::stopPinging);
     }
 
     /**
-     * @param unwanted receives the transaction if the subscriber has been disposed; otherwise lease renewals would keep
+     * @param onDisposed receives the transaction if the subscriber has been disposed; otherwise lease renewals would keep
      *     it open
      */
-    private static Single<TransactionWriter> opened(
-            Resources resources, Supplier<Future<TransactionWriter>> open, Consumer<TransactionWriter> unwanted) {
-        return Single.create(answer -> {
+    private static Single<TransactionWriter> openWriter(
+            LoopResources resources, Supplier<Future<TransactionWriter>> open, Consumer<TransactionWriter> onDisposed) {
+        return Single.create(emitter -> {
             var unused = resources
                     .loop()
                     .single(open)
                     .subscribe(
                             transaction -> {
-                                if (answer.isDisposed()) {
-                                    unwanted.accept(transaction);
+                                if (emitter.isDisposed()) {
+                                    onDisposed.accept(transaction);
                                 } else {
-                                    answer.onSuccess(transaction);
+                                    emitter.onSuccess(transaction);
                                 }
                             },
-                            answer::tryOnError);
+                            emitter::tryOnError);
         });
     }
 
@@ -101,7 +105,7 @@ public final class TransactionWriter {
     public Completable commit(@Nullable Long timeMillis) {
         return events.close().andThen(resources.loop().completable(() -> calls.commit(
                         stream, id, options.name(), timeMillis == null ? NO_TIME : timeMillis)
-                .onSuccess(done -> end())));
+                .onSuccess(done -> stopPinging())));
     }
 
     /** Prepares the transaction; see {@link Transaction#prepare}. {@code timeMillis} may be null. */
@@ -113,13 +117,13 @@ public final class TransactionWriter {
                         number,
                         timeMillis == null ? "" : options.name(),
                         timeMillis == null ? NO_TIME : timeMillis)
-                .onSuccess(done -> end())));
+                .onSuccess(done -> stopPinging())));
     }
 
     public Completable abort() {
         return resources
                 .loop()
-                .completable(() -> calls.abort(stream, id).onSuccess(done -> end()))
+                .completable(() -> calls.abort(stream, id).onSuccess(done -> stopPinging()))
                 .doOnComplete(events::discard);
     }
 
@@ -130,7 +134,7 @@ public final class TransactionWriter {
     public void abandon() {
         resources.loop().execute(() -> {
             if (!ended) {
-                end();
+                stopPinging();
                 events.discard();
                 var unused = calls.abort(stream, id);
             }
@@ -140,7 +144,7 @@ public final class TransactionWriter {
     /** Stops renewing the lease. */
     public Completable release() {
         return resources.loop().completable(() -> {
-            end();
+            stopPinging();
             events.discard();
             return Future.succeededFuture();
         });
@@ -152,7 +156,7 @@ public final class TransactionWriter {
 
     private void schedulePing() {
         if (!ended) {
-            ping = resources.loop().after(pingInterval(options.lease()), this::ping);
+            pingTimer = resources.loop().schedule(pingInterval(options.lease()), this::ping);
         }
     }
 
@@ -172,10 +176,10 @@ public final class TransactionWriter {
                         cause -> schedulePing());
     }
 
-    private void end() {
+    private void stopPinging() {
         ended = true;
-        if (ping != null) {
-            ping.cancel();
+        if (pingTimer != null) {
+            pingTimer.cancel();
         }
     }
 }

@@ -7,8 +7,8 @@ import io.headrace.client.SealedException;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.Segments;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
 import java.util.List;
@@ -27,9 +27,9 @@ interface WriteTarget {
     Future<List<StreamSegment>> successors(long segmentId);
 
     /** Creates the exception for writes to a target that no longer accepts them. */
-    HeadraceException ended();
+    HeadraceException notWritableError();
 
-    static WriteTarget stream(Resources resources, StreamName stream) {
+    static WriteTarget stream(LoopResources resources, StreamName stream) {
         return new WriteTarget() {
             @Override
             public Future<List<StreamSegment>> segments() {
@@ -38,7 +38,7 @@ interface WriteTarget {
 
             @Override
             public String nameOf(long segmentId) {
-                return Segments.nameOf(stream, segmentId);
+                return SegmentOperations.nameOf(stream, segmentId);
             }
 
             @Override
@@ -49,7 +49,7 @@ interface WriteTarget {
             }
 
             @Override
-            public HeadraceException ended() {
+            public HeadraceException notWritableError() {
                 return new SealedException("stream " + stream + " is sealed");
             }
         };
@@ -59,17 +59,17 @@ interface WriteTarget {
      * Creates a target for the single segment of a byte stream, which ends when that segment is sealed. The segment
      * lookup fails with {@link ConflictException} if the stream has several segments.
      */
-    static WriteTarget bytes(Resources resources, StreamName stream) {
-        WriteTarget whole = stream(resources, stream);
+    static WriteTarget bytes(LoopResources resources, StreamName stream) {
+        WriteTarget delegate = stream(resources, stream);
         return new WriteTarget() {
             @Override
             public Future<List<StreamSegment>> segments() {
-                return Segments.single(resources, stream).map(List::of);
+                return SegmentOperations.singleSegment(resources, stream).map(List::of);
             }
 
             @Override
             public String nameOf(long segmentId) {
-                return whole.nameOf(segmentId);
+                return delegate.nameOf(segmentId);
             }
 
             @Override
@@ -78,8 +78,8 @@ interface WriteTarget {
             }
 
             @Override
-            public HeadraceException ended() {
-                return whole.ended();
+            public HeadraceException notWritableError() {
+                return delegate.notWritableError();
             }
         };
     }
@@ -97,7 +97,7 @@ interface WriteTarget {
 
             @Override
             public String nameOf(long segmentId) {
-                return SegmentName.transactionSegment(Segments.nameOf(stream, segmentId), id);
+                return SegmentName.transactionSegment(SegmentOperations.nameOf(stream, segmentId), id);
             }
 
             @Override
@@ -106,7 +106,7 @@ interface WriteTarget {
             }
 
             @Override
-            public HeadraceException ended() {
+            public HeadraceException notWritableError() {
                 return new ConflictException("transaction " + id + " on stream " + stream + " is no longer open");
             }
         };

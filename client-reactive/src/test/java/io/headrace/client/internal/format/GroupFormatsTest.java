@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.client.Checkpoint;
 import io.headrace.client.KeyRange;
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroupConfiguration.Bounds;
 import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.Revision;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
-import io.headrace.client.internal.group.Checkpoints;
+import io.headrace.client.internal.group.CheckpointState;
 import io.headrace.client.internal.group.GroupConfig;
 import io.headrace.client.internal.group.GroupRecord;
 import io.headrace.client.internal.group.GroupRecord.AcquireSegment;
@@ -53,7 +53,7 @@ final class GroupFormatsTest {
     private static final StreamName STREAM = StreamName.of("sc/st");
 
     @Test
-    void changes() {
+    void roundTripsRecords() {
         assertRecord(new AddReader("r1"), "00 02 00 01 00 00000004 0002 7231");
         assertRecord(
                 new RemoveReader("r1", Map.of(SEGMENT, 5L)),
@@ -62,7 +62,7 @@ final class GroupFormatsTest {
                 new ReleaseSegment("r1", SEGMENT, 5), "00 04 00 01 00 0000001e 0002 7231" + S + "0000000000000005");
         assertRecord(new AcquireSegment("r1", SEGMENT), "00 05 00 01 00 00000016 0002 7231" + S);
         assertRecord(
-                new UpdateDistance("r1", 9, Map.of(SEGMENT, new Place(7, Optional.of(new KeyRange(0, 1))))),
+                new UpdateDistance("r1", 9, Map.of(SEGMENT, new SegmentPosition(7, Optional.of(new KeyRange(0, 1))))),
                 "00 06 00 02 00 0000000c 0002 7231 0000000000000009 01 0000002b 01" + S
                         + "0000000000000000 3ff0000000000000 0000000000000007");
         assertRecord(
@@ -85,21 +85,22 @@ final class GroupFormatsTest {
     }
 
     @Test
-    void whatIsNoChange() {
-        for (String wrong : List.of("", "00", "00 0e 00 01 00 00000000", "00 02 00 01 00 00000009 0002 7231")) {
-            assertThatThrownBy(() -> GroupRecordFormat.fromBytes(bytes(wrong))).isInstanceOf(WireFormatException.class);
+    void rejectsMalformedRecords() {
+        for (String invalid : List.of("", "00", "00 0e 00 01 00 00000000", "00 02 00 01 00 00000009 0002 7231")) {
+            assertThatThrownBy(() -> GroupRecordFormat.fromBytes(bytes(invalid)))
+                    .isInstanceOf(WireFormatException.class);
         }
     }
 
     @Test
-    void settings() {
+    void roundTripsConfiguration() {
         GroupConfig config = new GroupConfig(ReaderGroupConfiguration.of(STREAM), new UUID(1, 2), 0);
         assertWritten(
                 out -> GroupConfigFormat.write(out, config),
                 "000003 00 00000022 0000000000007530 0000000000000bb8 01 0005 73632f7374 00 01 0005 73632f7374 00"
                         + "01 00000026 0000000000007530 0000000000000bb8 01 0005 73632f7374 00 01 0005 73632f7374 00 00000003"
                         + "02 00000019 00 0000000000000000 0000000000000001 0000000000000002");
-        assertThat(rewritten(config)).isEqualTo(config);
+        assertThat(roundTrip(config)).isEqualTo(config);
         GroupConfig other = new GroupConfig(
                 config.settings()
                         .withStream(
@@ -112,7 +113,7 @@ final class GroupFormatsTest {
                         .withRetention(Retention.BY_USER),
                 new UUID(0, 9),
                 3);
-        assertThat(rewritten(other)).isEqualTo(other);
+        assertThat(roundTrip(other)).isEqualTo(other);
         // Legacy format without an ID or generation.
         assertThat(
                         GroupConfigFormat.read(
@@ -121,16 +122,16 @@ final class GroupFormatsTest {
                 .isEqualTo(new GroupConfig(config.settings(), new UUID(0, 0), -1));
     }
 
-    private static GroupConfig rewritten(GroupConfig config) {
+    private static GroupConfig roundTrip(GroupConfig config) {
         ByteBuf out = Unpooled.buffer();
         GroupConfigFormat.write(out, config);
         return GroupConfigFormat.read(out);
     }
 
     @Test
-    void checkpoints() {
+    void roundTripsCheckpoints() {
         assertWritten(
-                out -> CheckpointsFormat.write(out, Checkpoints.NONE),
+                out -> CheckpointStateFormat.write(out, CheckpointState.NONE),
                 "00 00 02 00 00000004 00 00 00 00 01 00000001 01");
         Checkpoint checkpoint = new Checkpoint("cp1", Map.of("sc/st", new StreamCut(STREAM, Map.of(0L, 100L))));
         String hex = "0000010000000020000363703101000573632f7374000101000000000b000573632f737401002064";
@@ -140,23 +141,24 @@ final class GroupFormatsTest {
     }
 
     @Test
-    void wholeStates() {
+    void roundTripsFullState() {
         GroupState state = GroupState.of(new Start(
                 new GroupConfig(ReaderGroupConfiguration.of(STREAM), new UUID(1, 2), 0),
                 Map.of(
                         SEGMENT,
-                        new Place(5, Optional.of(new KeyRange(0, 0.5))),
+                        new SegmentPosition(5, Optional.of(new KeyRange(0, 0.5))),
                         "sc/st/1.#epoch.0",
-                        new Place(6, Optional.empty()),
+                        new SegmentPosition(6, Optional.empty()),
                         "sc/st/2.#epoch.0",
-                        new Place(7, Optional.empty())),
+                        new SegmentPosition(7, Optional.empty())),
                 Map.of("sc/st/1.#epoch.0", 100L)));
         for (GroupRecord change : List.of(
                 new AddReader("r1"),
                 new AddReader("r2"),
                 new AcquireSegment("r1", SEGMENT),
                 new AcquireSegment("r2", "sc/st/1.#epoch.0"),
-                new UpdateDistance("r1", 77_000, Map.of(SEGMENT, new Place(9, Optional.of(new KeyRange(0, 0.5))))),
+                new UpdateDistance(
+                        "r1", 77_000, Map.of(SEGMENT, new SegmentPosition(9, Optional.of(new KeyRange(0, 0.5))))),
                 new CreateCheckpoint("c"),
                 new PassCheckpoint("c", "r1", Map.of(SEGMENT, 9L)),
                 new CreateCheckpoint("d"),
@@ -169,7 +171,7 @@ final class GroupFormatsTest {
                                 new FutureSegment(Set.of(0L, 1L), Optional.of(new KeyRange(0, 0.7))))),
                 new SetUpdating(true))) {
             state = state.apply(change);
-            GroupState written = ((Replace) rewritten(new Replace(state))).state();
+            GroupState written = ((Replace) roundTrip(new Replace(state))).state();
             // Key ranges of unreferenced segments are not written.
             assertThat(state.ranges()).containsAllEntriesOf(written.ranges());
             assertThat(written.apply(new Replace(state))).isEqualTo(state);
@@ -194,8 +196,9 @@ final class GroupFormatsTest {
                             state.checkpoints(),
                             state.updating()));
         }
-        Start start = new Start(state.config(), Map.of(SEGMENT, new Place(5, Optional.empty())), Map.of(SEGMENT, 9L));
-        assertThat(rewritten(start)).isEqualTo(start);
+        Start start = new Start(
+                state.config(), Map.of(SEGMENT, new SegmentPosition(5, Optional.empty())), Map.of(SEGMENT, 9L));
+        assertThat(roundTrip(start)).isEqualTo(start);
         // The Pravega client's initial record has trailing garbage.
         ByteBuf padded =
                 Unpooled.buffer().writeBytes(GroupRecordFormat.toBytes(start)).writeZero(40);
@@ -203,7 +206,7 @@ final class GroupFormatsTest {
     }
 
     @Test
-    void entriesOfAState() {
+    void roundTripsStateEntries() {
         byte[] changes = StateFrames.changes(List.of(
                 GroupRecordFormat.toBytes(new AddReader("r1")), GroupRecordFormat.toBytes(new CreateCheckpoint("c"))));
         String hex = "00000002 0000000d 00020001000000000400027231 0000000c 000900010000000003000163";
@@ -211,18 +214,18 @@ final class GroupFormatsTest {
         assertThat(((StateFrames.Changes) StateFrames.read(bytes(hex))).all()).hasSize(2);
         assertThat(StateFrames.read(Unpooled.wrappedBuffer(StateFrames.state(new byte[] {7}))))
                 .isEqualTo(new StateFrames.State(Unpooled.wrappedBuffer(new byte[] {7})));
-        for (String wrong : List.of("", "00000003", "00000002 00000005 00", "00000002 ffffffff", "00000002 00")) {
-            assertThatThrownBy(() -> StateFrames.read(bytes(wrong))).isInstanceOf(WireFormatException.class);
+        for (String invalid : List.of("", "00000003", "00000002 00000005 00", "00000002 ffffffff", "00000002 00")) {
+            assertThatThrownBy(() -> StateFrames.read(bytes(invalid))).isInstanceOf(WireFormatException.class);
         }
     }
 
     @Test
-    void revisions() {
+    void parsesAndComparesRevisions() {
         Revision revision = new Revision("sc/_RGg/0.#epoch.0", 42, 1);
         assertThat(revision).hasToString("sc/_RGg/0.#epoch.0:42:1").isEqualTo(Revision.parse(revision.toString()));
         assertThat(revision).isGreaterThan(Revision.parse("sc/_RGg/0.#epoch.0:42:0"));
-        for (String wrong : List.of("", "a:1", "a:b:0", "a:1:2:3", "a:-1:0")) {
-            assertThatThrownBy(() -> Revision.parse(wrong)).isInstanceOf(IllegalArgumentException.class);
+        for (String invalid : List.of("", "a:1", "a:b:0", "a:1:2:3", "a:-1:0")) {
+            assertThatThrownBy(() -> Revision.parse(invalid)).isInstanceOf(IllegalArgumentException.class);
         }
     }
 
@@ -231,12 +234,12 @@ final class GroupFormatsTest {
         assertThat(GroupRecordFormat.fromBytes(bytes(hex))).isEqualTo(change);
     }
 
-    private static GroupRecord rewritten(GroupRecord change) {
+    private static GroupRecord roundTrip(GroupRecord change) {
         return GroupRecordFormat.fromBytes(Unpooled.wrappedBuffer(GroupRecordFormat.toBytes(change)));
     }
 
     private static void assertWritten(Consumer<ByteBuf> writer, String hex) {
-        assertThat(HEX.formatHex(Bytes.written(writer))).isEqualTo(hex.replace(" ", ""));
+        assertThat(HEX.formatHex(ByteArrayCodec.write(writer))).isEqualTo(hex.replace(" ", ""));
     }
 
     private static ByteBuf bytes(String hex) {

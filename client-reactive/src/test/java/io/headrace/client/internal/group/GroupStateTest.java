@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.client.KeyRange;
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.internal.group.GroupRecord.AcquireSegment;
@@ -37,11 +37,11 @@ final class GroupStateTest {
 
     private GroupState state = GroupState.of(new Start(
             new GroupConfig(ReaderGroupConfiguration.of(StreamName.of("sc/st")), new UUID(1, 2), 0),
-            Map.of(A, place(10), B, place(20)),
+            Map.of(A, position(10), B, position(20)),
             Map.of()));
 
     @Test
-    void segmentsMoveBetweenReaders() {
+    void movesSegmentsBetweenReaders() {
         assertThat(state.unassigned())
                 .isEqualTo(state.lastRead())
                 .containsExactlyEntriesOf(new TreeMap<>(Map.of(A, 10L, B, 20L)));
@@ -60,41 +60,43 @@ final class GroupStateTest {
     }
 
     @Test
-    void whatDoesNotFitIsNoChange() {
+    void rejectsInvalidRecords() {
         apply(new AddReader("r"));
-        for (GroupRecord wrong : List.of(
+        for (GroupRecord invalid : List.of(
                 new AddReader("r"),
                 new AcquireSegment("r", C),
                 new AcquireSegment("absent", A),
                 new ReleaseSegment("r", A, 5),
                 new CompleteSegment("r", A, Optional.empty(), Map.of()))) {
-            assertThatThrownBy(() -> state.apply(wrong)).isInstanceOf(IllegalStateException.class);
+            assertThatThrownBy(() -> state.apply(invalid)).isInstanceOf(IllegalStateException.class);
         }
     }
 
     @Test
-    void distancesHaveALeastAndPlacesAreThoseOfKnownSegments() {
+    void clampsDistanceAndIgnoresUnknownSegments() {
         apply(new AddReader("r"));
         assertThat(state.distances()).containsEntry("r", Long.MAX_VALUE);
-        apply(new UpdateDistance("r", 5, Map.of(A, place(30), C, place(1))), new UpdateDistance("absent", 5, Map.of()));
+        apply(
+                new UpdateDistance("r", 5, Map.of(A, position(30), C, position(1))),
+                new UpdateDistance("absent", 5, Map.of()));
         assertThat(state.distances()).containsExactly(Map.entry("r", 30_000L));
         assertThat(state.lastRead()).containsEntry(A, 30L).doesNotContainKey(C);
     }
 
     /** Segment IDs are unique only within a stream. */
     @Test
-    void aSuccessorDoesNotStopWaitingForASegmentOfAnotherStream() {
-        String ofOther = "scope/other/1.#epoch.0";
-        state = state.withSegments(new TreeMap<>(Map.of(ofOther, 0L)));
+    void keepsSuccessorBlockedWhenSameIdCompletesInAnotherStream() {
+        String otherStreamSegment = "scope/other/1.#epoch.0";
+        state = state.withSegments(new TreeMap<>(Map.of(otherStreamSegment, 0L)));
         Map<String, FutureSegment> merged = Map.of(C, new FutureSegment(Set.of(0L, 1L), Optional.empty()));
         apply(
                 new AddReader("r"),
                 new AcquireSegment("r", A),
                 new AcquireSegment("r", B),
-                new AcquireSegment("r", ofOther));
+                new AcquireSegment("r", otherStreamSegment));
         GroupRecord first = new CompleteSegment("r", A, Optional.empty(), merged);
-        List<GroupRecord> records =
-                state.recordsFor(List.of(first, new CompleteSegment("r", ofOther, Optional.empty(), Map.of())));
+        List<GroupRecord> records = state.recordsFor(
+                List.of(first, new CompleteSegment("r", otherStreamSegment, Optional.empty(), Map.of())));
         assertThat(records)
                 .as("multiple changes collapse into one state replacement")
                 .hasSize(1);
@@ -107,7 +109,7 @@ final class GroupStateTest {
     }
 
     @Test
-    void aSuccessorWaitsForAllThatItTakesOverFrom() {
+    void blocksSuccessorUntilAllPredecessorsComplete() {
         Map<String, FutureSegment> merged =
                 Map.of(C, new FutureSegment(Set.of(0L, 1L), Optional.of(new KeyRange(0, 1))));
         apply(new AddReader("r"), new AcquireSegment("r", A), new AcquireSegment("r", B));
@@ -124,7 +126,7 @@ final class GroupStateTest {
     }
 
     @Test
-    void aCheckpointIsCompleteWhenAllHavePassedOrLeft() {
+    void completesCheckpointWhenAllReadersPassOrLeave() {
         apply(new AddReader("r"), new AddReader("s"), new AcquireSegment("r", A));
         apply(new CreateCheckpoint("c"), new AddReader("late"));
         assertThat(state.checkpoints().nextFor("r")).contains("c");
@@ -143,8 +145,8 @@ final class GroupStateTest {
     }
 
     @Test
-    void aSilentCheckpointChangesNothingElse() {
-        String silent = Checkpoints.silent("x");
+    void recordsSilentCheckpointWithoutSideEffects() {
+        String silent = CheckpointState.silentName("x");
         apply(new AddReader("r"), new AcquireSegment("r", A), new CreateCheckpoint(silent));
         assertThat(state.checkpoints().outstanding()).isZero();
         apply(new PassCheckpoint(silent, "r", Map.of(A, 12L)));
@@ -154,8 +156,8 @@ final class GroupStateTest {
     }
 
     @Test
-    void checkpointsAreForgotten() {
-        String silent = Checkpoints.silent("x");
+    void clearsOldAndOutstandingCheckpoints() {
+        String silent = CheckpointState.silentName("x");
         apply(new AddReader("r"), new CreateCheckpoint("c"), new CreateCheckpoint("d"), new CreateCheckpoint(silent));
         apply(new ClearCheckpointsBefore("absent"), new ClearCheckpointsBefore("c"));
         assertThat(state.checkpoints().nextFor("r")).contains("c");
@@ -169,7 +171,7 @@ final class GroupStateTest {
     }
 
     @Test
-    void aForgottenCheckpointMayBeTakenAgain() {
+    void allowsReusingClearedCheckpointName() {
         apply(new AddReader("r"), new CreateCheckpoint("c"), new RemoveOutstandingCheckpoints());
         assertThat(state.checkpoints().isComplete("c")).isTrue();
         apply(new CreateCheckpoint("c"), new CreateCheckpoint("c"));
@@ -178,7 +180,7 @@ final class GroupStateTest {
     }
 
     @Test
-    void whichCheckpointIsTheLastDoesNotDependOnItsAgeAlone() {
+    void selectsLastCheckpointInPravegaHashOrder() {
         apply(new AddReader("r"), new AcquireSegment("r", A), new CreateCheckpoint("c4"));
         apply(new ReleaseSegment("r", A, 11), new CreateCheckpoint("c3"), new RemoveReader("r", Map.of()));
         // The Pravega client completes c3 first, and all clients must use the same order.
@@ -188,40 +190,41 @@ final class GroupStateTest {
     }
 
     @Test
-    void withoutReadersACheckpointIsCompleteAtOnce() {
+    void completesCheckpointImmediatelyWithoutReaders() {
         apply(new CreateCheckpoint("c"));
         assertThat(state.checkpoints().isComplete("c")).isTrue();
         assertThat(state.checkpoints().offsets().get("c")).containsEntry(A, 10L).containsEntry(B, 20L);
     }
 
     @Test
-    void whoHasLittleTakesAndWhoHasMuchGives() {
+    void rebalancesSegmentsToLessLoadedReader() {
         apply(new AddReader("r"));
-        assertThat(Balance.toAcquire(state, "r")).isEqualTo(2);
+        assertThat(SegmentBalancer.toAcquire(state, "r")).isEqualTo(2);
         apply(new AcquireSegment("r", A), new AcquireSegment("r", B), new UpdateDistance("r", 1, Map.of()));
-        assertThat(Balance.toAcquire(state, "r")).isZero();
-        assertThat(Balance.toRelease(state, "r")).isEmpty();
+        assertThat(SegmentBalancer.toAcquire(state, "r")).isZero();
+        assertThat(SegmentBalancer.toRelease(state, "r")).isEmpty();
         apply(new AddReader("s"));
-        assertThat(Balance.toRelease(state, "r")).isPresent();
-        assertThat(Balance.toRelease(state, "s")).isEmpty();
+        assertThat(SegmentBalancer.toRelease(state, "r")).isPresent();
+        assertThat(SegmentBalancer.toRelease(state, "s")).isEmpty();
         apply(new ReleaseSegment("r", A, 11));
-        assertThat(Balance.toRelease(state, "r")).isEmpty();
-        assertThat(Balance.toAcquire(state, "s")).isEqualTo(1);
-        assertThat(Balance.acquireAfter(state, "s")).isLessThan(Balance.acquireAfter(state, "r"));
-        assertThat(Balance.releaseAfter(state, "r")).isLessThan(Balance.releaseAfter(state, "s"));
+        assertThat(SegmentBalancer.toRelease(state, "r")).isEmpty();
+        assertThat(SegmentBalancer.toAcquire(state, "s")).isEqualTo(1);
+        assertThat(SegmentBalancer.acquireDelay(state, "s")).isLessThan(SegmentBalancer.acquireDelay(state, "r"));
+        assertThat(SegmentBalancer.releaseDelay(state, "r")).isLessThan(SegmentBalancer.releaseDelay(state, "s"));
     }
 
     @Test
-    void oneSegmentMoreThanOthersHaveIsNotGivenAway() {
-        state = GroupState.of(new Start(state.config(), Map.of(A, place(0), B, place(0), C, place(0)), Map.of()));
+    void toleratesImbalanceOfOneSegment() {
+        state = GroupState.of(
+                new Start(state.config(), Map.of(A, position(0), B, position(0), C, position(0)), Map.of()));
         apply(new AddReader("r"), new AcquireSegment("r", A), new AcquireSegment("r", B));
         apply(new AddReader("s"), new AcquireSegment("s", C));
         // Realistic distances: timestamps one second apart.
         apply(new UpdateDistance("r", 1_795_829_367_386L, Map.of()));
         apply(new UpdateDistance("s", 1_795_829_366_317L, Map.of()));
-        assertThat(Balance.toRelease(state, "r")).isEmpty();
+        assertThat(SegmentBalancer.toRelease(state, "r")).isEmpty();
         apply(new ReleaseSegment("s", C, 0));
-        assertThat(Balance.toRelease(state, "r")).isPresent();
+        assertThat(SegmentBalancer.toRelease(state, "r")).isPresent();
     }
 
     private void apply(GroupRecord... changes) {
@@ -230,8 +233,8 @@ final class GroupStateTest {
         }
     }
 
-    private static Place place(long offset) {
-        return new Place(offset, Optional.empty());
+    private static SegmentPosition position(long offset) {
+        return new SegmentPosition(offset, Optional.empty());
     }
 
     private static String segment(int number, int epoch) {

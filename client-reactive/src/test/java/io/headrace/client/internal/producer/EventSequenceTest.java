@@ -18,22 +18,22 @@ final class EventSequenceTest {
     }
 
     @Test
-    void eachNumberIsNewOnce() {
+    void detectsDuplicateSequenceNumbers() {
         events.beginAfter(5);
         assertThat(accept(5).result()).isFalse();
         Future<Boolean> first = accept(6);
-        Future<Boolean> again = accept(6);
+        Future<Boolean> duplicate = accept(6);
         Future<Boolean> second = accept(7);
         events.acknowledge(6);
         assertThat(first.result()).isTrue();
-        assertThat(again.result()).isFalse();
+        assertThat(duplicate.result()).isFalse();
         assertThat(second.isComplete()).isFalse();
         assertThat(accept(6).result()).isFalse();
         assertThat(events.stored()).isEqualTo(6);
     }
 
     @Test
-    void aGapIsRefused() {
+    void rejectsSequenceGap() {
         assertThat(accept(2).cause()).isInstanceOfSatisfying(OutOfSequenceException.class, gap -> assertThat(gap.last())
                 .isZero());
         assertThat(accept(1).isComplete()).isFalse();
@@ -41,7 +41,7 @@ final class EventSequenceTest {
     }
 
     @Test
-    void bytesUnderWayAreBoundedExceptForOneEvent() {
+    void limitsBytesInFlightButAcceptsOneOversizedEvent() {
         NumberedEvent large = new NumberedEvent("key", new byte[2000]);
         assertThat(events.accept(1, large).isComplete()).isFalse();
         assertThat(accept(2).cause()).isInstanceOf(OverloadedException.class);
@@ -50,7 +50,7 @@ final class EventSequenceTest {
     }
 
     @Test
-    void whatIsNotStoredFails() {
+    void failsOnlyUnstoredEvents() {
         Future<Boolean> first = accept(1);
         Future<Boolean> second = accept(2);
         events.acknowledge(1);

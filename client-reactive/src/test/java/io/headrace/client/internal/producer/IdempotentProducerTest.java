@@ -7,9 +7,9 @@ import io.headrace.client.ClientOptions;
 import io.headrace.client.OverloadedException;
 import io.headrace.client.StreamName;
 import io.headrace.client.WriterOptions;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.loop.Loop;
-import io.headrace.client.internal.loop.Loops;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.loop.ClientLoopGroup;
 import io.reactivex.rxjava3.observers.TestObserver;
 import io.vertx.grpc.client.GrpcClient;
 import java.net.URI;
@@ -17,14 +17,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class IdempotentProducerTest {
-    private static final long PATIENCE = 30;
+    private static final long TIMEOUT_SECONDS = 30;
 
-    private final Loops loops = Loops.start(1);
-    private final Loop loop = loops.all().get(0);
+    private final ClientLoopGroup loops = ClientLoopGroup.start(1);
+    private final ClientLoop loop = loops.all().get(0);
 
     /** Targets an address with no server listening. */
     private final IdempotentProducer producer = new IdempotentProducer(
-            Resources.on(
+            LoopResources.create(
                     loop,
                     GrpcClient.client(loops.vertx()),
                     loops.vertx().createNetClient(),
@@ -34,14 +34,14 @@ final class IdempotentProducerTest {
             WriterOptions.defaults().withMaxBytesInFlight(1000));
 
     @AfterEach
-    void end() {
-        loops.end().toCompletionStage().toCompletableFuture().join();
+    void tearDown() {
+        loops.close().toCompletionStage().toCompletableFuture().join();
     }
 
     @Test
-    void whatWaitsForAStoreThatIsAwayIsBounded() {
+    void limitsBufferedBytesWhileServerIsUnavailable() {
         TestObserver<Boolean> first = write(1, 2000);
-        write(2, 1).awaitDone(PATIENCE, SECONDS).assertError(OverloadedException.class);
+        write(2, 1).awaitDone(TIMEOUT_SECONDS, SECONDS).assertError(OverloadedException.class);
         first.assertNoErrors().assertNotComplete();
     }
 

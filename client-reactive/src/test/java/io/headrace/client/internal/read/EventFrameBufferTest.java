@@ -20,7 +20,7 @@ final class EventFrameBufferTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 7, 8, 9, 64, 1000, 1_000_000})
-    void eventsAreFoundWhereverTheBytesAreCut(int pieceBytes) {
+    void reassemblesEventsSplitAtAnyBoundary(int pieceBytes) {
         Random random = new Random(pieceBytes);
         List<byte[]> events = new ArrayList<>();
         ByteBuf segment = Unpooled.buffer();
@@ -43,11 +43,11 @@ final class EventFrameBufferTest {
                 .usingElementComparator(
                         (a, b) -> ByteBufUtil.compare(Unpooled.wrappedBuffer(a), Unpooled.wrappedBuffer(b)))
                 .isEqualTo(events);
-        assertThat(buffer.heldBytes()).isZero();
+        assertThat(buffer.bufferedBytes()).isZero();
     }
 
     @Test
-    void whatIsNoEventIsRefused() {
+    void rejectsInvalidEventHeaders() {
         for (long header : new long[] {1L << 32, 0xffffffffL, 101}) {
             EventFrameBuffer buffer = new EventFrameBuffer(100);
             buffer.add(Unpooled.copyLong(header));
@@ -56,14 +56,14 @@ final class EventFrameBufferTest {
     }
 
     @Test
-    void memoryGrowsWithWhatHasArrived() {
+    void doesNotPreallocateDeclaredEventLength() {
         EventFrameBuffer buffer = new EventFrameBuffer(Integer.MAX_VALUE);
         buffer.add(Unpooled.copyLong(Integer.MAX_VALUE - 8));
         assertThat(buffer.next()).isNull();
         buffer.add(Unpooled.wrappedBuffer(new byte[100]));
         assertThat(buffer.next()).isNull();
-        assertThat(buffer.heldBytes()).isEqualTo(108);
-        assertThat(buffer.begunBytes()).isEqualTo(Integer.MAX_VALUE - 8);
+        assertThat(buffer.bufferedBytes()).isEqualTo(108);
+        assertThat(buffer.partialEventSize()).isEqualTo(Integer.MAX_VALUE - 8);
     }
 
     private static void takeAll(EventFrameBuffer buffer, List<byte[]> found) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.KeyRange;
 import io.headrace.client.Position;
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -16,31 +16,31 @@ import org.junit.jupiter.api.Test;
 final class PositionLogTest {
 
     @Test
-    void everyMomentKeepsItsPosition() {
+    void preservesSnapshotsAcrossLaterUpdates() {
         PositionLog log = new PositionLog();
-        Map<String, Place> model = new HashMap<>();
+        Map<String, SegmentPosition> model = new HashMap<>();
         List<PositionLog.Snapshot> snapshots = new ArrayList<>();
         List<Position> expected = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            Place begin = new Place(0, Optional.empty());
-            log.put("s" + i, begin);
-            model.put("s" + i, begin);
+            SegmentPosition initial = new SegmentPosition(0, Optional.empty());
+            log.put("s" + i, initial);
+            model.put("s" + i, initial);
         }
         for (int i = 0; i < 5000; i++) {
             String segment = "s" + i % 3;
             if (i % 1700 == i % 3) {
-                Place place = new Place(i, Optional.of(new KeyRange(0, 1)));
-                log.put(segment, place);
-                model.put(segment, place);
+                SegmentPosition position = new SegmentPosition(i, Optional.of(new KeyRange(0, 1)));
+                log.put(segment, position);
+                model.put(segment, position);
             } else if (i == 4000) {
                 log.remove(segment);
                 model.remove(segment);
             } else {
                 int offset = i;
-                log.step(segment, offset);
-                model.computeIfPresent(segment, (s, place) -> new Place(offset, place.range()));
+                log.advance(segment, offset);
+                model.computeIfPresent(segment, (s, position) -> new SegmentPosition(offset, position.range()));
             }
-            snapshots.add(log.now());
+            snapshots.add(log.snapshot());
             expected.add(new Position(model));
         }
         assertThat(snapshots.stream().map(PositionLog.Snapshot::position).toList())

@@ -22,23 +22,23 @@ final class SuccessorSearchTest {
     /** Successors by segment ID. */
     private final Map<Long, List<Successor>> stream = new HashMap<>();
 
-    private final List<Long> asked = new ArrayList<>();
+    private final List<Long> lookups = new ArrayList<>();
 
     /** Pending responses, each delivered in a separate turn. */
-    private final Deque<Runnable> answers = new ArrayDeque<>();
+    private final Deque<Runnable> responses = new ArrayDeque<>();
 
-    private final SuccessorSearch search = new SuccessorSearch(this::ask);
+    private final SuccessorSearch search = new SuccessorSearch(this::lookUp);
 
-    private Future<List<Successor>> ask(long segment) {
-        asked.add(segment);
-        Promise<List<Successor>> answer = Promise.promise();
-        answers.add(() -> answer.complete(stream.getOrDefault(segment, List.of())));
-        return answer.future();
+    private Future<List<Successor>> lookUp(long segment) {
+        lookups.add(segment);
+        Promise<List<Successor>> response = Promise.promise();
+        responses.add(() -> response.complete(stream.getOrDefault(segment, List.of())));
+        return response.future();
     }
 
-    private void answerAll() {
-        while (!answers.isEmpty()) {
-            answers.remove().run();
+    private void completeLookups() {
+        while (!responses.isEmpty()) {
+            responses.remove().run();
         }
     }
 
@@ -51,7 +51,7 @@ final class SuccessorSearchTest {
      * is still being read.
      */
     @Test
-    void aSegmentOnTheWayToManyIsAskedAboutOnce() {
+    void looksUpEachSegmentOnce() {
         int merged = 1_000;
         Set<Long> known = new TreeSet<>();
         for (int i = 0; i < merged; i++) {
@@ -65,36 +65,36 @@ final class SuccessorSearchTest {
             known.add(before);
             known.add(read);
         }
-        List<Future<List<Successor>>> followers = new ArrayList<>();
+        List<Future<List<Successor>>> results = new ArrayList<>();
         for (int i = 0; i < merged; i++) {
-            followers.add(search.of(SegmentName.id(1, 2 * i), known, Set.of()));
+            results.add(search.findSuccessors(SegmentName.id(1, 2 * i), known, Set.of()));
         }
-        answerAll();
+        completeLookups();
         for (int i = 0; i < merged; i++) {
-            assertThat(followers.get(i).result())
+            assertThat(results.get(i).result())
                     .isEqualTo(stream.getOrDefault(SegmentName.id(1, 2 * i), List.of()))
                     .isNotEmpty();
         }
-        assertThat(asked).doesNotHaveDuplicates().hasSize(2 * merged);
+        assertThat(lookups).doesNotHaveDuplicates().hasSize(2 * merged);
     }
 
     @Test
-    void aSegmentThatWasNotSealedIsAskedAboutAgain() {
+    void repeatsLookupForPreviouslyUnsealedSegment() {
         long first = SegmentName.id(0, 0);
         long second = SegmentName.id(0, 1);
         long third = SegmentName.id(0, 2);
         long neverRead = SegmentName.id(1, 3);
         stream.put(second, List.of(successor(SegmentName.id(2, 4), second, neverRead)));
-        Future<List<Successor>> early = search.of(second, Set.of(first, second, third), Set.of());
-        answerAll();
+        Future<List<Successor>> early = search.findSuccessors(second, Set.of(first, second, third), Set.of());
+        completeLookups();
         assertThat(early.result()).containsExactly(successor(SegmentName.id(2, 4), second));
 
-        long behindFirst = SegmentName.id(3, 5);
-        Successor merged = successor(SegmentName.id(4, 6), third, behindFirst);
-        stream.put(first, List.of(successor(behindFirst, first)));
+        long afterFirst = SegmentName.id(3, 5);
+        Successor merged = successor(SegmentName.id(4, 6), third, afterFirst);
+        stream.put(first, List.of(successor(afterFirst, first)));
         stream.put(third, List.of(merged));
-        Future<List<Successor>> late = search.of(third, Set.of(first, third), Set.of());
-        answerAll();
+        Future<List<Successor>> late = search.findSuccessors(third, Set.of(first, third), Set.of());
+        completeLookups();
         assertThat(late.result()).containsExactly(merged);
     }
 }

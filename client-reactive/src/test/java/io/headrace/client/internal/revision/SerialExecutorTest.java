@@ -13,24 +13,24 @@ import org.junit.jupiter.api.Test;
 final class SerialExecutorTest {
     private static final int CALLS = 1000;
 
-    private final SerialExecutor calls = new SerialExecutor();
+    private final SerialExecutor executor = new SerialExecutor();
 
     /** State updates that produce no changes complete synchronously like this. */
     @Test
-    void whatEndsAtOnceDoesNotFillTheStack() {
+    void doesNotGrowStackForSynchronousActions() {
         Promise<Integer> first = Promise.promise();
-        List<Future<Integer>> ended = new ArrayList<>(List.of(calls.run(first::future)));
+        List<Future<Integer>> results = new ArrayList<>(List.of(executor.run(first::future)));
         List<Long> depths = new ArrayList<>();
         for (int i = 1; i <= CALLS; i++) {
             int number = i;
-            ended.add(calls.run(() -> {
+            results.add(executor.run(() -> {
                 depths.add(StackWalker.getInstance().walk(Stream::count));
                 return Future.succeededFuture(number);
             }));
         }
         assertThat(depths).isEmpty();
         first.complete(0);
-        assertThat(ended).allMatch(Future::succeeded);
+        assertThat(results).allMatch(Future::succeeded);
         assertThat(depths).hasSize(CALLS).containsOnly(depths.get(0));
     }
 }

@@ -10,7 +10,7 @@ import io.headrace.client.TableKey;
 import io.headrace.client.TableRange;
 import io.headrace.client.internal.table.TableLayout.KeyBounds;
 import io.headrace.client.internal.table.TableLayout.Partition;
-import io.headrace.client.internal.write.KeyRoutes;
+import io.headrace.client.internal.write.KeyRangeMap;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 final class TableLayoutTest {
     private final TableLayout layout = new TableLayout(
             TableConfiguration.of(2, 4, 2),
-            KeyRoutes.of(
+            KeyRangeMap.of(
                     List.of(new StreamSegment(0, 0, 0.5), new StreamSegment(1, 0.5, 1)),
                     segment -> new Partition(segment.id(), "s/t_kvtable/" + segment.id() + ".#epoch.0")));
 
@@ -28,23 +28,24 @@ final class TableLayoutTest {
     }
 
     @Test
-    void keysAreJoinedAndParted() {
-        byte[] stored = layout.stored(TableKey.of("key1", "ab"));
+    void encodesAndDecodesKeys() {
+        byte[] stored = layout.encodeKey(TableKey.of("key1", "ab"));
         assertThat(stored).isEqualTo(bytes("key1ab"));
-        assertThat(layout.parts(stored)).isEqualTo(TableKey.of("key1", "ab"));
-        assertThatThrownBy(() -> layout.stored(TableKey.of("key1"))).isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> layout.stored(TableKey.of("key", "ab"))).isInstanceOf(IllegalArgumentException.class);
+        assertThat(layout.decodeKey(stored)).isEqualTo(TableKey.of("key1", "ab"));
+        assertThatThrownBy(() -> layout.encodeKey(TableKey.of("key1"))).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> layout.encodeKey(TableKey.of("key", "ab")))
+                .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void thePrimaryPartSaysWhere() {
+    void selectsPartitionByPrimaryKey() {
         // "key1" hashes to 0.01, and the four bytes 0x00000001 hash to 0.79.
         assertThat(layout.partitionOf(bytes("key1")).id()).isZero();
         assertThat(layout.partitionOf(new byte[] {0, 0, 0, 1}).id()).isEqualTo(1);
     }
 
     @Test
-    void boundsAreAsLongAsKeys() {
+    void padsBoundsToKeyLength() {
         assertBounds(TableRange.all(), "000000000000", "ffffffffffff", 2);
         assertBounds(TableRange.prefix(bytes("k")), "6b0000000000", "6bffffffffff", 2);
         assertBounds(TableRange.of(bytes("key1")), "6b6579310000", "6b657931ffff", 1);
@@ -64,7 +65,7 @@ final class TableLayoutTest {
 
     /** All segments must respond before the first item is emitted, so their pages are on the heap at the same time. */
     @Test
-    void pagesAreAsLargeAsTheDemandAndTheMemoryAllow() {
+    void limitsPageSizeByDemandAndMemory() {
         assertThat(TableScan.pageSize(1, 16, 0)).isEqualTo(1);
         assertThat(TableScan.pageSize(100, 16, 0)).isEqualTo(7);
         assertThat(TableScan.pageSize(Long.MAX_VALUE, 1, 0)).isEqualTo(256);
@@ -76,7 +77,7 @@ final class TableLayoutTest {
     }
 
     @Test
-    void theNextKeyCarries() {
+    void incrementsKeyWithCarry() {
         byte[] key = {1, (byte) 0xff, (byte) 0xff};
         assertThat(TableScan.increment(key)).isTrue();
         assertThat(key).containsExactly(2, 0, 0);

@@ -10,9 +10,9 @@ import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
-import io.headrace.client.internal.Resources;
-import io.headrace.client.internal.loop.Loop;
-import io.headrace.client.internal.loop.Loops;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.loop.ClientLoopGroup;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.observers.TestObserver;
 import io.vertx.core.Future;
@@ -36,22 +36,22 @@ final class StreamWriterTest {
     private static final int ROUNDS = 20;
     private static final int THREADS = 3;
     /** Bounds memory use, since all offered events are retained until the loop closes. */
-    private static final int MOST_OFFERED = 1_000_000;
+    private static final int MAX_OFFERED = 1_000_000;
 
-    private final Loops loops = Loops.start(1);
-    private final Loop loop = loops.all().get(0);
+    private final ClientLoopGroup loops = ClientLoopGroup.start(1);
+    private final ClientLoop loop = loops.all().get(0);
 
-    private final Resources resources = resources(loops);
+    private final LoopResources resources = resources(loops);
 
     /** One promise per segment lookup. Accessed on the event loop. */
-    private final List<Promise<List<StreamSegment>>> questions = new ArrayList<>();
+    private final List<Promise<List<StreamSegment>>> lookups = new ArrayList<>();
 
     private final WriteTarget target = new WriteTarget() {
         @Override
         public Future<List<StreamSegment>> segments() {
-            Promise<List<StreamSegment>> question = Promise.promise();
-            questions.add(question);
-            return question.future();
+            Promise<List<StreamSegment>> lookup = Promise.promise();
+            lookups.add(lookup);
+            return lookup.future();
         }
 
         @Override
@@ -65,14 +65,14 @@ final class StreamWriterTest {
         }
 
         @Override
-        public HeadraceException ended() {
+        public HeadraceException notWritableError() {
             return new SealedException("stream is sealed");
         }
     };
 
     /** Creates resources that target an address with no server listening. */
-    private static Resources resources(Loops loops) {
-        return Resources.on(
+    private static LoopResources resources(ClientLoopGroup loops) {
+        return LoopResources.create(
                 loops.all().get(0),
                 GrpcClient.client(loops.vertx()),
                 loops.vertx().createNetClient(),
@@ -80,33 +80,33 @@ final class StreamWriterTest {
     }
 
     @AfterEach
-    void end() {
-        loops.end().toCompletionStage().toCompletableFuture().join();
+    void tearDown() {
+        loops.close().toCompletionStage().toCompletableFuture().join();
     }
 
     @Test
-    void eventsKeepTheirOrderWhoeverAsksForTheSegments() {
+    void preservesEventOrderWhenNoteTimeTriggersSegmentLookup() {
         StreamWriter writer = new StreamWriter(resources, STREAM, target, WriterOptions.defaults());
         List<Integer> inOrder = new CopyOnWriteArrayList<>();
-        var noting = writer.noteTime(1).onErrorComplete().subscribe();
+        var noteTimeCall = writer.noteTime(1).onErrorComplete().subscribe();
         writer.offer(event(1, inOrder));
-        onLoop(() -> questions.get(0).complete(List.of(new StreamSegment(0, 0, 1))));
+        onLoop(() -> lookups.get(0).complete(List.of(new StreamSegment(0, 0, 1))));
         writer.offer(event(2, inOrder));
-        onLoop(() -> questions.forEach(question -> question.tryComplete(List.of(new StreamSegment(0, 0, 1)))));
+        onLoop(() -> lookups.forEach(lookup -> lookup.tryComplete(List.of(new StreamSegment(0, 0, 1)))));
         // Discarding fails the events in the order they would have been sent.
         writer.discard();
         onLoop(() -> {});
         assertThat(inOrder).containsExactly(1, 2);
-        noting.dispose();
+        noteTimeCall.dispose();
     }
 
     /** Otherwise an application that retries all retryable errors would loop indefinitely. */
     @Test
-    void itIsOfNoUseToTryAgainWithAWriterThatHasLostAnEvent() {
+    void rejectsWritesAsNonRetryableAfterFailure() {
         StreamWriter writer = new StreamWriter(resources, STREAM, target, WriterOptions.defaults());
         List<HeadraceException> causes = new CopyOnWriteArrayList<>();
         writer.offer(failing(causes));
-        onLoop(() -> questions.get(0).fail(new UnavailableException("server unavailable")));
+        onLoop(() -> lookups.get(0).fail(new UnavailableException("server unavailable")));
         writer.offer(failing(causes));
         onLoop(() -> {});
         assertThat(causes).extracting(HeadraceException::isRetryable).containsExactly(true, false);
@@ -116,7 +116,7 @@ final class StreamWriterTest {
      * The loop routes 4,096 events per turn. Here, the turn that runs the close ends exactly at the last claimed event.
      */
     @Test
-    void theClosingDoesNotOvertakeAnEventBehindManyOthers() {
+    void acceptsAllQueuedEventsBeforeClosing() {
         StreamWriter writer = new StreamWriter(resources, STREAM, target, WriterOptions.defaults());
         List<HeadraceException> causes = new CopyOnWriteArrayList<>();
         onLoop(() -> {
@@ -135,13 +135,13 @@ final class StreamWriterTest {
     }
 
     @Test
-    void aFlowKeepsItsBoundWhenEventsBecomeLarger() {
-        long bound = 1_000_000;
+    void enforcesInFlightLimitWhenEventSizeGrows() {
+        long limit = 1_000_000;
         int large = 10_000;
         StreamWriter writer = new StreamWriter(
-                resources, STREAM, target, WriterOptions.defaults().withMaxBytesInFlight(bound));
+                resources, STREAM, target, WriterOptions.defaults().withMaxBytesInFlight(limit));
         List<PendingEvent> inFlight = new ArrayList<>();
-        TestObserver<Void> written = FlowWrite.of(
+        TestObserver<Void> written = WriteSubscriber.of(
                         Flowable.range(0, 3_000).map(i -> new byte[i < 1_000 ? 1 : large]),
                         (payload, outcome) -> {
                             PendingEvent event = PendingEvent.of("key", payload, outcome);
@@ -152,36 +152,36 @@ final class StreamWriterTest {
                 .test();
         while (!inFlight.isEmpty()) {
             assertThat(inFlight.stream().mapToLong(PendingEvent::heldBytes).sum())
-                    .isLessThan(bound + 64L * (large + 100));
+                    .isLessThan(limit + 64L * (large + 100));
             List<PendingEvent> first = inFlight.subList(0, (inFlight.size() + 1) / 2);
             List<PendingEvent> durable = List.copyOf(first);
             first.clear();
-            durable.forEach(PendingEvent::durable);
+            durable.forEach(PendingEvent::onDurable);
         }
         written.assertComplete();
     }
 
     @Test
-    void whatMeetsTheClosingIsToldOnce() throws InterruptedException {
+    void failsEachEventOnceWhenRacingWithClose() throws InterruptedException {
         for (int round = 0; round < ROUNDS; round++) {
-            Loops ending = Loops.start(1);
-            StreamWriter writer = new StreamWriter(resources(ending), STREAM, target, WriterOptions.defaults());
+            ClientLoopGroup closingLoops = ClientLoopGroup.start(1);
+            StreamWriter writer = new StreamWriter(resources(closingLoops), STREAM, target, WriterOptions.defaults());
             AtomicInteger offered = new AtomicInteger();
-            Queue<Integer> told = new ConcurrentLinkedQueue<>();
+            Queue<Integer> notified = new ConcurrentLinkedQueue<>();
             List<Thread> threads = Stream.generate(() -> new Thread(() -> {
-                        while (told.isEmpty() && offered.get() < MOST_OFFERED) {
-                            writer.offerUnchecked(event(offered.incrementAndGet(), told));
+                        while (notified.isEmpty() && offered.get() < MAX_OFFERED) {
+                            writer.offerUnchecked(event(offered.incrementAndGet(), notified));
                         }
                     }))
                     .limit(THREADS)
                     .toList();
             threads.forEach(Thread::start);
-            ending.end().toCompletionStage().toCompletableFuture().join();
+            closingLoops.close().toCompletionStage().toCompletableFuture().join();
             for (Thread thread : threads) {
                 thread.join();
             }
-            assertThat(told.size()).isEqualTo(offered.get());
-            assertThat(told.stream().distinct().count()).isEqualTo(offered.get());
+            assertThat(notified.size()).isEqualTo(offered.get());
+            assertThat(notified.stream().distinct().count()).isEqualTo(offered.get());
         }
     }
 
@@ -193,8 +193,8 @@ final class StreamWriterTest {
                 .blockingAwait();
     }
 
-    private static PendingEvent event(int number, Collection<Integer> ended) {
-        return event(cause -> ended.add(number));
+    private static PendingEvent event(int number, Collection<Integer> failedNumbers) {
+        return event(cause -> failedNumbers.add(number));
     }
 
     private static PendingEvent failing(Collection<HeadraceException> causes) {
@@ -202,14 +202,14 @@ final class StreamWriterTest {
     }
 
     private static PendingEvent event(Consumer<HeadraceException> failed) {
-        return PendingEvent.of("key", new byte[1], new PendingEvent.Outcome() {
+        return PendingEvent.of("key", new byte[1], new PendingEvent.Callback() {
             @Override
-            public void durable(long heldBytes) {
+            public void onDurable(long heldBytes) {
                 throw new AssertionError("unexpected acknowledgement without a segment store");
             }
 
             @Override
-            public void failed(HeadraceException cause) {
+            public void onFailed(HeadraceException cause) {
                 failed.accept(cause);
             }
         });

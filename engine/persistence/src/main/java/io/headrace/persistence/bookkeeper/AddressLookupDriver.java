@@ -43,7 +43,7 @@ public final class AddressLookupDriver extends ZKMetadataClientDriver {
             Optional<Object> context)
             throws MetadataException {
         super.initialize(configuration, executor, stats, context);
-        registrations = new Registrations(zk, ledgersRootPath, executor);
+        registrations = new RefreshingRegistrationClient(zk, ledgersRootPath, executor);
         return this;
     }
 
@@ -52,12 +52,12 @@ public final class AddressLookupDriver extends ZKMetadataClientDriver {
         return Objects.requireNonNull(registrations);
     }
 
-    private static final class Registrations extends ZKRegistrationClient {
+    private static final class RefreshingRegistrationClient extends ZKRegistrationClient {
         private final Map<BookieId, CompletableFuture<Versioned<BookieServiceInfo>>> lastKnown =
                 new ConcurrentHashMap<>();
         private final Set<BookieId> lookups = ConcurrentHashMap.newKeySet();
 
-        Registrations(ZooKeeper zooKeeper, String root, ScheduledExecutorService executor) {
+        RefreshingRegistrationClient(ZooKeeper zooKeeper, String root, ScheduledExecutorService executor) {
             super(zooKeeper, root, executor, true);
         }
 

@@ -2,8 +2,8 @@
 package io.headrace.persistence.bookkeeper;
 
 import io.headrace.engine.log.Callback;
+import io.headrace.engine.log.LogAppendStats;
 import io.headrace.engine.log.LogException;
-import io.headrace.engine.log.LogNumbers;
 import io.headrace.engine.log.LogStore;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.partition.Loop;
@@ -44,27 +44,27 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     private static final long WATCHDOG_MILLIS = 500;
 
     /** How long {@link #close} waits for ledgers to close. The next owner recovers any that remain open. */
-    private static final long ENDING_MILLIS = 2_000;
+    private static final long CLOSE_TIMEOUT_MILLIS = 2_000;
 
     /**
      * Timeout after which an unreachable bookie, such as one on a replaced machine, is swapped for another. The append
      * timeout applies only to established connections. The value allows for one TCP retransmission.
      */
-    private static final int CONNECT_MILLIS = 2_000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
     private final LogOptions options;
     private final ZooKeeperSession session;
     private final BookKeeper client;
     private final ScheduledExecutorService background;
-    private final DescriptorNodes nodes;
-    private final Ledgers ledgers;
+    private final LogDescriptorStore nodes;
+    private final LedgerClient ledgers;
     private final BookKeeperMetadata metadata;
     private final BookieMonitor monitor;
-    private final BookieSpace space;
-    private final Set<BookKeeperPartitionLog> open = ConcurrentHashMap.newKeySet();
+    private final BookieSpaceMonitor space;
+    private final Set<BookKeeperPartitionLog> openLogs = ConcurrentHashMap.newKeySet();
 
     /** Tracks pending ledger closes: one party per closing ledger, plus one for the store. */
-    private final Phaser ending = new Phaser(1);
+    private final Phaser pendingCloses = new Phaser(1);
 
     private BookKeeperLogStore(
             LogOptions options, ZooKeeperSession session, BookKeeper client, ScheduledExecutorService background) {
@@ -72,11 +72,11 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         this.session = session;
         this.client = client;
         this.background = background;
-        this.nodes = new DescriptorNodes(session, background, options.metadataMillis());
-        this.ledgers = new Ledgers(client, options, background);
+        this.nodes = new LogDescriptorStore(session, background, options.metadataMillis());
+        this.ledgers = new LedgerClient(client, options, background);
         this.metadata = new BookKeeperMetadata(client);
         this.monitor = new BookieMonitor(metadata);
-        this.space = new BookieSpace(client, options.ensembleSize());
+        this.space = new BookieSpaceMonitor(client, options.ensembleSize());
         var unused =
                 background.scheduleWithFixedDelay(this::tick, WATCHDOG_MILLIS, WATCHDOG_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -87,15 +87,15 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
      * @throws LogException UNAVAILABLE if the connection attempt times out
      */
     public static BookKeeperLogStore connect(LogOptions options) throws InterruptedException {
-        return connect(options, () -> PromptBookKeeper.connect(configuration(options), options.zooKeeper()));
+        return connect(options, () -> BookKeeperClientFactory.connect(configuration(options), options.zooKeeper()));
     }
 
     /** Creates the BookKeeper client. The store is responsible for closing it. */
-    interface Connecting {
+    interface ClientFactory {
         BookKeeper connect() throws IOException, InterruptedException, BKException, KeeperException;
     }
 
-    static BookKeeperLogStore connect(LogOptions options, Connecting connecting) throws InterruptedException {
+    static BookKeeperLogStore connect(LogOptions options, ClientFactory clientFactory) throws InterruptedException {
         ScheduledExecutorService background = Executors.newSingleThreadScheduledExecutor(task -> {
             Thread thread = new Thread(task, "log-background");
             thread.setDaemon(true);
@@ -105,7 +105,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         ZooKeeperSession session = null;
         boolean connected = false;
         try {
-            client = connecting.connect();
+            client = clientFactory.connect();
             session = new ZooKeeperSession(options.zooKeeper(), options.sessionMillis(), background);
             createRoot(session, options.metadataMillis());
             connected = true;
@@ -124,12 +124,15 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     }
 
     @Override
-    public void open(String partition, Loop loop, BooleanSupplier wanted, Callback<PartitionLog> opened) {
+    public void open(String partition, Loop loop, BooleanSupplier stillNeeded, Callback<PartitionLog> opened) {
         if (!PARTITION.matcher(partition).matches()) {
             throw new IllegalArgumentException(
                     "partition name must consist of letters, digits and '-', got \"" + partition + "\"");
         }
-        new LogOpening(new LogContext(partition, loop, options, nodes, ledgers, space, open, ending), wanted, opened)
+        new BookKeeperLogOpener(
+                        new LogContext(partition, loop, options, nodes, ledgers, space, openLogs, pendingCloses),
+                        stillNeeded,
+                        opened)
                 .start();
     }
 
@@ -140,7 +143,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
      * @throws LogException if the write fails
      */
     public void verifyWritable() throws InterruptedException {
-        ledgers.tryWriting();
+        ledgers.verifyWritable();
     }
 
     /**
@@ -151,7 +154,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
      */
     public void monitorBookies() throws InterruptedException {
         try {
-            BookieRacks.publish(metadata, options.bookieRacks());
+            BookieRackMapping.publish(metadata, options.bookieRacks());
         } catch (KeeperException e) {
             throw new LogException(
                     LogException.Kind.UNAVAILABLE,
@@ -168,17 +171,17 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     }
 
     /** Returns the monitor for free disk space on the bookies. */
-    public BookieSpace space() {
+    public BookieSpaceMonitor space() {
         return space;
     }
 
     /** Returns the append statistics for each open log. */
-    public List<LogNumbers> numbers() {
-        return open.stream().map(BookKeeperPartitionLog::numbers).toList();
+    public List<LogAppendStats> stats() {
+        return openLogs.stream().map(BookKeeperPartitionLog::stats).toList();
     }
 
     private void tick() {
-        for (BookKeeperPartitionLog log : open) {
+        for (BookKeeperPartitionLog log : openLogs) {
             try {
                 log.tick();
             } catch (RejectedExecutionException e) {
@@ -193,11 +196,11 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         return session;
     }
 
-    DescriptorNodes nodes() {
+    LogDescriptorStore nodes() {
         return nodes;
     }
 
-    Ledgers ledgers() {
+    LedgerClient ledgers() {
         return ledgers;
     }
 
@@ -207,7 +210,8 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         monitor.close();
         background.shutdownNow();
         try {
-            ending.awaitAdvanceInterruptibly(ending.arrive(), ENDING_MILLIS, TimeUnit.MILLISECONDS);
+            pendingCloses.awaitAdvanceInterruptibly(
+                    pendingCloses.arrive(), CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             LOG.debug("Timed out waiting for ledgers to close", e);
         } catch (InterruptedException e) {
@@ -243,12 +247,12 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         conf.setNumWorkerThreads(1);
         conf.setAddEntryTimeout((int) Math.max(1, TimeUnit.MILLISECONDS.toSeconds(options.appendMillis()) / 3));
         conf.setReadEntryTimeout(10);
-        conf.setClientConnectTimeoutMillis(CONNECT_MILLIS);
+        conf.setClientConnectTimeoutMillis(CONNECT_TIMEOUT_MILLIS);
         conf.setClientAuthProviderFactoryClass(BookieIdentityCheck.class.getName());
         if (!options.bookieRacks().isEmpty()) {
-            BookieRacks.configure(conf, options.bookieRacks());
+            BookieRackMapping.configure(conf, options.bookieRacks());
         }
-        options.certificate().ifPresent(certificate -> certificate.addTo(conf));
+        options.certificate().ifPresent(certificate -> certificate.applyTo(conf));
         // With delayed ensemble changes, entries acknowledged before the change is recorded could be lost.
         conf.setDelayEnsembleChange(false);
         conf.setBatchReadEnabled(false);
@@ -259,7 +263,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     private static void createRoot(ZooKeeperSession session, long millis) throws KeeperException, InterruptedException {
         long start = System.nanoTime();
         String path = "";
-        for (String name : DescriptorNodes.ROOT.substring(1).split("/", -1)) {
+        for (String name : LogDescriptorStore.ROOT.substring(1).split("/", -1)) {
             path += "/" + name;
             while (!tryCreate(session.client(), path)) {
                 if (System.nanoTime() - start > TimeUnit.MILLISECONDS.toNanos(millis)) {

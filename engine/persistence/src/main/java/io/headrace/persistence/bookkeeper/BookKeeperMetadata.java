@@ -42,7 +42,7 @@ public final class BookKeeperMetadata implements AutoCloseable {
     public static BookKeeperMetadata connect(LogOptions options)
             throws IOException, InterruptedException, BKException, KeeperException {
         return new BookKeeperMetadata(
-                PromptBookKeeper.connect(BookKeeperLogStore.configuration(options), options.zooKeeper()));
+                BookKeeperClientFactory.connect(BookKeeperLogStore.configuration(options), options.zooKeeper()));
     }
 
     public BookKeeper client() {

@@ -4,8 +4,8 @@ package io.headrace.persistence.bookkeeper;
 import io.headrace.engine.log.Callback;
 import io.headrace.engine.log.Checkpoint;
 import io.headrace.engine.log.Done;
+import io.headrace.engine.log.LogAppendStats;
 import io.headrace.engine.log.LogException;
-import io.headrace.engine.log.LogNumbers;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.log.PendingAppends;
 import io.headrace.engine.partition.Loop;
@@ -37,47 +37,47 @@ final class BookKeeperPartitionLog implements PartitionLog {
     private static final Logger LOG = LoggerFactory.getLogger(BookKeeperPartitionLog.class);
 
     /** Rollover size while the bookies are low on disk space. It is small because only whole ledgers can be deleted. */
-    private static final long SHORT_ROLL_BYTES = 1L << 20;
+    private static final long LOW_SPACE_ROLL_BYTES = 1L << 20;
 
     // Set when the log is opened.
     private final LogContext context;
     private final Loop loop;
     private final OwnedDescriptor owned;
     private final LedgerChain chain;
-    private final LedgerReads reads;
+    private final LedgerFrameReader reads;
     private final OwnershipLease lease;
 
     // Append state.
     private final PendingAppends pending;
-    private final AtomicBoolean progressing = new AtomicBoolean();
+    private final AtomicBoolean completionScheduled = new AtomicBoolean();
     private OpenLedger current;
 
     // Rollover state.
     private @Nullable LedgerHandle next;
     private boolean creating;
     private boolean rolling;
-    private boolean nextIsNamed;
-    private final ArrayDeque<ByteBuf> held = new ArrayDeque<>();
+    private boolean nextInDescriptor;
+    private final ArrayDeque<ByteBuf> buffered = new ArrayDeque<>();
 
     /** Size of the current ledger at which a failed ledger creation is retried. */
     private long createAtBytes;
 
     // Failure and shutdown state.
-    private boolean doubted;
+    private boolean failing;
     private @Nullable LogException failure;
     private boolean closed;
 
     BookKeeperPartitionLog(
-            LogContext context, OwnedDescriptor owned, LedgerChain chain, LedgerHandle fresh, long nextFrame) {
+            LogContext context, OwnedDescriptor owned, LedgerChain chain, LedgerHandle newLedger, long nextFrame) {
         this.context = context;
         this.loop = context.loop();
         this.owned = owned;
         this.chain = chain;
         this.pending = new PendingAppends(context.partition(), nextFrame, System::nanoTime);
-        this.current = new OpenLedger(fresh, nextFrame, this::progress);
-        this.reads = new LedgerReads(context, chain, epoch());
+        this.current = new OpenLedger(newLedger, nextFrame, this::scheduleCompletion);
+        this.reads = new LedgerFrameReader(context, chain, epoch());
 
-        this.lease = new OwnershipLease(context, epoch(), this::leaseRenewed, () -> fail(fenced()));
+        this.lease = new OwnershipLease(context, epoch(), this::onLeaseRenewed, () -> fail(fencedException()));
     }
 
     @Override
@@ -106,20 +106,20 @@ final class BookKeeperPartitionLog implements PartitionLog {
         if (!pending.add(frame, bytes, appended)) {
             return;
         }
-        if (failure != null || doubted) {
+        if (failure != null || failing) {
             bytes.release();
-            progress();
+            scheduleCompletion();
             return;
         }
 
         if (rolling) {
-            held.add(bytes);
+            buffered.add(bytes);
         } else {
             current.append(bytes);
             rollIfFull();
         }
         if (pending.bytes() > context.options().maxPendingBytes()) {
-            findCause("log " + name() + " has too many unacknowledged bytes: " + pending.bytes());
+            checkEpochAndFail("log " + name() + " has too many unacknowledged bytes: " + pending.bytes());
         }
     }
 
@@ -134,7 +134,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         if (closed) {
             return;
         }
-        Callback<List<ByteBuf>> answer = Callback.of(
+        Callback<List<ByteBuf>> guardedCallback = Callback.of(
                 frames -> {
                     if (closed) {
                         frames.forEach(ByteBuf::release);
@@ -143,18 +143,18 @@ final class BookKeeperPartitionLog implements PartitionLog {
                     }
                 },
                 whileOpen(read)::failed);
-        reads.read(frame, pending.firstFrame(), firstFrame(), maxBytes, answer);
+        reads.read(frame, pending.firstFrame(), firstFrame(), maxBytes, guardedCallback);
     }
 
     @Override
     public void publish(List<Checkpoint> checkpoints, Callback<Done> published) {
-        change(descriptor -> descriptor.withCheckpoints(checkpoints), published);
+        updateDescriptor(descriptor -> descriptor.withCheckpoints(checkpoints), published);
     }
 
     @Override
     public void truncate(long frame, Callback<Done> truncated) {
         long point = Math.min(frame, pending.firstFrame());
-        change(
+        updateDescriptor(
                 descriptor -> descriptor.withTruncation(Math.max(point, descriptor.truncation())),
                 Callback.of(
                         done -> {
@@ -171,7 +171,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
 
     @Override
     public boolean isShortOfSpace() {
-        return context.space().isShort();
+        return context.space().isLowOnSpace();
     }
 
     @Override
@@ -180,7 +180,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         if (!closed) {
             closed = true;
             pending.close();
-            letGo();
+            releaseResources();
         }
     }
 
@@ -193,37 +193,37 @@ final class BookKeeperPartitionLog implements PartitionLog {
                 return;
             }
             lease.renewIfDue();
-            if (isShortOfSpace() && !rolling && !doubted) {
+            if (isShortOfSpace() && !rolling && !failing) {
                 // While writers are paused, the ledger would never reach the retry threshold.
                 createAtBytes = 0;
                 rollIfFull();
             }
             long oldest = pending.oldestNanos();
             if (oldest != 0 && isOverdue(oldest)) {
-                findCause("frame " + pending.firstFrame() + " of log " + name() + " was not acknowledged within "
-                        + context.options().appendMillis() + " ms");
+                checkEpochAndFail("frame " + pending.firstFrame() + " of log " + name()
+                        + " was not acknowledged within " + context.options().appendMillis() + " ms");
             }
         });
     }
 
-    private void leaseRenewed() {
+    private void onLeaseRenewed() {
         if (closed) {
             return;
         }
-        complete();
+        completeAppends();
         // An idle writer would not detect that its ledger was re-replicated, and would keep reading from the previous
         // bookies.
         long id = current.handle().getId();
         context.ledgers().ifClosed(id, loop, () -> {
             if (!closed && failure == null && current.handle().getId() == id) {
-                findCause("ledger " + id + " of log " + name() + " was closed for re-replication");
+                checkEpochAndFail("ledger " + id + " of log " + name() + " was closed for re-replication");
             }
         });
     }
 
     /** Returns the append statistics. Thread-safe. */
-    LogNumbers numbers() {
-        return pending.numbers();
+    LogAppendStats stats() {
+        return pending.stats();
     }
 
     private boolean isOverdue(long nanos) {
@@ -236,16 +236,16 @@ final class BookKeeperPartitionLog implements PartitionLog {
     }
 
     /** Called on any thread when an append is acknowledged or fails. */
-    private void progress() {
-        if (progressing.compareAndSet(false, true)) {
+    private void scheduleCompletion() {
+        if (completionScheduled.compareAndSet(false, true)) {
             loop.execute(() -> {
-                progressing.set(false);
-                complete();
+                completionScheduled.set(false);
+                completeAppends();
             });
         }
     }
 
-    private void complete() {
+    private void completeAppends() {
         if (failure != null) {
             pending.fail(failure);
             return;
@@ -263,9 +263,11 @@ final class BookKeeperPartitionLog implements PartitionLog {
         if (code == BKException.Code.LedgerFencedException) {
             // A new owner increments the epoch before fencing, whereas re-replication fences without changing the
             // epoch.
-            findCause("ledger " + current.handle().getId() + " of log " + name() + " was closed while being written");
+            checkEpochAndFail(
+                    "ledger " + current.handle().getId() + " of log " + name() + " was closed while being written");
         } else if (code != BKException.Code.OK) {
-            findCause(Ledgers.failure("appending to ledger " + current.handle().getId(), code));
+            checkEpochAndFail(LedgerClient.toLogException(
+                    "appending to ledger " + current.handle().getId(), code));
         } else {
             rollIfReady();
         }
@@ -277,32 +279,33 @@ final class BookKeeperPartitionLog implements PartitionLog {
         LedgerHandle ready = next;
         if (ready == null) {
             if (!creating && current.bytes() >= Math.max(createAtBytes, rollBytes() / 2)) {
-                createNext();
+                createNextLedger();
             }
         } else if (current.bytes() >= rollBytes() && context.nodes().isConnected()) {
             rolling = true;
-            nextIsNamed = false;
+            nextInDescriptor = false;
             LedgerRef ref = new LedgerRef(ready.getId(), nextFrame());
-            owned.change(
+            owned.update(
                     descriptor -> descriptor.withLedgers(append(descriptor.ledgers(), ref)),
                     Callback.of(
                             done -> {
-                                nextIsNamed = true;
+                                nextInDescriptor = true;
                                 rollIfReady();
                             },
-                            this::failChange));
+                            this::onUpdateFailed));
         }
     }
 
     private long rollBytes() {
-        long usual = context.options().rollBytes();
+        long configured = context.options().rollBytes();
         return LogDescriptor.rollBytes(
-                owned.current().ledgers().size(), isShortOfSpace() ? Math.min(usual, SHORT_ROLL_BYTES) : usual);
+                owned.current().ledgers().size(),
+                isShortOfSpace() ? Math.min(configured, LOW_SPACE_ROLL_BYTES) : configured);
     }
 
-    private void createNext() {
+    private void createNextLedger() {
         creating = true;
-        context.ledgers().create(name(), loop, Callback.of(this::nextCreated, cause -> {
+        context.ledgers().create(name(), loop, Callback.of(this::onNextLedgerCreated, cause -> {
             creating = false;
             createAtBytes = current.bytes() + rollBytes() / 4;
             LOG.warn(
@@ -312,28 +315,34 @@ final class BookKeeperPartitionLog implements PartitionLog {
         }));
     }
 
-    private void nextCreated(LedgerHandle handle) {
+    private void onNextLedgerCreated(LedgerHandle handle) {
         creating = false;
         next = handle;
         if (closed || failure != null) {
-            dropNext();
+            discardNextLedger();
         }
     }
 
     private void rollIfReady() {
         LedgerHandle ready = next;
-        if (!rolling || !nextIsNamed || ready == null || !current.isDrained() || closed || failure != null || doubted) {
+        if (!rolling
+                || !nextInDescriptor
+                || ready == null
+                || !current.isDrained()
+                || closed
+                || failure != null
+                || failing) {
             return;
         }
         LedgerHandle old = current.handle();
-        long firstFrame = nextFrame() - held.size();
-        current = new OpenLedger(ready, firstFrame, this::progress);
+        long firstFrame = nextFrame() - buffered.size();
+        current = new OpenLedger(ready, firstFrame, this::scheduleCompletion);
         chain.add(firstFrame, ready);
         next = null;
         rolling = false;
         createAtBytes = 0;
-        while (!held.isEmpty()) {
-            current.append(held.remove());
+        while (!buffered.isEmpty()) {
+            current.append(buffered.remove());
         }
         // Closing saves the next owner a ledger recovery. It fails harmlessly if ownership has already changed.
         old.asyncClose((rc, handle, ctx) -> {}, null);
@@ -346,19 +355,19 @@ final class BookKeeperPartitionLog implements PartitionLog {
 
     // ---- Descriptor
 
-    private void change(UnaryOperator<LogDescriptor> edit, Callback<Done> callback) {
+    private void updateDescriptor(UnaryOperator<LogDescriptor> edit, Callback<Done> callback) {
         assert loop.inLoop();
         if (closed) {
             return;
         }
-        LogException before = failure;
-        if (before != null) {
-            loop.execute(() -> whileOpen(callback).failed(before));
+        LogException existingFailure = failure;
+        if (existingFailure != null) {
+            loop.execute(() -> whileOpen(callback).failed(existingFailure));
             return;
         }
-        owned.change(edit, whileOpen(Callback.of(callback::done, cause -> {
+        owned.update(edit, whileOpen(Callback.of(callback::done, cause -> {
             if (isFenced(cause)) {
-                failChange(cause);
+                onUpdateFailed(cause);
             }
             callback.failed(cause);
         })));
@@ -374,16 +383,16 @@ final class BookKeeperPartitionLog implements PartitionLog {
                             ledger.id(),
                             loop,
                             Callback.of(
-                                    done -> forget(ledger),
+                                    done -> removeFromDescriptor(ledger),
                                     cause -> LOG.warn(
                                             "Failed to delete ledger {}, will retry later", ledger.id(), cause)));
         }
     }
 
-    private void forget(LedgerRef ledger) {
-        change(
+    private void removeFromDescriptor(LedgerRef ledger) {
+        updateDescriptor(
                 descriptor -> descriptor.withLedgers(descriptor.ledgers().stream()
-                        .filter(named -> !named.equals(ledger))
+                        .filter(ref -> !ref.equals(ledger))
                         .toList()),
                 Callback.of(done -> {}, cause -> {}));
     }
@@ -404,7 +413,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
 
     // ---- Failure handling
 
-    private LogException fenced() {
+    private LogException fencedException() {
         return new LogException(
                 LogException.Kind.FENCED, "log " + name() + " at epoch " + epoch() + " was fenced by a newer owner");
     }
@@ -413,29 +422,29 @@ final class BookKeeperPartitionLog implements PartitionLog {
         return cause instanceof LogException e && e.kind() == LogException.Kind.FENCED;
     }
 
-    private void findCause(String suspected) {
-        findCause(new LogException(LogException.Kind.UNAVAILABLE, suspected));
+    private void checkEpochAndFail(String suspected) {
+        checkEpochAndFail(new LogException(LogException.Kind.UNAVAILABLE, suspected));
     }
 
     /**
      * Fails the log with FENCED if the descriptor has a newer epoch, and with {@code suspected} otherwise. A replaced
      * owner may encounter an unrelated error first, and must not reacquire the log.
      */
-    private void findCause(LogException suspected) {
-        if (doubted) {
+    private void checkEpochAndFail(LogException suspected) {
+        if (failing) {
             return;
         }
-        doubted = true;
+        failing = true;
         context.nodes()
                 .read(
                         name(),
                         Callback.of(
-                                stored -> loop.execute(
-                                        () -> fail(stored.descriptor().epoch() == epoch() ? suspected : fenced())),
+                                stored -> loop.execute(() ->
+                                        fail(stored.descriptor().epoch() == epoch() ? suspected : fencedException())),
                                 cause -> loop.execute(() -> fail(suspected))));
     }
 
-    private void failChange(Throwable cause) {
+    private void onUpdateFailed(Throwable cause) {
         fail(
                 cause instanceof LogException e
                         ? e
@@ -449,34 +458,34 @@ final class BookKeeperPartitionLog implements PartitionLog {
         if (failure == null && !closed) {
             LOG.warn("Log {} failed at epoch {}: {}", name(), epoch(), cause.getMessage());
             failure = cause;
-            letGo();
+            releaseResources();
             pending.fail(cause);
         }
     }
 
-    private void letGo() {
+    private void releaseResources() {
 
         context.unregister(this);
-        while (!held.isEmpty()) {
-            held.remove().release();
+        while (!buffered.isEmpty()) {
+            buffered.remove().release();
         }
         // Releases the buffers of in-flight appends and closes the ledger at its last acknowledged entry.
-        context.ending().register();
-        current.handle().asyncClose((rc, handle, ctx) -> context.ending().arriveAndDeregister(), null);
+        context.pendingCloses().register();
+        current.handle().asyncClose((rc, handle, ctx) -> context.pendingCloses().arriveAndDeregister(), null);
         if (next != null) {
-            dropNext();
+            discardNextLedger();
         }
     }
 
     /** Closes the empty, pre-created ledger and deletes it unless the descriptor may reference it. */
-    private void dropNext() {
+    private void discardNextLedger() {
         LedgerHandle unused = next;
         next = null;
         if (unused != null) {
-            boolean named = rolling;
+            boolean referenced = rolling;
             unused.asyncClose(
                     (rc, handle, ctx) -> {
-                        if (!named) {
+                        if (!referenced) {
                             context.ledgers().delete(unused.getId(), loop, Callback.of(done -> {}, cause -> {}));
                         }
                     },

@@ -16,13 +16,13 @@ import org.slf4j.LoggerFactory;
 /** Periodically refreshes the node's {@link ReplicationReport} on a dedicated thread. */
 final class BookieMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookieMonitor.class);
-    private static final long CHECK_MILLIS = 2_000;
+    private static final long CHECK_INTERVAL_MILLIS = 2_000;
 
     /**
      * How long a healthy report is cached unless bookies join or leave. Building a report reads the metadata of every
      * ledger.
      */
-    private static final long HEALTHY_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long HEALTHY_REPORT_TTL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final ScheduledExecutorService executor =
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("bookie-monitor", true));
@@ -40,7 +40,7 @@ final class BookieMonitor implements AutoCloseable {
                 metadata.client().getMetadataClientDriver().getRegistrationClient();
         var unusedWritable = registrations.watchWritableBookies(bookies -> haveBookiesChanged.set(true));
         var unusedReadOnly = registrations.watchReadOnlyBookies(bookies -> haveBookiesChanged.set(true));
-        var unused = executor.scheduleWithFixedDelay(this::check, 0, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = executor.scheduleWithFixedDelay(this::check, 0, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     Optional<ReplicationReport> report() {
@@ -49,7 +49,9 @@ final class BookieMonitor implements AutoCloseable {
 
     private void check() {
         boolean isHealthy = report.map(ReplicationReport::isHealthy).orElse(false);
-        if (!haveBookiesChanged.getAndSet(false) && isHealthy && System.nanoTime() - readAt < HEALTHY_NANOS) {
+        if (!haveBookiesChanged.getAndSet(false)
+                && isHealthy
+                && System.nanoTime() - readAt < HEALTHY_REPORT_TTL_NANOS) {
             return;
         }
         try {

@@ -15,7 +15,7 @@ final class LedgerChain {
      *
      * @param end the exclusive end frame number, or {@link Long#MAX_VALUE} for the newest ledger
      */
-    record Part(LedgerHandle handle, long firstFrame, long end) {}
+    record LedgerRange(LedgerHandle handle, long firstFrame, long end) {}
 
     void add(long firstFrame, LedgerHandle handle) {
         byFirstFrame.put(firstFrame, handle);
@@ -32,13 +32,13 @@ final class LedgerChain {
 
     /** Returns the ledger that contains {@code frame}, or null if the frame precedes the chain. */
     @Nullable
-    Part find(long frame) {
+    LedgerRange find(long frame) {
         Map.Entry<Long, LedgerHandle> entry = byFirstFrame.floorEntry(frame);
         if (entry == null) {
             return null;
         }
         Long next = byFirstFrame.higherKey(frame);
-        return new Part(entry.getValue(), entry.getKey(), next == null ? Long.MAX_VALUE : next);
+        return new LedgerRange(entry.getValue(), entry.getKey(), next == null ? Long.MAX_VALUE : next);
     }
 
     /** Removes the ledgers that contain only frames below {@code frame}. The newest ledger is always retained. */

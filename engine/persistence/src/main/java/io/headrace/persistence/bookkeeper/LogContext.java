@@ -8,25 +8,25 @@ import java.util.concurrent.Phaser;
 /**
  * The store resources used by one log.
  *
- * @param open the logs that the store monitors for append timeouts
- * @param ending tracks pending ledger closes, with one party per ledger
+ * @param openLogs the logs that the store monitors for append timeouts
+ * @param pendingCloses tracks pending ledger closes, with one party per ledger
  */
 record LogContext(
         String partition,
         Loop loop,
         LogOptions options,
-        DescriptorNodes nodes,
-        Ledgers ledgers,
-        BookieSpace space,
-        Set<BookKeeperPartitionLog> open,
-        Phaser ending) {
+        LogDescriptorStore nodes,
+        LedgerClient ledgers,
+        BookieSpaceMonitor space,
+        Set<BookKeeperPartitionLog> openLogs,
+        Phaser pendingCloses) {
 
     BookKeeperPartitionLog register(BookKeeperPartitionLog log) {
-        open.add(log);
+        openLogs.add(log);
         return log;
     }
 
     void unregister(BookKeeperPartitionLog log) {
-        open.remove(log);
+        openLogs.remove(log);
     }
 }

@@ -35,13 +35,13 @@ import java.util.zip.CRC32C;
 record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint> checkpoints, List<LedgerRef> ledgers) {
     private static final int MAGIC = 0x48524C44;
     private static final int VERSION = 3;
-    private static final int OLDEST_VERSION = 2;
+    private static final int MIN_VERSION = 2;
     private static final int FIXED_BYTES = 4 + 1 + 8 + 16 + 8 + 1 + 4 + 4;
     private static final int CHECKPOINT_BYTES = 8 + 2;
     private static final int LEDGER_BYTES = 16;
 
     /** The rollover size increases each time the chain grows by this many ledgers. */
-    private static final int LEDGERS_PER_SIZE = 1_000;
+    private static final int LEDGERS_PER_SIZE_STEP = 1_000;
 
     /** A ledger in the chain. Entry {@code n} holds frame {@code firstFrame + n}. */
     record LedgerRef(long id, long firstFrame) {}
@@ -89,10 +89,10 @@ record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint>
      * MiB. With an initial size of 64 MiB, a log can hold 130 TiB.
      *
      * @param ledgers the chain length
-     * @param firstBytes the initial rollover size
+     * @param initialBytes the initial rollover size
      */
-    static long rollBytes(int ledgers, long firstBytes) {
-        return firstBytes * (1 + ledgers / LEDGERS_PER_SIZE);
+    static long rollBytes(int ledgers, long initialBytes) {
+        return initialBytes * (1 + ledgers / LEDGERS_PER_SIZE_STEP);
     }
 
     byte[] encode() {
@@ -131,9 +131,9 @@ record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint>
                 throw new IllegalArgumentException("invalid magic number");
             }
             int version = in.get();
-            if (version < OLDEST_VERSION || version > VERSION) {
+            if (version < MIN_VERSION || version > VERSION) {
                 throw new IllegalArgumentException(
-                        "unsupported format version " + version + ", expected " + OLDEST_VERSION + " to " + VERSION);
+                        "unsupported format version " + version + ", expected " + MIN_VERSION + " to " + VERSION);
             }
             if (in.getInt(bytes.length - 4) != checksum(bytes, bytes.length - 4)) {
                 throw new IllegalArgumentException("checksum mismatch");

@@ -24,7 +24,7 @@ import java.util.Optional;
  * @param bookieRacks maps each bookie host to {@code rack} or {@code region/rack}; unlisted bookies share a default
  *     rack. Frames are replicated across racks where possible
  * @param certificate this process's certificate, if the bookies require one; ZooKeeper TLS is configured separately
- *     with {@link ProcessCertificate#useWithZooKeeper}
+ *     with {@link ProcessCertificate#enableForZooKeeperClients}
  */
 public record LogOptions(
         String zooKeeper,
@@ -72,7 +72,7 @@ public record LogOptions(
                 ensembleSize, writeQuorum, ackQuorum, rollBytes, appendMillis, metadataMillis, sessionMillis, racks);
     }
 
-    public LogOptions withSession(int millis) {
+    public LogOptions withSessionTimeout(int millis) {
         return with(ensembleSize, writeQuorum, ackQuorum, rollBytes, appendMillis, metadataMillis, millis, bookieRacks);
     }
 
@@ -85,7 +85,7 @@ public record LogOptions(
         return with(ensembleSize, writeQuorum, ackQuorum, rollBytes, append, metadata, sessionMillis, bookieRacks);
     }
 
-    public LogOptions withCertificate(Optional<ProcessCertificate> own) {
+    public LogOptions withCertificate(Optional<ProcessCertificate> newCertificate) {
         return new LogOptions(
                 zooKeeper,
                 ensembleSize,
@@ -97,7 +97,7 @@ public record LogOptions(
                 metadataMillis,
                 sessionMillis,
                 bookieRacks,
-                own);
+                newCertificate);
     }
 
     private LogOptions with(

@@ -10,7 +10,7 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * Replaces the logs of unowned partitions during disaster recovery. All methods block, and throw a {@link LogException}
+ * Replaces the logs of unowned partitions during disaster recovery. All methods block, and throw a {@code LogException}
  * of kind UNAVAILABLE if a ZooKeeper request fails.
  */
 public final class LogReplacer {
@@ -24,13 +24,13 @@ public final class LogReplacer {
     /** Returns whether the partition has a valid descriptor that references at least one ledger. */
     public boolean hasLedgers(String partition) throws InterruptedException {
         try {
-            return !LogDescriptor.decode(session.client().getData(DescriptorNodes.path(partition), false, null))
+            return !LogDescriptor.decode(session.client().getData(LogDescriptorStore.path(partition), false, null))
                     .ledgers()
                     .isEmpty();
         } catch (KeeperException.NoNodeException | IllegalArgumentException missingOrCorrupt) {
             return false;
         } catch (KeeperException e) {
-            throw DescriptorNodes.unavailable(partition, "reading", e.code());
+            throw LogDescriptorStore.unavailable(partition, "reading", e.code());
         }
     }
 
@@ -44,7 +44,7 @@ public final class LogReplacer {
         byte[] descriptor = new LogDescriptor(
                         epoch, UUID.randomUUID(), checkpoint.frame() + 1, List.of(checkpoint), List.of())
                 .encode();
-        String path = DescriptorNodes.path(partition);
+        String path = LogDescriptorStore.path(partition);
         try {
             Stat stat = session.client().exists(path, false);
             if (stat == null) {
@@ -53,7 +53,7 @@ public final class LogReplacer {
                 session.client().setData(path, descriptor, stat.getVersion());
             }
         } catch (KeeperException e) {
-            throw DescriptorNodes.unavailable(partition, "writing", e.code());
+            throw LogDescriptorStore.unavailable(partition, "writing", e.code());
         }
     }
 }

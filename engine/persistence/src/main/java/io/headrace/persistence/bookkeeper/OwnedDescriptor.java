@@ -15,19 +15,20 @@ import java.util.function.UnaryOperator;
  * update. Confined to the owner's event loop.
  */
 final class OwnedDescriptor {
-    private final DescriptorNodes nodes;
+    private final LogDescriptorStore nodes;
     private final String partition;
     private final Loop loop;
     private final long epoch;
     private final ArrayDeque<Change> waiting = new ArrayDeque<>();
 
-    private DescriptorNodes.Stored stored;
+    private LogDescriptorStore.VersionedDescriptor stored;
     private boolean busy;
 
     private record Change(UnaryOperator<LogDescriptor> edit, Callback<Done> callback) {}
 
     /** @param stored the current znode content, as written by this owner */
-    OwnedDescriptor(DescriptorNodes nodes, String partition, Loop loop, DescriptorNodes.Stored stored) {
+    OwnedDescriptor(
+            LogDescriptorStore nodes, String partition, Loop loop, LogDescriptorStore.VersionedDescriptor stored) {
         this.nodes = nodes;
         this.partition = partition;
         this.loop = loop;
@@ -46,13 +47,13 @@ final class OwnedDescriptor {
      * @param edit invoked when the update reaches the head of the queue, possibly more than once
      * @param callback fails with FENCED if the log has a new owner, or with UNAVAILABLE if the outcome is unknown
      */
-    void change(UnaryOperator<LogDescriptor> edit, Callback<Done> callback) {
+    void update(UnaryOperator<LogDescriptor> edit, Callback<Done> callback) {
         assert loop.inLoop();
         waiting.add(new Change(edit, callback));
-        next();
+        processNext();
     }
 
-    private void next() {
+    private void processNext() {
         Change change = busy ? null : waiting.peek();
         if (change == null) {
             return;
@@ -64,12 +65,13 @@ final class OwnedDescriptor {
                 stored.version(),
                 edited,
                 Callback.of(
-                        outcome -> loop.execute(() -> written(outcome)), cause -> loop.execute(() -> failed(cause))));
+                        outcome -> loop.execute(() -> onWriteResult(outcome)),
+                        cause -> loop.execute(() -> onWriteFailed(cause))));
     }
 
-    private void written(DescriptorNodes.Outcome outcome) {
+    private void onWriteResult(LogDescriptorStore.WriteResult outcome) {
         if (outcome.stored().descriptor().epoch() != epoch) {
-            failed(new LogException(
+            onWriteFailed(new LogException(
                     LogException.Kind.FENCED,
                     "log " + partition + " at epoch " + epoch + " was fenced by epoch "
                             + outcome.stored().descriptor().epoch()));
@@ -83,13 +85,13 @@ final class OwnedDescriptor {
             Change change = waiting.remove();
             change.callback().done(Done.DONE);
         }
-        next();
+        processNext();
     }
 
-    private void failed(Throwable cause) {
+    private void onWriteFailed(Throwable cause) {
         busy = false;
         Change change = waiting.remove();
         change.callback().failed(cause);
-        next();
+        processNext();
     }
 }

@@ -68,7 +68,7 @@ public record ReplicationReport(
                 new TreeMap<>(),
                 new TreeMap<>());
         report.writable.removeAll(report.readOnly);
-        Map<String, Set<Long>> doubtful = new HashMap<>();
+        Map<String, Set<Long>> unverified = new HashMap<>();
         for (String bookie : running) {
             Set<Long> ledgers = new HashSet<>();
             BookieRecord.read(metadata.zooKeeper(), bookie).ifPresent(record -> {
@@ -78,11 +78,11 @@ public record ReplicationReport(
                     report.verifying.add(bookie);
                 }
             });
-            doubtful.put(bookie, ledgers);
+            unverified.put(bookie, ledgers);
         }
-        for (String partition : metadata.children(DescriptorNodes.ROOT)) {
+        for (String partition : metadata.children(LogDescriptorStore.ROOT)) {
             for (long id : neededLedgers(metadata, partition)) {
-                metadata.ledger(id).ifPresent(ledger -> report.add(partition, ledger, doubtful));
+                metadata.ledger(id).ifPresent(ledger -> report.add(partition, ledger, unverified));
             }
         }
         return report;
@@ -96,7 +96,7 @@ public record ReplicationReport(
         LogDescriptor descriptor;
         try {
             descriptor = LogDescriptor.decode(
-                    metadata.zooKeeper().getData(DescriptorNodes.ROOT + "/" + partition, false, null));
+                    metadata.zooKeeper().getData(LogDescriptorStore.ROOT + "/" + partition, false, null));
         } catch (IllegalArgumentException | KeeperException.NoNodeException e) {
             // An unreadable descriptor is reported by the partition's owner.
             return List.of();
@@ -107,10 +107,10 @@ public record ReplicationReport(
                 .toList();
     }
 
-    /** @param doubtful the ledgers that failed verification, keyed by running bookie */
-    private void add(String partition, LedgerMetadata ledger, Map<String, Set<Long>> doubtful) {
+    /** @param unverified the ledgers that failed verification, keyed by running bookie */
+    private void add(String partition, LedgerMetadata ledger, Map<String, Set<Long>> unverified) {
         int quorum = ledger.getWriteQuorumSize();
-        int fewest = quorum;
+        int minReplicas = quorum;
         long lastEntry = ledger.isClosed() ? ledger.getLastEntryId() : Long.MAX_VALUE;
         for (List<BookieId> ensemble :
                 ledger.getAllEnsembles().headMap(lastEntry, true).values()) {
@@ -118,18 +118,18 @@ public record ReplicationReport(
                 int replicas = 0;
                 for (int i = 0; i < quorum; i++) {
                     String bookie = ensemble.get((first + i) % ensemble.size()).toString();
-                    Set<Long> failed = doubtful.get(bookie);
+                    Set<Long> failed = unverified.get(bookie);
                     if (failed == null) {
                         missing.add(bookie);
                     } else if (!failed.contains(ledger.getLedgerId())) {
                         replicas++;
                     }
                 }
-                fewest = Math.min(fewest, replicas);
+                minReplicas = Math.min(minReplicas, replicas);
             }
         }
-        if (fewest < quorum) {
-            (fewest == 0 ? unrecoverable : underReplicated)
+        if (minReplicas < quorum) {
+            (minReplicas == 0 ? unrecoverable : underReplicated)
                     .computeIfAbsent(partition, key -> new ArrayList<>())
                     .add(ledger.getLedgerId());
         }

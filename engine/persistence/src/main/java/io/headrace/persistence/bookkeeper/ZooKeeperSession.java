@@ -18,14 +18,14 @@ import org.slf4j.LoggerFactory;
 public final class ZooKeeperSession implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperSession.class);
 
-    private static final long RETRY_MILLIS = 1_000;
+    private static final long RETRY_BACKOFF_MILLIS = 1_000;
 
     /** Creates a client that connects asynchronously. */
-    interface Connecting {
+    interface ClientFactory {
         ZooKeeper connect(Watcher watcher) throws IOException;
     }
 
-    private final Connecting connecting;
+    private final ClientFactory clientFactory;
     private final ScheduledExecutorService timer;
     private volatile ZooKeeper client;
     private volatile boolean connected;
@@ -40,10 +40,10 @@ public final class ZooKeeperSession implements AutoCloseable {
         this(watcher -> new ZooKeeper(servers, sessionMillis, watcher), timer);
     }
 
-    ZooKeeperSession(Connecting connecting, ScheduledExecutorService timer) throws IOException {
-        this.connecting = connecting;
+    ZooKeeperSession(ClientFactory clientFactory, ScheduledExecutorService timer) throws IOException {
+        this.clientFactory = clientFactory;
         this.timer = timer;
-        client = connecting.connect(this::watch);
+        client = clientFactory.connect(this::onEvent);
     }
 
     /** Returns the client for the current session. Its calls fail with connection loss while it is disconnected. */
@@ -69,7 +69,7 @@ public final class ZooKeeperSession implements AutoCloseable {
         }
     }
 
-    private void watch(WatchedEvent event) {
+    private void onEvent(WatchedEvent event) {
         switch (event.getState()) {
             case SyncConnected -> connected = true;
             case Disconnected, Expired, Closed -> connected = false;
@@ -77,31 +77,31 @@ public final class ZooKeeperSession implements AutoCloseable {
         }
         if (event.getState() == Watcher.Event.KeeperState.Expired) {
             LOG.warn("ZooKeeper session expired, opening a new one");
-            replace();
+            reconnect();
         }
     }
 
-    private void replace() {
+    private void reconnect() {
         if (closed) {
             return;
         }
         try {
             // An expired client completes its outstanding requests and shuts down automatically, so it does not need to
             // be closed.
-            client = connecting.connect(this::watch);
+            client = clientFactory.connect(this::onEvent);
             if (closed) {
                 close();
             }
         } catch (IOException | RuntimeException | Error e) {
             // The process may be temporarily out of file descriptors or threads.
             LOG.error("Failed to open a new ZooKeeper session, will retry", e);
-            replaceLater();
+            scheduleReconnect();
         }
     }
 
-    private void replaceLater() {
+    private void scheduleReconnect() {
         try {
-            var unused = timer.schedule(this::replace, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+            var unused = timer.schedule(this::reconnect, RETRY_BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("Not reconnecting to ZooKeeper: the timer has been shut down", e);
         }

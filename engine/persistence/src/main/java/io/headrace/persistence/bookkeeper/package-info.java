@@ -10,14 +10,14 @@
  * frame numbers, the truncation point and the checkpoints. It is updated only by compare-and-set. Each update carries
  * an attempt ID, which distinguishes a lost response from a lost race.
  *
- * <p><b>Acquiring ownership</b> ({@code LogOpening}). The new owner increments the epoch by compare-and-set, recovers
+ * <p><b>Acquiring ownership</b> ({@code BookKeeperLogOpener}). The new owner increments the epoch by compare-and-set, recovers
  * the ledgers in the chain, which fences the previous owner, and adds a new ledger. As a second safeguard, a log
  * acknowledges appends only if ZooKeeper has recently confirmed its epoch ({@code OwnershipLease}).
  *
  * <p><b>Reading.</b> Frames evicted from the partition's memory are read back in batches of 1 MiB, or 5 MiB when they
  * are moved to long-term storage.
  *
- * <p><b>Monitoring.</b> {@code BookieMonitor} detects missing replicas on a dedicated thread. {@code BookieSpace} polls
+ * <p><b>Monitoring.</b> {@code BookieMonitor} detects missing replicas on a dedicated thread. {@code BookieSpaceMonitor} polls
  * free disk space on the store's timer thread; while space is low, logs roll over early and request truncation from
  * their partitions.
  *

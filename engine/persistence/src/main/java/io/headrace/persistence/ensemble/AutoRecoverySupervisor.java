@@ -3,7 +3,7 @@ package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
-import io.headrace.persistence.bookkeeper.BookieRacks;
+import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.Map;
@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  */
 final class AutoRecoverySupervisor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AutoRecoverySupervisor.class);
-    private static final long CHECK_MILLIS = 2_000;
-    private static final long STOP_MILLIS = 500;
+    private static final long CHECK_INTERVAL_MILLIS = 2_000;
+    private static final long STOP_TIMEOUT_MILLIS = 500;
 
     /** Replication worker backoff after each open or deleted ledger. */
     private static final int BACKOFF_MILLIS = 500;
@@ -43,7 +43,7 @@ final class AutoRecoverySupervisor implements AutoCloseable {
     private final Future<?> checks;
 
     private @Nullable AutoRecoveryMain running;
-    private AtomicBoolean hasEnded = new AtomicBoolean();
+    private AtomicBoolean hasTerminated = new AtomicBoolean();
     private Map<String, String> racks = Map.of();
 
     /** Creates the supervisor and starts it in the background. */
@@ -54,13 +54,13 @@ final class AutoRecoverySupervisor implements AutoCloseable {
         // A new auditor checks all bookies immediately, so delay it to give concurrently starting bookies time to
         // register.
         this.checks = executor.scheduleWithFixedDelay(
-                this::check, options.timeout().toMillis() / 2, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+                this::check, options.timeout().toMillis() / 2, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void check() {
         try {
-            Map<String, String> published = BookieRacks.published(metadata);
-            if (running == null || hasEnded.get() || !published.equals(racks)) {
+            Map<String, String> published = BookieRackMapping.readPublished(metadata);
+            if (running == null || hasTerminated.get() || !published.equals(racks)) {
                 stop();
                 racks = published;
                 start();
@@ -81,11 +81,11 @@ final class AutoRecoverySupervisor implements AutoCloseable {
                 ledgers.setLostBookieRecoveryDelay(delay);
             }
         }
-        AtomicBoolean ended = new AtomicBoolean();
+        AtomicBoolean terminated = new AtomicBoolean();
         AutoRecoveryMain recovery = new AutoRecoveryMain(conf);
-        recovery.setExceptionHandler((thread, cause) -> ended.set(true));
+        recovery.setExceptionHandler((thread, cause) -> terminated.set(true));
         recovery.start();
-        hasEnded = ended;
+        hasTerminated = terminated;
         running = recovery;
     }
 
@@ -93,7 +93,7 @@ final class AutoRecoverySupervisor implements AutoCloseable {
         int millis = (int) options.timeout().toMillis();
         int seconds = (int) options.timeout().toSeconds();
         ClientConfiguration client = BookKeeperLogStore.configuration(LogOptions.of(options.zooKeeper())
-                .withSession(millis)
+                .withSessionTimeout(millis)
                 .withRacks(racks)
                 .withCertificate(options.certificate()));
         // Without reordering, many reads would try the lost bookie first.
@@ -130,7 +130,7 @@ final class AutoRecoverySupervisor implements AutoCloseable {
         executor.shutdown();
         checks.cancel(true);
         try {
-            executor.awaitTermination(STOP_MILLIS, TimeUnit.MILLISECONDS);
+            executor.awaitTermination(STOP_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

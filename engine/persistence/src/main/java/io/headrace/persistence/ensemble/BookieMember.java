@@ -2,9 +2,9 @@
 package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
-import io.headrace.persistence.bookkeeper.BookieSpace;
+import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
 import io.headrace.persistence.bookkeeper.LogOptions;
-import io.headrace.persistence.disk.WholeFile;
+import io.headrace.persistence.disk.AtomicFileWriter;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -40,13 +40,13 @@ import org.slf4j.LoggerFactory;
 /** Runs a bookie in this process. Starting and closing block. */
 public final class BookieMember implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookieMember.class);
-    private static final int CONNECT_MILLIS = 30_000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 30_000;
     private static final String NAME_FILE = "bookie-name";
-    private static final String IF_DAMAGED =
+    private static final String CORRUPTION_HINT =
             "If the files are corrupt and other bookies have replicas, start the bookie with an empty" + " directory";
 
     /** Shutdown actions for the started components, in reverse start order. */
-    private final Deque<Runnable> stops = new ArrayDeque<>();
+    private final Deque<Runnable> shutdownActions = new ArrayDeque<>();
 
     /** Suppresses failure callbacks, because BookKeeper may report a normal shutdown as a failure. */
     private volatile boolean isClosing;
@@ -62,13 +62,13 @@ public final class BookieMember implements AutoCloseable {
      * @throws EnsembleException if startup fails, with a single-line message that includes the remedy
      */
     public static BookieMember start(BookieOptions options, Consumer<String> onFailure) throws InterruptedException {
-        check(options);
+        validate(options);
         FileChannel lock = lock(options.directory());
         BookieMember member = new BookieMember();
-        member.stops.push(() -> release(lock));
+        member.shutdownActions.push(() -> release(lock));
         try {
-            FreePort.check("the bookie", options.host(), options.port());
-            checkRoom(options.directory());
+            PortAvailabilityCheck.check("the bookie", options.host(), options.port());
+            checkFreeSpace(options.directory());
             member.startServer(options, failure -> {
                 if (!member.isClosing) {
                     onFailure.accept(failure);
@@ -82,29 +82,29 @@ public final class BookieMember implements AutoCloseable {
             member.close();
             throw new EnsembleException(
                     "failed to start the bookie in " + options.directory() + " (" + e.getMessage()
-                            + "); no data was modified. " + IF_DAMAGED,
+                            + "); no data was modified. " + CORRUPTION_HINT,
                     e);
         }
     }
 
-    private static void check(BookieOptions options) {
+    private static void validate(BookieOptions options) {
         if (options.directory().toAbsolutePath().toString().contains(",")) {
             throw new EnsembleException("data directory " + options.directory()
                     + " contains a comma, which BookKeeper treats as a separator; use a different directory");
         }
         InetAddress host = options.host();
-        InetAddress meant;
+        InetAddress resolved;
         try {
-            meant = InetAddress.getByName(options.advertised());
+            resolved = InetAddress.getByName(options.advertised());
         } catch (UnknownHostException e) {
             throw new EnsembleException(
                     "advertised host " + options.advertised()
                             + " cannot be resolved on this machine; check the host name",
                     e);
         }
-        if (!host.isAnyLocalAddress() && !meant.equals(host)) {
+        if (!host.isAnyLocalAddress() && !resolved.equals(host)) {
             throw new EnsembleException("advertised host " + options.advertised() + " resolves to "
-                    + meant.getHostAddress() + ", but the bookie listens on " + host.getHostAddress()
+                    + resolved.getHostAddress() + ", but the bookie listens on " + host.getHostAddress()
                     + "; use the same address for both, or listen on all addresses");
         }
     }
@@ -141,10 +141,10 @@ public final class BookieMember implements AutoCloseable {
      * Fails if there is not enough free space to replay the journal. A bookie switches to read-only early enough to
      * leave this much, so it can still be restarted.
      */
-    private static void checkRoom(Path directory) throws IOException {
+    private static void checkFreeSpace(Path directory) throws IOException {
         FileStore disk = Files.getFileStore(directory);
         long free = disk.getUsableSpace();
-        long needed = BookieSpace.reserveBytes(disk.getTotalSpace()) / 2;
+        long needed = BookieSpaceMonitor.reserveBytes(disk.getTotalSpace()) / 2;
         if (free < needed) {
             throw new EnsembleException(
                     "disk containing " + directory + " is full (" + (free >> 20) + " MiB free, at least "
@@ -154,8 +154,8 @@ public final class BookieMember implements AutoCloseable {
 
     private void startServer(BookieOptions options, Consumer<String> onFailure) throws Exception {
         ServerConfiguration conf = BookieSettings.of(options);
-        conf.setBookieId("bookie-" + name(options.directory()));
-        BookieCookies cookies = new BookieCookies(conf, options.directory());
+        conf.setBookieId("bookie-" + readOrCreateName(options.directory()));
+        BookieCookieManager cookies = new BookieCookieManager(conf, options.directory());
         ZooKeeper zooKeeper = connect(options.zooKeeper());
         try {
             cookies.prepare(zooKeeper);
@@ -164,7 +164,7 @@ public final class BookieMember implements AutoCloseable {
         }
         BookKeeperMetadata metadata =
                 BookKeeperMetadata.connect(LogOptions.of(options.zooKeeper()).withCertificate(options.certificate()));
-        stops.push(metadata::close);
+        shutdownActions.push(metadata::close);
         MetadataRollbackCheck rollback = new MetadataRollbackCheck(metadata, conf.getBookieId(), options.directory());
         rollback.verify(List.of());
         // BookKeeper would extract the library to the temp directory, where each killed process leaks a copy.
@@ -173,11 +173,11 @@ public final class BookieMember implements AutoCloseable {
         LifecycleComponentStack components = server.getLifecycleComponentStack();
         components.setExceptionHandler(
                 (thread, cause) -> onFailure.accept("bookie stopped due to an error (see the log above): " + cause));
-        stops.push(components::close);
+        shutdownActions.push(components::close);
         cookies.sync();
         BookieServer bookie = server.getBookieService().getServer();
-        BookieIntegrity integrity = new BookieIntegrity(bookie, metadata, rollback, onFailure);
-        stops.push(() -> integrity.stop(() -> {
+        BookieIntegrityChecker integrity = new BookieIntegrityChecker(bookie, metadata, rollback, onFailure);
+        shutdownActions.push(() -> integrity.stop(() -> {
             boolean wasRunning = bookie.isRunning();
             components.close();
             return wasRunning && bookie.getExitCode() == ExitCode.OK;
@@ -185,24 +185,24 @@ public final class BookieMember implements AutoCloseable {
         components.start();
         if (!bookie.isRunning()) {
             throw new EnsembleException("bookie failed to recover its data in " + options.directory()
-                    + " (see the log above); no data was modified. " + IF_DAMAGED);
+                    + " (see the log above); no data was modified. " + CORRUPTION_HINT);
         }
         integrity.start();
-        stops.push(new AutoRecoverySupervisor(options, conf.getBookieId(), metadata)::close);
+        shutdownActions.push(new AutoRecoverySupervisor(options, conf.getBookieId(), metadata)::close);
     }
 
     private static ZooKeeper connect(String servers) throws IOException, InterruptedException {
         CountDownLatch connected = new CountDownLatch(1);
-        ZooKeeper client = new ZooKeeper(servers, CONNECT_MILLIS, event -> {
+        ZooKeeper client = new ZooKeeper(servers, CONNECT_TIMEOUT_MILLIS, event -> {
             if (event.getState() == KeeperState.SyncConnected) {
                 connected.countDown();
             }
         });
         // A newly started ensemble does not serve clients until it has elected a leader.
-        if (!connected.await(CONNECT_MILLIS, TimeUnit.MILLISECONDS)) {
+        if (!connected.await(CONNECT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
             client.close();
-            throw new EnsembleException("failed to connect to ZooKeeper at " + servers + " within " + CONNECT_MILLIS
-                    + " ms; check that it is running and that the address is correct");
+            throw new EnsembleException("failed to connect to ZooKeeper at " + servers + " within "
+                    + CONNECT_TIMEOUT_MILLIS + " ms; check that it is running and that the address is correct");
         }
         return client;
     }
@@ -215,27 +215,27 @@ public final class BookieMember implements AutoCloseable {
         } catch (BookieException.InvalidCookieException e) {
             throw new EnsembleException(
                     "bookie data in " + options.directory()
-                            + " is incomplete; restore the entire directory from a single backup. " + IF_DAMAGED,
+                            + " is incomplete; restore the entire directory from a single backup. " + CORRUPTION_HINT,
                     e);
         }
     }
 
-    private static String name(Path directory) throws IOException {
+    private static String readOrCreateName(Path directory) throws IOException {
         Path file = directory.resolve(NAME_FILE);
         try {
             return Files.readString(file, StandardCharsets.UTF_8).strip();
         } catch (NoSuchFileException e) {
-            String made = UUID.randomUUID().toString().substring(0, 8);
-            WholeFile.write(file, (made + "\n").getBytes(StandardCharsets.UTF_8));
-            return made;
+            String generated = UUID.randomUUID().toString().substring(0, 8);
+            AtomicFileWriter.write(file, (generated + "\n").getBytes(StandardCharsets.UTF_8));
+            return generated;
         }
     }
 
     @Override
     public void close() {
         isClosing = true;
-        while (!stops.isEmpty()) {
-            stops.pop().run();
+        while (!shutdownActions.isEmpty()) {
+            shutdownActions.pop().run();
         }
     }
 

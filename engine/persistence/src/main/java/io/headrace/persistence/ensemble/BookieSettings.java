@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
-import io.headrace.persistence.bookkeeper.BookieSpace;
+import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -60,16 +60,16 @@ final class BookieSettings {
         conf.setZkRetryBackoffMaxMs(500);
         conf.setJournalDirName(options.journal().toString());
         conf.setLedgerDirNames(new String[] {options.ledgers().toString()});
-        network(conf, options);
-        journal(conf);
+        configureNetwork(conf, options);
+        configureJournal(conf);
         long diskBytes = Files.getFileStore(options.directory()).getTotalSpace();
-        storage(conf, Math.max(2 * MIB, Math.min(ENTRY_LOG_BYTES, diskBytes / ENTRY_LOGS_PER_DISK)));
-        disk(conf, diskBytes);
-        threads(conf);
+        configureStorage(conf, Math.max(2 * MIB, Math.min(ENTRY_LOG_BYTES, diskBytes / ENTRY_LOGS_PER_DISK)));
+        configureDiskThresholds(conf, diskBytes);
+        configureThreads(conf);
         return conf;
     }
 
-    private static void network(ServerConfiguration conf, BookieOptions options) throws IOException {
+    private static void configureNetwork(ServerConfiguration conf, BookieOptions options) throws IOException {
         if (!options.host().isAnyLocalAddress()) {
             // Setting an interface makes the bookie bind only to its advertised address instead of all interfaces.
             conf.setListeningInterface(interfaceOf(options.host()));
@@ -79,7 +79,7 @@ final class BookieSettings {
         conf.setAllowEphemeralPorts(true);
         conf.setBookiePort(options.port());
         conf.setHttpServerEnabled(false);
-        options.certificate().ifPresent(certificate -> certificate.addTo(conf));
+        options.certificate().ifPresent(certificate -> certificate.applyTo(conf));
     }
 
     /**
@@ -95,7 +95,7 @@ final class BookieSettings {
         return found.getName();
     }
 
-    private static void journal(ServerConfiguration conf) {
+    private static void configureJournal(ServerConfiguration conf) {
         // A single entry is synced immediately. Under load, entries that arrive during a sync are grouped into the next
         // one.
         conf.setJournalFlushWhenQueueEmpty(true);
@@ -112,7 +112,7 @@ final class BookieSettings {
      * implementations may write the index at any time. If all bookies were killed simultaneously, the index could then
      * reference entries that are in no entry log, making the ledger unrecoverable.
      */
-    private static void storage(ServerConfiguration conf, long entryLogBytes) {
+    private static void configureStorage(ServerConfiguration conf, long entryLogBytes) {
         conf.setLedgerStorageClass(GuardedLedgerStorage.class.getName());
         conf.setEntryLogSizeLimit(entryLogBytes);
         long cacheMib = Math.max(MIN_CACHE_MIB, entryLogBytes / CACHES_PER_ENTRY_LOG / MIB);
@@ -137,13 +137,13 @@ final class BookieSettings {
      * Derives the disk thresholds from the disk size. BookKeeper expects fractions, and a fixed fraction would waste
      * space on a large disk.
      */
-    private static void disk(ServerConfiguration conf, long diskBytes) {
-        long reserve = BookieSpace.reserveBytes(diskBytes);
+    private static void configureDiskThresholds(ServerConfiguration conf, long diskBytes) {
+        long reserve = BookieSpaceMonitor.reserveBytes(diskBytes);
         float reserved = (float) reserve / diskBytes;
         conf.setDiskCheckInterval(DISK_CHECK_MILLIS);
         conf.setDiskUsageThreshold(1 - reserved);
         // Run garbage collection continuously whenever usage is high enough for writers to be paused.
-        conf.setDiskUsageWarnThreshold(1 - (float) BookieSpace.resumeBytes(diskBytes) / diskBytes);
+        conf.setDiskUsageWarnThreshold(1 - (float) BookieSpaceMonitor.resumeBytes(diskBytes) / diskBytes);
         // Below this threshold, a read-only bookie becomes writable again.
         conf.setDiskLowWaterMarkUsageThreshold(1 - 2 * reserved);
         conf.setIsForceGCAllowWhenNoSpace(true);
@@ -154,7 +154,7 @@ final class BookieSettings {
     }
 
     /** Keeps the thread pools small, because these bookies share a few CPUs with nodes. */
-    private static void threads(ServerConfiguration conf) {
+    private static void configureThreads(ServerConfiguration conf) {
         conf.setServerNumIOThreads(1);
         conf.setNumAddWorkerThreads(1);
         conf.setNumReadWorkerThreads(1);

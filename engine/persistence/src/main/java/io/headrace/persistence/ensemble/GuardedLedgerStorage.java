@@ -159,13 +159,13 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
 
     /** Stores an entry copied from another bookie. It replaces any corrupt copy at the next flush. */
     void repair(long ledger, ByteBuf entry) throws Exception {
-        maintain(() -> addEntry(entry));
+        runMaintenance(() -> addEntry(entry));
         repaired.add(ledger);
     }
 
     /** Syncs all entries that were added before the call. */
     void sync() throws Exception {
-        maintain(() -> {
+        runMaintenance(() -> {
             flush();
             return true;
         });
@@ -175,7 +175,7 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
      * Runs disk I/O for a background thread, blocking shutdown until it completes. An interrupt during the I/O would
      * close files shared with the bookie.
      */
-    synchronized <T> T maintain(Callable<T> io) throws Exception {
+    synchronized <T> T runMaintenance(Callable<T> io) throws Exception {
         if (isMaintenanceStopped) {
             throw new InterruptedException("bookie is shutting down");
         }

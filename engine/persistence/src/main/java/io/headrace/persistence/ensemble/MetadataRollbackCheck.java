@@ -3,7 +3,7 @@ package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookieRecord;
-import io.headrace.persistence.disk.WholeFile;
+import io.headrace.persistence.disk.AtomicFileWriter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -57,11 +57,11 @@ final class MetadataRollbackCheck {
         metadata.sync();
         Stat stat = metadata.zooKeeper().exists(path, false);
         if ((stat == null ? -1 : stat.getVersion()) < expected) {
-            throw rolledBack("version " + expected + " of " + path + " is missing");
+            throw rollbackException("version " + expected + " of " + path + " is missing");
         }
         // BookKeeper uses a different allocator for larger IDs.
         if (highest < Integer.MAX_VALUE && highest >= metadata.nextLedgerId()) {
-            throw rolledBack("ledger ID " + highest + " has not been allocated");
+            throw rollbackException("ledger ID " + highest + " has not been allocated");
         }
     }
 
@@ -71,7 +71,7 @@ final class MetadataRollbackCheck {
         int written = metadata.put(path, record.encode());
         version = written;
         try {
-            WholeFile.write(
+            AtomicFileWriter.write(
                     file,
                     ByteBuffer.allocate(Long.BYTES)
                             .putInt(written)
@@ -83,7 +83,7 @@ final class MetadataRollbackCheck {
         }
     }
 
-    private EnsembleException rolledBack(String evidence) {
+    private EnsembleException rollbackException(String evidence) {
         return new EnsembleException("ZooKeeper was wiped or restored from an older copy than the bookie data in "
                 + directory + " (" + evidence
                 + "); no ledgers were deleted. Start ZooKeeper with its current data, or rebuild the"

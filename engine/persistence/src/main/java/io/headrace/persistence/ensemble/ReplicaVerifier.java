@@ -52,13 +52,13 @@ final class ReplicaVerifier {
         UNCONFIRMED
     }
 
-    private enum Copy {
+    private enum CopyStatus {
         STORED,
         ABSENT,
         UNKNOWN
     }
 
-    private record Reply(int code, ByteBuf entry) {}
+    private record ReadResponse(int code, ByteBuf entry) {}
 
     private final BookieId self;
     private final GuardedLedgerStorage storage;
@@ -92,14 +92,14 @@ final class ReplicaVerifier {
 
     /** Makes one verification attempt for each of the given ledgers that is still unverified. */
     void verifyAll(Collection<Long> ledgers) throws Exception {
-        List<Long> left =
+        List<Long> remaining =
                 ledgers.stream().filter(storage.unverified()::contains).toList();
-        if (left.isEmpty()) {
+        if (remaining.isEmpty()) {
             return;
         }
         reachable = metadata.runningBookies();
         expected = metadata.expectedBookies();
-        for (long id : left) {
+        for (long id : remaining) {
             Optional<LedgerMetadata> ledger = metadata.ledger(id);
             Result result = ledger.isEmpty() ? Result.VERIFIED : new Attempt(ledger.get()).run();
             if (result == Result.VERIFIED) {
@@ -155,8 +155,8 @@ final class ReplicaVerifier {
                 if (!others.remove(self)) {
                     continue;
                 }
-                Copy copy = isIntact(entry) ? Copy.STORED : copy(entry, others);
-                if (copy != Copy.STORED) {
+                CopyStatus copy = isIntact(entry) ? CopyStatus.STORED : copy(entry, others);
+                if (copy != CopyStatus.STORED) {
                     positions.put(id, entry);
                     return entry < knownEnd ? Result.INCOMPLETE : checkEnd(entry, copy);
                 }
@@ -167,7 +167,7 @@ final class ReplicaVerifier {
             return Result.VERIFIED;
         }
 
-        private Result checkEnd(long end, Copy others) throws Exception {
+        private Result checkEnd(long end, CopyStatus others) throws Exception {
             long recorded = previous.map(record -> record.lastEntries().get(id)).orElse(-1L);
             // An intact entry past the end follows one that was never received, so it was not acknowledged to the
             // writer.
@@ -176,7 +176,7 @@ final class ReplicaVerifier {
             }
             boolean isRecorded =
                     recorded < end && previous.map(BookieRecord::isFinal).orElse(false);
-            return others == Copy.ABSENT || isRecorded ? Result.VERIFIED : Result.UNCONFIRMED;
+            return others == CopyStatus.ABSENT || isRecorded ? Result.VERIFIED : Result.UNCONFIRMED;
         }
 
         private List<BookieId> writeSet(long entry) {
@@ -191,7 +191,7 @@ final class ReplicaVerifier {
         private boolean isIntact(long entry) throws Exception {
             ByteBuf stored;
             try {
-                stored = storage.maintain(() -> storage.getEntry(id, entry));
+                stored = storage.runMaintenance(() -> storage.getEntry(id, entry));
             } catch (IOException | BookieException | RuntimeException e) {
                 LOG.debug("Failed to read entry {} of ledger {}", entry, id, e);
                 return false;
@@ -212,10 +212,10 @@ final class ReplicaVerifier {
             }
         }
 
-        private Copy copy(long entry, List<BookieId> others) throws Exception {
+        private CopyStatus copy(long entry, List<BookieId> others) throws Exception {
             int unknown = 0;
             for (BookieId other : others) {
-                Reply reply = read(other, entry);
+                ReadResponse reply = read(other, entry);
                 switch (reply.code()) {
                     case BKException.Code.OK -> {
                         // Treat a digest mismatch as an absent entry: a crash can tear an unacknowledged entry.
@@ -223,7 +223,7 @@ final class ReplicaVerifier {
                         if (matchesDigest(entry, bytes)) {
                             storage.repair(id, bytes);
                             copied++;
-                            return Copy.STORED;
+                            return CopyStatus.STORED;
                         }
                     }
                     case BKException.Code.NoSuchEntryException,
@@ -233,14 +233,14 @@ final class ReplicaVerifier {
                 }
             }
             // An acknowledged entry is on at least ackQuorum - 1 other bookies.
-            return unknown < Math.max(1, ledger.getAckQuorumSize() - 1) ? Copy.ABSENT : Copy.UNKNOWN;
+            return unknown < Math.max(1, ledger.getAckQuorumSize() - 1) ? CopyStatus.ABSENT : CopyStatus.UNKNOWN;
         }
 
-        private Reply read(BookieId other, long entry) throws InterruptedException, ExecutionException {
+        private ReadResponse read(BookieId other, long entry) throws InterruptedException, ExecutionException {
             if (!reachable.contains(other.toString())) {
-                return new Reply(BKException.Code.BookieHandleNotAvailableException, Unpooled.EMPTY_BUFFER);
+                return new ReadResponse(BKException.Code.BookieHandleNotAvailableException, Unpooled.EMPTY_BUFFER);
             }
-            CompletableFuture<Reply> response = new CompletableFuture<>();
+            CompletableFuture<ReadResponse> response = new CompletableFuture<>();
             metadata.client()
                     .getClientCtx()
                     .getBookieClient()
@@ -248,12 +248,12 @@ final class ReplicaVerifier {
                             other,
                             id,
                             entry,
-                            (rc, ledgerId, entryId, bytes, context) -> response.complete(new Reply(
+                            (rc, ledgerId, entryId, bytes, context) -> response.complete(new ReadResponse(
                                     rc,
                                     rc == BKException.Code.OK ? Unpooled.copiedBuffer(bytes) : Unpooled.EMPTY_BUFFER)),
                             null,
                             BookieProtocol.FLAG_NONE);
-            Reply reply = response.get();
+            ReadResponse reply = response.get();
             if (reply.code() == BKException.Code.TimeoutException
                     || reply.code() == BKException.Code.BookieHandleNotAvailableException) {
                 reachable.remove(other.toString());

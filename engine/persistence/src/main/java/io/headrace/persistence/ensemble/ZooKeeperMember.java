@@ -51,7 +51,7 @@ public final class ZooKeeperMember {
             Consumer<String> onFailure)
             throws InterruptedException {
         // Otherwise the readiness check could mistake another process on the port for this server.
-        FreePort.check("ZooKeeper", host, port);
+        PortAvailabilityCheck.check("ZooKeeper", host, port);
         Properties properties = new Properties();
         properties.setProperty("tickTime", Integer.toString(TICK_MILLIS));
         properties.setProperty("initLimit", "20");
@@ -60,7 +60,7 @@ public final class ZooKeeperMember {
         String listener = certificate.isPresent() ? "secureClientPort" : "clientPort";
         properties.setProperty(listener, Integer.toString(port));
         properties.setProperty(listener + "Address", host.getHostAddress());
-        certificate.ifPresent(own -> properties.putAll(own.ofZooKeeperServer()));
+        certificate.ifPresent(cert -> properties.putAll(cert.zooKeeperServerSettings()));
         properties.setProperty("admin.enableServer", "false");
         properties.setProperty("autopurge.purgeInterval", "1");
         properties.setProperty("maxClientCnxns", "1000");
@@ -94,9 +94,9 @@ public final class ZooKeeperMember {
             if (config.isDistributed()) {
                 new QuorumPeerMain().runFromConfig(config);
             } else {
-                ServerConfig alone = new ServerConfig();
-                alone.readFrom(config);
-                new ZooKeeperServerMain().runFromConfig(alone);
+                ServerConfig standalone = new ServerConfig();
+                standalone.readFrom(config);
+                new ZooKeeperServerMain().runFromConfig(standalone);
             }
             onFailure.accept("ZooKeeper stopped unexpectedly");
         } catch (Exception e) {

@@ -10,7 +10,7 @@
  *
  * <p>A bookie's disk is treated as untrusted after a restart. {@code GuardedLedgerStorage} suppresses "no such entry"
  * responses until {@code ReplicaVerifier} has compared the ledger with its other replicas, and
- * {@code MetadataRollbackCheck} prevents garbage collection based on stale ZooKeeper data. {@code BookieIntegrity} owns
+ * {@code MetadataRollbackCheck} prevents garbage collection based on stale ZooKeeper data. {@code BookieIntegrityChecker} owns
  * their threads. {@code AutoRecoverySupervisor} re-replicates the ledgers of lost bookies.
  */
 @NullMarked

@@ -21,13 +21,13 @@ record EntryHeader(int checksum, long tag, long synced, long epoch, long frame, 
     static final int MAGIC = 'H' << 24 | 'R' << 16 | 'J' << 8 | 'E';
 
     /** Maximum partition name length. */
-    static final int MAX_NAME = 127;
+    static final int MAX_NAME_LENGTH = 127;
 
-    private static final int CHECKED_FROM = 2 * Integer.BYTES;
-    private static final int FIXED_BYTES = CHECKED_FROM + 4 * Long.BYTES + Integer.BYTES + 1;
+    private static final int CHECKSUMMED_DATA_OFFSET = 2 * Integer.BYTES;
+    private static final int FIXED_BYTES = CHECKSUMMED_DATA_OFFSET + 4 * Long.BYTES + Integer.BYTES + 1;
 
     /** Maximum header size. */
-    static final int MAX_BYTES = FIXED_BYTES + MAX_NAME;
+    static final int MAX_BYTES = FIXED_BYTES + MAX_NAME_LENGTH;
 
     /** Returns the header size for the given partition name. */
     static int bytes(String partition) {
@@ -35,7 +35,7 @@ record EntryHeader(int checksum, long tag, long synced, long epoch, long frame, 
     }
 
     /** Encodes a header into {@code header} and sets the buffer's limit to the end of it. */
-    static void put(
+    static void encode(
             ByteBuffer header, long tag, long synced, long epoch, long frame, String partition, ByteBuffer payload) {
         int start = header.position();
         header.putInt(MAGIC).putInt(0);
@@ -50,25 +50,25 @@ record EntryHeader(int checksum, long tag, long synced, long epoch, long frame, 
      * Decodes the header at the current position of {@code bytes}. Returns null if it is invalid or belongs to a
      * different file.
      */
-    static @Nullable EntryHeader of(ByteBuffer bytes, long tag) {
+    static @Nullable EntryHeader decode(ByteBuffer bytes, long tag) {
         ByteBuffer header = bytes.slice();
         if (header.remaining() < FIXED_BYTES || header.getInt() != MAGIC) {
             return null;
         }
         int checksum = header.getInt();
-        long writtenTo = header.getLong();
+        long storedTag = header.getLong();
         long synced = header.getLong();
         long epoch = header.getLong();
         long frame = header.getLong();
         int length = header.getInt();
-        int name = header.get();
-        if (writtenTo != tag || length < 0 || name < 0 || name > header.remaining()) {
+        int nameLength = header.get();
+        if (storedTag != tag || length < 0 || nameLength < 0 || nameLength > header.remaining()) {
             return null;
         }
-        byte[] partition = new byte[name];
+        byte[] partition = new byte[nameLength];
         header.get(partition);
         return new EntryHeader(
-                checksum, writtenTo, synced, epoch, frame, length, new String(partition, StandardCharsets.US_ASCII));
+                checksum, storedTag, synced, epoch, frame, length, new String(partition, StandardCharsets.US_ASCII));
     }
 
     /** Returns the encoded size of this header. */
@@ -81,14 +81,15 @@ record EntryHeader(int checksum, long tag, long synced, long epoch, long frame, 
     }
 
     /** Returns whether the entry at the current position of {@code bytes} matches this header's checksum. */
-    boolean isOf(ByteBuffer bytes) {
+    boolean matchesChecksum(ByteBuffer bytes) {
         ByteBuffer header = bytes.slice(bytes.position(), bytes());
         return checksum == checksum(header, bytes.slice(bytes.position() + bytes(), length));
     }
 
     private static int checksum(ByteBuffer header, ByteBuffer payload) {
         CRC32C checksum = new CRC32C();
-        checksum.update(header.slice(header.position() + CHECKED_FROM, header.remaining() - CHECKED_FROM));
+        checksum.update(header.slice(
+                header.position() + CHECKSUMMED_DATA_OFFSET, header.remaining() - CHECKSUMMED_DATA_OFFSET));
         checksum.update(payload.duplicate());
         return (int) checksum.getValue();
     }

@@ -15,26 +15,26 @@ final class FileIndex {
     private FileIndex() {}
 
     /** Writes an index without syncing it. */
-    static void write(JournalFile file, long position, List<NamedRun> runs) throws IOException {
+    static void write(JournalFile file, long position, List<PartitionFrameRun> runs) throws IOException {
         int size = runs.stream()
-                .mapToInt(named -> 1 + named.partition().length() + named.run().indexBytes())
+                .mapToInt(entry -> 1 + entry.partition().length() + entry.run().indexBytes())
                 .sum();
         ByteBuffer payload = ByteBuffer.allocate(size);
-        for (NamedRun named : runs) {
-            payload.put((byte) named.partition().length());
-            payload.put(named.partition().getBytes(StandardCharsets.US_ASCII));
-            named.run().put(payload);
+        for (PartitionFrameRun entry : runs) {
+            payload.put((byte) entry.partition().length());
+            payload.put(entry.partition().getBytes(StandardCharsets.US_ASCII));
+            entry.run().encode(payload);
         }
         ByteBuffer header = ByteBuffer.allocate(EntryHeader.MAX_BYTES);
-        EntryHeader.put(header, file.tag(), position, 0, 0, "", payload.flip());
+        EntryHeader.encode(header, file.tag(), position, 0, 0, "", payload.flip());
         file.channel().write(new ByteBuffer[] {header, payload}, position);
     }
 
     /** Reads the index at the given position. Returns null if it is missing or corrupt. */
-    static @Nullable List<NamedRun> read(JournalFile file, long position) throws IOException {
+    static @Nullable List<PartitionFrameRun> read(JournalFile file, long position) throws IOException {
         ByteBuffer header = ByteBuffer.allocate(EntryHeader.MAX_BYTES);
         file.channel().read(header, position);
-        EntryHeader index = EntryHeader.of(header.flip(), file.tag());
+        EntryHeader index = EntryHeader.decode(header.flip(), file.tag());
         if (index == null
                 || !index.isIndex()
                 || position + index.bytes() + index.length() > file.channel().size()) {
@@ -42,15 +42,16 @@ final class FileIndex {
         }
         ByteBuffer entry = ByteBuffer.allocate(index.bytes() + index.length());
         file.channel().read(entry, position);
-        return index.isOf(entry.flip()) ? runs(file, entry.position(index.bytes())) : null;
+        return index.matchesChecksum(entry.flip()) ? decodeRuns(file, entry.position(index.bytes())) : null;
     }
 
-    private static List<NamedRun> runs(JournalFile file, ByteBuffer payload) {
-        List<NamedRun> runs = new ArrayList<>();
+    private static List<PartitionFrameRun> decodeRuns(JournalFile file, ByteBuffer payload) {
+        List<PartitionFrameRun> runs = new ArrayList<>();
         while (payload.hasRemaining()) {
             byte[] name = new byte[payload.get()];
             payload.get(name);
-            runs.add(new NamedRun(new String(name, StandardCharsets.US_ASCII), FrameRun.of(file, payload)));
+            runs.add(
+                    new PartitionFrameRun(new String(name, StandardCharsets.US_ASCII), FrameRun.decode(file, payload)));
         }
         return runs;
     }

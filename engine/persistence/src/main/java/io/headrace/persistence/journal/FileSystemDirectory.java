@@ -39,8 +39,8 @@ final class FileSystemDirectory implements JournalDirectory {
     @Override
     public void rename(String from, String to) throws IOException {
         Files.move(path.resolve(from), path.resolve(to), StandardCopyOption.ATOMIC_MOVE);
-        try (FileChannel names = FileChannel.open(path, StandardOpenOption.READ)) {
-            force(names, true);
+        try (FileChannel directory = FileChannel.open(path, StandardOpenOption.READ)) {
+            force(directory, true);
         }
     }
 

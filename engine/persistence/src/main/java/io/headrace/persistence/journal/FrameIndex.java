@@ -29,7 +29,7 @@ final class FrameIndex {
     }
 
     void add(FrameRun run) {
-        run.file().used();
+        run.file().retain();
         runs.put(Key.of(run), run);
     }
 
@@ -59,12 +59,13 @@ final class FrameIndex {
 
     /** Removes the runs in completed files that contain only frames below {@code first}. */
     void removeBelow(long first) {
-        Iterator<FrameRun> all = runs.headMap(new Key(first, 0, 0)).values().iterator();
-        while (all.hasNext()) {
-            FrameRun run = all.next();
+        Iterator<FrameRun> iterator =
+                runs.headMap(new Key(first, 0, 0)).values().iterator();
+        while (iterator.hasNext()) {
+            FrameRun run = iterator.next();
             if (run.file().isComplete() && run.end() <= first) {
-                all.remove();
-                run.file().unused();
+                iterator.remove();
+                run.file().release();
             }
         }
     }
@@ -72,12 +73,12 @@ final class FrameIndex {
     /** Removes a run whose frames have been copied elsewhere. */
     void remove(FrameRun run) {
         if (runs.remove(Key.of(run), run)) {
-            run.file().unused();
+            run.file().release();
         }
     }
 
     /** Returns the runs in the given file. */
-    Iterable<FrameRun> in(JournalFile file) {
+    Iterable<FrameRun> runsIn(JournalFile file) {
         return runs.values().stream().filter(run -> run.file() == file).toList();
     }
 

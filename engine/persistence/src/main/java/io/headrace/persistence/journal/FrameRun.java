@@ -16,7 +16,7 @@ final class FrameRun {
     private final long firstFrame;
 
     /** One element per frame: the entry's start sector in the high 32 bits and the frame length in the low 32 bits. */
-    private volatile long[] places;
+    private volatile long[] locations;
 
     /** Written after the array element, to publish it safely to readers. */
     private volatile int count;
@@ -25,10 +25,10 @@ final class FrameRun {
         this(file, firstFrame, new long[4], 0);
     }
 
-    private FrameRun(JournalFile file, long firstFrame, long[] places, int count) {
+    private FrameRun(JournalFile file, long firstFrame, long[] locations, int count) {
         this.file = file;
         this.firstFrame = firstFrame;
-        this.places = places;
+        this.locations = locations;
         this.count = count;
     }
 
@@ -57,33 +57,33 @@ final class FrameRun {
      */
     void add(long position, int length) {
         int index = count;
-        long[] known = places;
-        if (index == known.length) {
-            known = Arrays.copyOf(known, 2 * index);
-            places = known;
+        long[] array = locations;
+        if (index == array.length) {
+            array = Arrays.copyOf(array, 2 * index);
+            locations = array;
         }
-        known[index] = ((position / JournalFile.SECTOR_BYTES) << Integer.SIZE) | length;
+        array[index] = ((position / JournalFile.SECTOR_BYTES) << Integer.SIZE) | length;
         count = index + 1;
     }
 
     /** Returns the file offset of a frame's entry. */
     long position(long frame) {
-        return (place(frame) >>> Integer.SIZE) * JournalFile.SECTOR_BYTES;
+        return (location(frame) >>> Integer.SIZE) * JournalFile.SECTOR_BYTES;
     }
 
     /** Returns the length of a frame in bytes. */
     int length(long frame) {
-        return (int) place(frame);
+        return (int) location(frame);
     }
 
-    private long place(long frame) {
-        return places[(int) (frame - firstFrame)];
+    private long location(long frame) {
+        return locations[(int) (frame - firstFrame)];
     }
 
     /**
      * Reads a frame. The caller must release the buffer.
      *
-     * @throws DamagedException if the frame is corrupt
+     * @throws CorruptJournalException if the frame is corrupt
      */
     ByteBuf read(String partition, long frame, ByteBufAllocator allocator) throws IOException {
         return file.read(partition, frame, position(frame), length(frame), allocator);
@@ -92,32 +92,33 @@ final class FrameRun {
     /** Returns the on-disk size of the entries starting at {@code frame}, each rounded up to whole sectors. */
     long bytesFrom(String partition, long frame) {
         long bytes = 0;
-        for (long each = Math.max(frame, firstFrame); each < end(); each++) {
-            bytes += JournalFile.roundUp((long) EntryHeader.bytes(partition) + length(each), JournalFile.SECTOR_BYTES);
+        for (long number = Math.max(frame, firstFrame); number < end(); number++) {
+            bytes +=
+                    JournalFile.roundUp((long) EntryHeader.bytes(partition) + length(number), JournalFile.SECTOR_BYTES);
         }
         return bytes;
     }
 
-    /** Returns the number of bytes written by {@link #put}. */
+    /** Returns the number of bytes written by {@link #encode}. */
     int indexBytes() {
         return Long.BYTES + Integer.BYTES + count * Long.BYTES;
     }
 
-    void put(ByteBuffer index) {
+    void encode(ByteBuffer index) {
         index.putLong(firstFrame).putInt(count);
         for (int i = 0; i < count; i++) {
-            index.putLong(places[i]);
+            index.putLong(locations[i]);
         }
     }
 
-    /** Decodes a run written by {@link #put}. */
-    static FrameRun of(JournalFile file, ByteBuffer index) {
+    /** Decodes a run written by {@link #encode}. */
+    static FrameRun decode(JournalFile file, ByteBuffer index) {
         long firstFrame = index.getLong();
         int count = index.getInt();
-        long[] places = new long[count];
+        long[] locations = new long[count];
         for (int i = 0; i < count; i++) {
-            places[i] = index.getLong();
+            locations[i] = index.getLong();
         }
-        return new FrameRun(file, firstFrame, places, count);
+        return new FrameRun(file, firstFrame, locations, count);
     }
 }

@@ -35,10 +35,10 @@ final class Journal {
     static final int MAX_FRAMES = 256;
 
     private static final int PAGE_BYTES = 4_096;
-    private static final int AHEAD_BYTES = 1 << 20;
+    private static final int PREALLOCATION_BYTES = 1 << 20;
 
     /** Writes of at least this size skip preallocation. */
-    private static final int LARGE_BYTES = 256 << 10;
+    private static final int LARGE_WRITE_BYTES = 256 << 10;
 
     private final JournalDirectory directory;
     private final JournalFormat format;
@@ -55,7 +55,7 @@ final class Journal {
 
     // State of the current file.
     private @Nullable JournalFile file;
-    private final List<NamedRun> runs = new ArrayList<>();
+    private final List<PartitionFrameRun> runs = new ArrayList<>();
 
     /** Each partition's latest run in the current file. */
     private final Map<FrameIndex, FrameRun> newestRuns = new HashMap<>();
@@ -65,10 +65,10 @@ final class Journal {
     private long end;
 
     /** Frames that have been written but not yet synced. */
-    private final Deque<Added> unsynced = new ArrayDeque<>();
+    private final Deque<PendingFrame> unsynced = new ArrayDeque<>();
 
     // Frames added since the last write.
-    private final List<Added> added = new ArrayList<>();
+    private final List<PendingFrame> added = new ArrayList<>();
     private final List<ByteBuffer> buffers = new ArrayList<>();
     private long addedEnd;
 
@@ -79,12 +79,12 @@ final class Journal {
     /** The highest file number used so far. */
     private long newest;
 
-    private record Added(String partition, FrameIndex index, long frame, long position, int length) {}
+    private record PendingFrame(String partition, FrameIndex index, long frame, long position, int length) {}
 
     /**
      * Creates a journal that continues after the existing files.
      *
-     * @param before the completed files, oldest first
+     * @param existingFiles the completed files, oldest first
      * @param end the end offset of the last completed file
      * @param number the highest file number used so far, or 0 for a new journal
      */
@@ -92,15 +92,15 @@ final class Journal {
             JournalDirectory directory,
             JournalFormat format,
             long fileBytes,
-            Collection<JournalFile> before,
+            Collection<JournalFile> existingFiles,
             long end,
             long number,
             Collection<String> spares) {
         this.directory = directory;
         this.format = format;
         this.fileBytes = fileBytes;
-        before.forEach(each -> files.put(each.number(), each));
-        this.lastFile = before.isEmpty() ? 0 : files.lastKey();
+        existingFiles.forEach(journalFile -> files.put(journalFile.number(), journalFile));
+        this.lastFile = existingFiles.isEmpty() ? 0 : files.lastKey();
         this.lastEnd = end;
         this.newest = number;
         this.spares.addAll(spares);
@@ -125,13 +125,13 @@ final class Journal {
     }
 
     /** Returns whether a frame of the given length can be added now. Always true if all previous frames are durable. */
-    boolean hasRoom(int length) {
+    boolean hasCapacity(int length) {
         return (added.isEmpty() && unsynced.isEmpty())
                 || (added.size() < MAX_FRAMES && addedEnd + EntryHeader.MAX_BYTES + length <= fileBytes);
     }
 
     /**
-     * Adds a frame to the next {@link #write}. The caller must check {@link #hasRoom} first.
+     * Adds a frame to the next {@link #write}. The caller must check {@link #hasCapacity} first.
      *
      * @param frame the frame number, which must follow the partition's last frame unless this is a copy
      * @param bytes the frame content, which must not be modified until it has been written
@@ -142,25 +142,25 @@ final class Journal {
             headers.clear();
             buffers.clear();
             if (file != null && end + EntryHeader.MAX_BYTES + length > fileBytes) {
-                complete(file);
+                completeFile(file);
             }
             if (file == null) {
-                begin();
+                startFile();
             }
             addedEnd = end;
         }
-        JournalFile current = current();
+        JournalFile current = currentFile();
         long position = addedEnd;
         ByteBuffer payload = bytes.nioBuffer();
         headers.limit(headers.capacity());
-        EntryHeader.put(headers, current.tag(), synced, epoch, frame, partition, payload);
+        EntryHeader.encode(headers, current.tag(), synced, epoch, frame, partition, payload);
         buffers.add(headers.slice());
         headers.position(headers.limit());
         buffers.add(payload);
         long next = position + EntryHeader.bytes(partition) + length;
         addedEnd = JournalFile.roundUp(next, JournalFile.SECTOR_BYTES);
         buffers.add(zeros((int) (addedEnd - next)));
-        added.add(new Added(partition, index, frame, position, length));
+        added.add(new PendingFrame(partition, index, frame, position, length));
     }
 
     /** Writes and syncs the added frames, making all frames durable and readable. */
@@ -169,7 +169,7 @@ final class Journal {
         if (!unsynced.isEmpty()) {
             Sync sync = nextSync();
             sync.run();
-            synced(sync);
+            onSynced(sync);
         }
     }
 
@@ -178,10 +178,10 @@ final class Journal {
         if (added.isEmpty()) {
             return;
         }
-        JournalChannel channel = current().channel();
+        JournalChannel channel = currentFile().channel();
         long page = JournalFile.roundUp(addedEnd, PAGE_BYTES);
-        if (page - end < LARGE_BYTES) {
-            allocate(channel, page);
+        if (page - end < LARGE_WRITE_BYTES) {
+            preallocate(channel, page);
         }
         buffers.add(zeros((int) (page - addedEnd)));
         channel.write(buffers.toArray(ByteBuffer[]::new), end);
@@ -208,31 +208,31 @@ final class Journal {
 
     /** Returns a sync that covers all frames written so far. */
     Sync nextSync() {
-        return new Sync(current().channel(), end);
+        return new Sync(currentFile().channel(), end);
     }
 
     /** Makes the frames covered by a successful sync readable. Frames written during the sync require another one. */
-    void synced(Sync sync) {
+    void onSynced(Sync sync) {
         synced = sync.end();
         while (!unsynced.isEmpty() && unsynced.getFirst().position() < synced) {
             index(unsynced.removeFirst());
         }
     }
 
-    private void index(Added frame) {
-        FrameRun known = newestRuns.get(frame.index());
-        if (known != null && known.end() == frame.frame()) {
-            known.add(frame.position(), frame.length());
+    private void index(PendingFrame frame) {
+        FrameRun lastRun = newestRuns.get(frame.index());
+        if (lastRun != null && lastRun.end() == frame.frame()) {
+            lastRun.add(frame.position(), frame.length());
         } else {
-            FrameRun run = new FrameRun(current(), frame.frame());
+            FrameRun run = new FrameRun(currentFile(), frame.frame());
             run.add(frame.position(), frame.length());
-            runs.add(new NamedRun(frame.partition(), run));
+            runs.add(new PartitionFrameRun(frame.partition(), run));
             newestRuns.put(frame.index(), run);
             frame.index().add(run);
         }
     }
 
-    private JournalFile current() {
+    private JournalFile currentFile() {
         if (file == null) {
             throw new IllegalStateException("no journal file is open");
         }
@@ -244,7 +244,7 @@ final class Journal {
     }
 
     /** Starts the next file. Its header is synced together with the first frames. */
-    private void begin() throws IOException {
+    private void startFile() throws IOException {
         long number = ++newest;
         String name = JournalFile.name(number);
         String spare = spares.poll();
@@ -255,21 +255,21 @@ final class Journal {
         directory.rename(spare, name);
         JournalChannel channel = directory.open(name);
         size = channel.size();
-        allocate(channel, PAGE_BYTES);
+        preallocate(channel, PAGE_BYTES);
         ByteBuffer header = ByteBuffer.allocateDirect(JournalFile.SECTOR_BYTES);
-        new FileHeader(format.identity(), number, lastFile, lastEnd).put(header);
+        new FileHeader(format.identity(), number, lastFile, lastEnd).encode(header);
         channel.write(new ByteBuffer[] {header.clear()}, 0);
-        JournalFile begun = new JournalFile(directory.toString(), format, number, channel);
-        files.put(number, begun);
-        file = begun;
+        JournalFile newFile = new JournalFile(directory.toString(), format, number, channel);
+        files.put(number, newFile);
+        file = newFile;
         end = JournalFile.SECTOR_BYTES;
         synced = 0;
     }
 
     /** Preallocates blocks up to the given position. */
-    private void allocate(JournalChannel channel, long to) throws IOException {
+    private void preallocate(JournalChannel channel, long to) throws IOException {
         if (to > size) {
-            long filled = Math.max(to, Math.min(fileBytes, JournalFile.roundUp(to, AHEAD_BYTES)));
+            long filled = Math.max(to, Math.min(fileBytes, JournalFile.roundUp(to, PREALLOCATION_BYTES)));
             while (size < filled) {
                 ByteBuffer next = zeros((int) Math.min(zeros.capacity(), filled - size));
                 int length = next.remaining();
@@ -280,23 +280,23 @@ final class Journal {
     }
 
     /** Completes a file by appending its index. No sync is needed: if the index is lost, recovery scans the file. */
-    private void complete(JournalFile last) throws IOException {
+    private void completeFile(JournalFile last) throws IOException {
         FileIndex.write(last, end, runs);
         lastFile = last.number();
         lastEnd = end;
         runs.clear();
         newestRuns.clear();
         file = null;
-        last.completed();
+        last.markComplete();
     }
 
     /** Closes all files. */
     void close() {
-        for (JournalFile each : files.values()) {
+        for (JournalFile journalFile : files.values()) {
             try {
-                each.channel().close();
+                journalFile.channel().close();
             } catch (IOException e) {
-                LOG.debug("Failed to close {}; acknowledged data is not affected", each, e);
+                LOG.debug("Failed to close {}; acknowledged data is not affected", journalFile, e);
             }
         }
     }

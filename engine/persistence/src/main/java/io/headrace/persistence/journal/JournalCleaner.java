@@ -2,7 +2,7 @@
 package io.headrace.persistence.journal;
 
 import io.headrace.engine.log.LogException;
-import io.headrace.persistence.journal.JournalLogStore.Space;
+import io.headrace.persistence.journal.JournalLogStore.SpaceStatus;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.io.IOException;
 import java.io.SyncFailedException;
@@ -31,28 +31,28 @@ final class JournalCleaner {
     private static final Logger LOG = LoggerFactory.getLogger(JournalCleaner.class);
 
     /** A file is copied if at most 1/n of the file, or of the whole journal, is live. */
-    private static final int NEEDED_PART = 4;
+    private static final int LIVE_DATA_DIVISOR = 4;
 
     /**
      * When the budget is exceeded, an extra 1/n of it is reclaimed, so that cleaning is not triggered again
      * immediately.
      */
-    private static final int HEADROOM = 16;
+    private static final int HEADROOM_DIVISOR = 16;
 
     /** A partition is considered idle after this many file rollovers without a log truncation. */
-    private static final int QUIET_FILES = 2;
+    private static final int IDLE_ROLLOVERS = 2;
 
     /** Budget usage, in sixteenths, above which a mostly obsolete oldest file is copied. */
-    private static final int MOSTLY_FULL = 12;
+    private static final int COPY_THRESHOLD_SIXTEENTHS = 12;
 
     /** Budget usage, in sixteenths, above which new data must be moved promptly. */
-    private static final int NEARLY_FULL = 14;
+    private static final int NEARLY_FULL_SIXTEENTHS = 14;
 
     /** New data may remain in the journal again once the projected time to fill it exceeds this value. */
-    private static final long SOON_NANOS = TimeUnit.MINUTES.toNanos(10);
+    private static final long MIN_FILL_TIME_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /** Maximum frames in flight while copying. */
-    private static final int COPIED_AT_ONCE = 8;
+    private static final int MAX_COPIES_IN_FLIGHT = 8;
 
     private final JournalDirectory directory;
     private final Journal journal;
@@ -63,18 +63,18 @@ final class JournalCleaner {
     private final LongSupplier nanoClock;
     private final Consumer<String> onFailure;
     private volatile long bytes;
-    private volatile Space space = Space.ENOUGH;
+    private volatile SpaceStatus space = SpaceStatus.SUFFICIENT;
 
     /** Whether the journal became nearly full and the write rate has remained high since. */
     private volatile boolean isFilling;
 
     /** Time of the last file rollover. */
-    private volatile long begunNanos;
+    private volatile long lastRolloverNanos;
 
     private long newestFile;
 
     /** Accessed only on the reader thread. */
-    private boolean isStuck;
+    private boolean isFreeingDisabled;
 
     /**
      * @param reader the executor for all frame reads; files are freed on it to avoid racing with a read
@@ -106,10 +106,10 @@ final class JournalCleaner {
     }
 
     /** Updates the disk space status and returns whether a cleaning pass is required. Thread-safe. */
-    boolean spaceIs(Space now) {
-        Space before = space;
-        space = now;
-        return now != Space.ENOUGH || before != Space.ENOUGH;
+    boolean updateSpaceStatus(SpaceStatus status) {
+        SpaceStatus previous = space;
+        space = status;
+        return status != SpaceStatus.SUFFICIENT || previous != SpaceStatus.SUFFICIENT;
     }
 
     /**
@@ -120,22 +120,22 @@ final class JournalCleaner {
      */
     boolean clean() {
         try {
-            boolean hasFreed = removeUnneeded();
-            if (isReclaiming() || bytes > budgetBytes / 16 * MOSTLY_FULL) {
+            boolean hasFreed = removeObsoleteFiles();
+            if (isReclaiming() || bytes > budgetBytes / 16 * COPY_THRESHOLD_SIXTEENTHS) {
                 // A few live frames can pin many files, which must not count towards journal usage.
                 copyOldest();
-                hasFreed |= removeUnneeded();
+                hasFreed |= removeObsoleteFiles();
             }
-            look();
+            updateFillState();
             long excess = bytes - budgetBytes;
             if (isReclaiming()) {
                 // Below the budget, reclaim one file at a time: moved data uses additional disk space until its file is
                 // freed.
-                reclaimBelow(firstKept(excess > 0 ? excess + budgetBytes / HEADROOM : 1));
+                reclaimBelow(firstRetainedFile(excess > 0 ? excess + budgetBytes / HEADROOM_DIVISOR : 1));
             } else {
                 partitions.forEach(partition -> partition.reclaimBelow(0));
             }
-            return deleteSpare(space == Space.ENOUGH ? Math.max(0, -excess) : 0) || hasFreed;
+            return deleteSpare(space == SpaceStatus.SUFFICIENT ? Math.max(0, -excess) : 0) || hasFreed;
         } catch (IOException | LogException e) {
             LOG.warn("Failed to clean the journal in {}, will retry", directory, e);
             return false;
@@ -144,30 +144,31 @@ final class JournalCleaner {
 
     /** Returns whether space must be reclaimed now. */
     private boolean isReclaiming() {
-        return bytes > budgetBytes || space == Space.RECLAIM;
+        return bytes > budgetBytes || space == SpaceStatus.RECLAIM;
     }
 
     /** Returns whether new data should be moved promptly because the journal is full or filling up. Thread-safe. */
     boolean isFilling() {
-        return isFilling && isFast();
+        return isFilling && isWriteRateHigh();
     }
 
     /** Returns whether the journal would soon be full at the write rate implied by the last rollover. */
-    private boolean isFast() {
-        return nanoClock.getAsLong() - begunNanos < SOON_NANOS / Math.max(1, budgetBytes / journal.fileBytes());
+    private boolean isWriteRateHigh() {
+        return nanoClock.getAsLong() - lastRolloverNanos
+                < MIN_FILL_TIME_NANOS / Math.max(1, budgetBytes / journal.fileBytes());
     }
 
-    private void look() {
+    private void updateFillState() {
         if (journal.newestFile() != newestFile) {
-            isFilling &= isFast();
+            isFilling &= isWriteRateHigh();
             newestFile = journal.newestFile();
-            begunNanos = nanoClock.getAsLong();
+            lastRolloverNanos = nanoClock.getAsLong();
         }
-        isFilling |= bytes > budgetBytes / 16 * NEARLY_FULL;
+        isFilling |= bytes > budgetBytes / 16 * NEARLY_FULL_SIXTEENTHS;
     }
 
     /** Removes obsolete files and returns whether any were removed. */
-    private boolean removeUnneeded() throws IOException {
+    private boolean removeObsoleteFiles() throws IOException {
         for (JournaledPartition partition : partitions) {
             partition.frames().removeBelow(partition.descriptor().firstFrame());
         }
@@ -190,7 +191,7 @@ final class JournalCleaner {
      * Turns a file into a spare or deletes it. Runs on the reader thread, after all reads from the file have completed.
      */
     private void free(JournalFile file) {
-        if (isStuck) {
+        if (isFreeingDisabled) {
             return;
         }
         try {
@@ -206,17 +207,17 @@ final class JournalCleaner {
                 journal.spares().add(spare);
             }
         } catch (SyncFailedException e) {
-            isStuck = true;
+            isFreeingDisabled = true;
             onFailure.accept("failed to rename " + file + ": " + e);
         } catch (IOException e) {
             // Keep all later files too: otherwise recovery would find a gap in the file sequence.
-            isStuck = true;
+            isFreeingDisabled = true;
             LOG.warn("Failed to free {}; no more journal space will be freed until restart", file, e);
         }
     }
 
     /** Returns the number of the first file that remains after freeing {@code excess} bytes, oldest files first. */
-    private long firstKept(long excess) throws IOException {
+    private long firstRetainedFile(long excess) throws IOException {
         long freed = 0;
         long kept = 0;
         for (JournalFile file : journal.files().values()) {
@@ -245,15 +246,15 @@ final class JournalCleaner {
             return;
         }
         JournalFile file = oldest.getValue();
-        boolean isLittle = isLittleNeeded(file)
+        boolean shouldCopy = isMostlyObsolete(file)
                 || (isReclaiming()
                         && journal.files().values().stream()
-                                        .mapToLong(this::neededBytes)
+                                        .mapToLong(this::liveBytes)
                                         .sum()
-                                <= bytes / NEEDED_PART);
-        if (isLittle) {
+                                <= bytes / LIVE_DATA_DIVISOR);
+        if (shouldCopy) {
             for (JournaledPartition partition : partitions) {
-                for (FrameRun run : partition.frames().in(file)) {
+                for (FrameRun run : partition.frames().runsIn(file)) {
                     copy(partition, run);
                 }
             }
@@ -266,28 +267,28 @@ final class JournalCleaner {
      */
     private boolean isBeingMoved(JournalFile file) throws IOException {
         Map.Entry<Long, JournalFile> next = journal.files().higherEntry(file.number());
-        boolean isRest = next != null && isLittleNeeded(file) && isLittleNeeded(next.getValue());
-        return !isRest
-                && partitions.stream().anyMatch(partition -> !isQuiet(partition) && neededBytes(partition, file) > 0);
+        boolean isRemainder = next != null && isMostlyObsolete(file) && isMostlyObsolete(next.getValue());
+        return !isRemainder
+                && partitions.stream().anyMatch(partition -> !isIdle(partition) && liveBytes(partition, file) > 0);
     }
 
-    private boolean isLittleNeeded(JournalFile file) throws IOException {
-        return neededBytes(file) <= file.channel().size() / NEEDED_PART;
+    private boolean isMostlyObsolete(JournalFile file) throws IOException {
+        return liveBytes(file) <= file.channel().size() / LIVE_DATA_DIVISOR;
     }
 
-    private boolean isQuiet(JournaledPartition partition) {
-        return journal.newestFile() - partition.truncatedIn() >= QUIET_FILES;
+    private boolean isIdle(JournaledPartition partition) {
+        return journal.newestFile() - partition.lastTruncationFile() >= IDLE_ROLLOVERS;
     }
 
-    private long neededBytes(JournalFile file) {
+    private long liveBytes(JournalFile file) {
         return partitions.stream()
-                .mapToLong(partition -> neededBytes(partition, file))
+                .mapToLong(partition -> liveBytes(partition, file))
                 .sum();
     }
 
-    private static long neededBytes(JournaledPartition partition, JournalFile file) {
+    private static long liveBytes(JournaledPartition partition, JournalFile file) {
         long needed = 0;
-        for (FrameRun run : partition.frames().in(file)) {
+        for (FrameRun run : partition.frames().runsIn(file)) {
             needed += run.bytesFrom(partition.name(), partition.descriptor().firstFrame());
         }
         return needed;
@@ -297,16 +298,16 @@ final class JournalCleaner {
         long first = Math.max(run.firstFrame(), partition.descriptor().firstFrame());
         CopyListener listener = new CopyListener();
         for (long frame = first; frame < run.end(); frame++) {
-            listener.awaitRoom();
+            listener.acquirePermit();
             writer.copy(partition, frame, run.read(partition.name(), frame, PooledByteBufAllocator.DEFAULT), listener);
         }
         listener.awaitAll();
         partition.frames().remove(run);
     }
 
-    /** Deletes one spare file if the spares exceed {@code most} bytes, and returns whether one was deleted. */
-    private boolean deleteSpare(long most) throws IOException {
-        String spare = journal.spares().size() > most / journal.fileBytes()
+    /** Deletes one spare file if the spares exceed {@code maxBytes} bytes, and returns whether one was deleted. */
+    private boolean deleteSpare(long maxBytes) throws IOException {
+        String spare = journal.spares().size() > maxBytes / journal.fileBytes()
                 ? journal.spares().poll()
                 : null;
         if (spare != null) {
@@ -317,20 +318,20 @@ final class JournalCleaner {
 
     /** Lets the background thread wait until copied frames have been written. */
     private static final class CopyListener implements JournalWriter.Listener {
-        private final Semaphore room = new Semaphore(COPIED_AT_ONCE);
+        private final Semaphore permits = new Semaphore(MAX_COPIES_IN_FLIGHT);
         private volatile @Nullable LogException failure;
 
-        void awaitRoom() {
-            room.acquireUninterruptibly();
-            verify();
+        void acquirePermit() {
+            permits.acquireUninterruptibly();
+            throwIfFailed();
         }
 
         void awaitAll() {
-            room.acquireUninterruptibly(COPIED_AT_ONCE);
-            verify();
+            permits.acquireUninterruptibly(MAX_COPIES_IN_FLIGHT);
+            throwIfFailed();
         }
 
-        private void verify() {
+        private void throwIfFailed() {
             LogException cause = failure;
             if (cause != null) {
                 throw cause;
@@ -338,14 +339,14 @@ final class JournalCleaner {
         }
 
         @Override
-        public void written(long frame) {
-            room.release();
+        public void onWritten(long frame) {
+            permits.release();
         }
 
         @Override
-        public void failed(LogException cause) {
+        public void onFailed(LogException cause) {
             failure = cause;
-            room.release();
+            permits.release();
         }
     }
 }

@@ -41,7 +41,7 @@ final class JournalFile {
         return "%016d%s".formatted(number, SPARE_SUFFIX);
     }
 
-    static boolean isName(String name) {
+    static boolean isJournalName(String name) {
         return name.matches("\\d{16}\\" + SUFFIX);
     }
 
@@ -76,17 +76,17 @@ final class JournalFile {
         return complete;
     }
 
-    void completed() {
+    void markComplete() {
         complete = true;
     }
 
     /** Increments the count of live runs. */
-    void used() {
+    void retain() {
         runs.incrementAndGet();
     }
 
     /** Decrements the count of live runs. */
-    void unused() {
+    void release() {
         runs.decrementAndGet();
     }
 
@@ -99,7 +99,7 @@ final class JournalFile {
      *
      * @param length the frame length in bytes
      * @return the frame, which the caller must release
-     * @throws DamagedException if the entry is corrupt
+     * @throws CorruptJournalException if the entry is corrupt
      */
     ByteBuf read(String partition, long frame, long position, int length, ByteBufAllocator allocator)
             throws IOException {
@@ -111,14 +111,14 @@ final class JournalFile {
             int start = bytes.position();
             channel.read(bytes, position);
             bytes.position(start);
-            EntryHeader header = EntryHeader.of(bytes, tag);
+            EntryHeader header = EntryHeader.decode(bytes, tag);
             if (header == null
                     || header.frame() != frame
                     || header.length() != length
                     || !header.partition().equals(partition)
-                    || !header.isOf(bytes)) {
-                throw new DamagedException(
-                        "frame " + frame + " of " + partition + " is corrupt: invalid entry at " + at(position));
+                    || !header.matchesChecksum(bytes)) {
+                throw new CorruptJournalException("frame " + frame + " of " + partition
+                        + " is corrupt: invalid entry at " + describePosition(position));
             }
             return entry.retainedSlice(headerBytes, length);
         } finally {
@@ -127,7 +127,7 @@ final class JournalFile {
     }
 
     /** Formats a position for error messages. */
-    String at(long position) {
+    String describePosition(long position) {
         return "byte " + position + " of " + this;
     }
 

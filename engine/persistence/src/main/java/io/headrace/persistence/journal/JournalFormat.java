@@ -27,13 +27,13 @@ record JournalFormat(long identity, long firstMasked) {
     /**
      * Reads the format file.
      *
-     * @throws DamagedException if the file is corrupt or has a newer version
+     * @throws CorruptJournalException if the file is corrupt or has a newer version
      */
     static JournalFormat read(JournalDirectory directory) throws IOException {
-        List<String> lines = TextFile.read(directory, FILE).lines().toList();
+        List<String> lines = ChecksummedTextFile.read(directory, FILE).lines().toList();
         String version = lines.isEmpty() ? "" : lines.get(0);
         if (!version.equals(VERSION_1) && !version.equals(VERSION_2)) {
-            throw new DamagedException(directory + " was written by another version of Headrace (\"" + version
+            throw new CorruptJournalException(directory + " was written by another version of Headrace (\"" + version
                     + "\"); use that version or a newer one");
         }
         return new JournalFormat(
@@ -49,7 +49,7 @@ record JournalFormat(long identity, long firstMasked) {
 
     /** Durably writes the format file in the latest version. */
     void write(JournalDirectory directory) throws IOException {
-        TextFile.write(
+        ChecksummedTextFile.write(
                 directory,
                 FILE,
                 VERSION_2 + "\n" + IDENTITY + Long.toHexString(identity) + "\n" + FIRST_MASKED + firstMasked + "\n");

@@ -2,8 +2,8 @@
 package io.headrace.persistence.journal;
 
 import io.headrace.engine.log.Callback;
+import io.headrace.engine.log.LogAppendStats;
 import io.headrace.engine.log.LogException;
-import io.headrace.engine.log.LogNumbers;
 import io.headrace.engine.log.LogStore;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.partition.Loop;
@@ -40,9 +40,9 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(JournalLogStore.class);
 
     /** Total shutdown timeout for all threads, well above the time a busy disk needs to complete in-flight I/O. */
-    private static final long END_MILLIS = 30_000;
+    private static final long CLOSE_TIMEOUT_MILLIS = 30_000;
 
-    private static final Pattern PARTITION = Pattern.compile("[A-Za-z0-9-]{1," + EntryHeader.MAX_NAME + "}");
+    private static final Pattern PARTITION = Pattern.compile("[A-Za-z0-9-]{1," + EntryHeader.MAX_NAME_LENGTH + "}");
 
     private final JournalDirectory directory;
     private final Consumer<String> onFailure;
@@ -50,14 +50,14 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
     private final JournalWriter writer;
     private final JournalCleaner cleaner;
     private final Map<String, JournaledPartition> partitions = new ConcurrentHashMap<>();
-    private final Set<JournalPartitionLog> open = ConcurrentHashMap.newKeySet();
+    private final Set<JournalPartitionLog> openLogs = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isCleanQueued = new AtomicBoolean();
-    private final ExecutorService reader = thread("journal-reader");
-    private final ExecutorService background = thread("journal-background");
+    private final ExecutorService reader = newExecutor("journal-reader");
+    private final ExecutorService background = newExecutor("journal-background");
 
     private JournalLogStore(
             JournalDirectory directory,
-            JournalRecovery.Recovered recovered,
+            JournalRecovery.RecoveryResult recovered,
             long budgetBytes,
             LongSupplier nanoClock,
             Consumer<String> onFailure) {
@@ -65,12 +65,12 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         this.onFailure = onFailure;
         recovered.partitions().forEach(partition -> partitions.put(partition.name(), partition));
         this.journal = recovered.journal();
-        this.writer = new JournalWriter(journal, thread("journal-sync"), this::fileBegun, onFailure);
+        this.writer = new JournalWriter(journal, newExecutor("journal-sync"), this::onRollover, onFailure);
         this.cleaner = new JournalCleaner(
                 directory, journal, budgetBytes, partitions.values(), writer, reader, nanoClock, onFailure);
     }
 
-    private static ExecutorService thread(String name) {
+    private static ExecutorService newExecutor(String name) {
         return new ThreadPoolExecutor(
                 1,
                 1,
@@ -91,7 +91,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
      *
      * @param onFailure called on any thread with the reason when the journal can no longer be written. The process
      *     should then exit; acknowledged data is recovered on restart
-     * @throws DamagedException if the journal is corrupt or has an unsupported version; no files are modified in that
+     * @throws CorruptJournalException if the journal is corrupt or has an unsupported version; no files are modified in that
      *     case
      * @throws IOException if the directory cannot be read or written
      */
@@ -107,14 +107,14 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
     static JournalLogStore open(
             JournalDirectory directory, JournalOptions options, LongSupplier nanoClock, Consumer<String> onFailure)
             throws IOException {
-        JournalRecovery.Recovered recovered = JournalRecovery.open(directory, options.fileBytes());
+        JournalRecovery.RecoveryResult recovered = JournalRecovery.open(directory, options.fileBytes());
         return new JournalLogStore(directory, recovered, options.budgetBytes(), nanoClock, onFailure);
     }
 
     /** Returns whether a directory contains a journal, even an incomplete one. */
     public static boolean exists(Path directory) throws IOException {
         return Files.isDirectory(directory)
-                && new FileSystemDirectory(directory).list().stream().anyMatch(JournalRecovery::isOfJournal);
+                && new FileSystemDirectory(directory).list().stream().anyMatch(JournalRecovery::belongsToJournal);
     }
 
     /** Deletes the spare files kept for reuse. Must be called before the journal is opened. */
@@ -128,34 +128,34 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
     }
 
     @Override
-    public void open(String partition, Loop loop, BooleanSupplier wanted, Callback<PartitionLog> opened) {
+    public void open(String partition, Loop loop, BooleanSupplier stillNeeded, Callback<PartitionLog> opened) {
         if (!PARTITION.matcher(partition).matches()) {
-            throw new IllegalArgumentException("partition name must consist of 1 to " + EntryHeader.MAX_NAME
+            throw new IllegalArgumentException("partition name must consist of 1 to " + EntryHeader.MAX_NAME_LENGTH
                     + " letters, digits or '-', got \"" + partition + "\"");
         }
-        if (!wanted.getAsBoolean()) {
+        if (!stillNeeded.getAsBoolean()) {
             loop.execute(() -> opened.failed(
                     new LogException(LogException.Kind.UNAVAILABLE, "opening log " + partition + " was cancelled")));
             return;
         }
-        Callback<PartitionLog> answer = Callback.of(
+        Callback<PartitionLog> loopCallback = Callback.of(
                 log -> loop.execute(() -> opened.done(log)), cause -> loop.execute(() -> opened.failed(cause)));
-        background.execute(() -> takeOver(partition, loop, answer));
+        background.execute(() -> acquireOwnership(partition, loop, loopCallback));
     }
 
-    private void takeOver(String name, Loop loop, Callback<PartitionLog> opened) {
+    private void acquireOwnership(String name, Loop loop, Callback<PartitionLog> opened) {
         JournaledPartition partition = partitions.computeIfAbsent(
                 name, key -> new JournaledPartition(key, new FrameIndex(), PartitionDescriptor.NEW));
-        PartitionDescriptor taken = partition.descriptor().ofNextOwner();
-        if (write(partition, taken, opened)) {
-            writer.takeOver(
+        PartitionDescriptor newDescriptor = partition.descriptor().withNextEpoch();
+        if (writeDescriptor(partition, newDescriptor, opened)) {
+            writer.acquireOwnership(
                     partition,
-                    taken.epoch(),
+                    newDescriptor.epoch(),
                     Callback.of(
                             nextFrame -> {
                                 JournalPartitionLog log =
-                                        new JournalPartitionLog(this, partition, taken, nextFrame, loop);
-                                open.add(log);
+                                        new JournalPartitionLog(this, partition, newDescriptor, nextFrame, loop);
+                                openLogs.add(log);
                                 opened.done(log);
                             },
                             opened::failed));
@@ -163,7 +163,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
     }
 
     /** Updates a descriptor if {@code epoch} is still the log's current epoch. */
-    void change(
+    void updateDescriptor(
             JournaledPartition partition,
             long epoch,
             UnaryOperator<PartitionDescriptor> edit,
@@ -171,11 +171,11 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         background.execute(() -> {
             PartitionDescriptor before = partition.descriptor();
             if (before.epoch() != epoch) {
-                changed.failed(partition.fenced(epoch));
+                changed.failed(partition.fencedException(epoch));
                 return;
             }
             PartitionDescriptor after = edit.apply(before);
-            if (write(partition, after, changed)) {
+            if (writeDescriptor(partition, after, changed)) {
                 changed.done(partition.descriptor());
                 if (after.firstFrame() > before.firstFrame()) {
                     clean();
@@ -188,18 +188,19 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
      * Writes a descriptor. On error, fails the callback and returns false. A full disk is recoverable, but a failed
      * sync is fatal.
      */
-    private boolean write(JournaledPartition partition, PartitionDescriptor descriptor, Callback<?> failed) {
-        PartitionDescriptor whole = descriptor.withEnd(partition.end());
+    private boolean writeDescriptor(
+            JournaledPartition partition, PartitionDescriptor descriptor, Callback<?> callback) {
+        PartitionDescriptor updated = descriptor.withEnd(partition.end());
         try {
-            whole.write(directory, partition.name());
-            partition.changed(whole, journal.newestFile());
+            updated.write(directory, partition.name());
+            partition.onDescriptorWritten(updated, journal.newestFile());
             return true;
         } catch (IOException e) {
-            String what = "failed to write the descriptor of " + partition.name() + ": " + e;
+            String message = "failed to write the descriptor of " + partition.name() + ": " + e;
             if (e instanceof SyncFailedException) {
-                onFailure.accept(what);
+                onFailure.accept(message);
             }
-            failed.failed(new LogException(LogException.Kind.LOCAL, what, e));
+            callback.failed(new LogException(LogException.Kind.LOCAL, message, e));
             return false;
         }
     }
@@ -213,7 +214,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
                 for (long next = frame; next < end; next++) {
                     FrameRun run = partition.frames().find(next);
                     if (run == null) {
-                        throw new DamagedException("frame " + next + " of " + partition.name() + " is missing");
+                        throw new CorruptJournalException("frame " + next + " of " + partition.name() + " is missing");
                     }
                     bytes += run.length(next);
                     if (next > frame && bytes > maxBytes) {
@@ -224,7 +225,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
             } catch (IOException e) {
                 frames.forEach(ByteBuf::release);
                 LogException.Kind kind =
-                        e instanceof DamagedException ? LogException.Kind.CORRUPT : LogException.Kind.LOCAL;
+                        e instanceof CorruptJournalException ? LogException.Kind.CORRUPT : LogException.Kind.LOCAL;
                 read.failed(new LogException(kind, String.valueOf(e.getMessage()), e));
                 return;
             }
@@ -241,24 +242,24 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         return writer;
     }
 
-    void closed(JournalPartitionLog log) {
-        open.remove(log);
+    void onLogClosed(JournalPartitionLog log) {
+        openLogs.remove(log);
     }
 
     /** Updates one descriptor after a rollover, so that recovery can detect a missing newest file. */
-    private void fileBegun() {
+    private void onRollover() {
         background.execute(() -> {
             partitions.values().stream()
                     .max(Comparator.comparingLong(JournaledPartition::newestFile))
-                    .ifPresent(this::noteEnd);
+                    .ifPresent(this::recordLogEnd);
             clean();
         });
     }
 
     /** Records the log's current end in its descriptor. Recovery fails if the log turns out to be shorter. */
-    private void noteEnd(JournaledPartition partition) {
+    private void recordLogEnd(JournaledPartition partition) {
         if (partition.end() > partition.descriptor().end()) {
-            write(
+            writeDescriptor(
                     partition,
                     partition.descriptor(),
                     Callback.of(done -> {}, cause -> LOG.warn("{}", cause.getMessage())));
@@ -266,11 +267,11 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
     }
 
     /** The disk space status, which determines how aggressively the journal frees space. */
-    public enum Space {
+    public enum SpaceStatus {
         /** The journal may use its full budget. */
-        ENOUGH,
+        SUFFICIENT,
         /** The journal deletes its spare files. */
-        SHORT,
+        LOW,
         /**
          * The journal also requests that the data in its oldest file be moved, regardless of the budget, so that later
          * files containing deleted data can be freed.
@@ -279,13 +280,13 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
     }
 
     /** Updates the disk space status. Must be called periodically while space is low. Thread-safe. */
-    public void spaceIs(Space space) {
-        if (cleaner.spaceIs(space)) {
-            cleanLater();
+    public void updateSpaceStatus(SpaceStatus space) {
+        if (cleaner.updateSpaceStatus(space)) {
+            scheduleClean();
         }
     }
 
-    private void cleanLater() {
+    private void scheduleClean() {
         if (!isCleanQueued.getAndSet(true)) {
             background.execute(() -> {
                 isCleanQueued.set(false);
@@ -296,13 +297,13 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
 
     private void clean() {
         if (cleaner.clean()) {
-            reader.execute(this::cleanLater);
+            reader.execute(this::scheduleClean);
         }
     }
 
     /** Returns the append statistics for each open log. */
-    public List<LogNumbers> numbers() {
-        return open.stream().map(JournalPartitionLog::numbers).toList();
+    public List<LogAppendStats> stats() {
+        return openLogs.stream().map(JournalPartitionLog::stats).toList();
     }
 
     /** Returns the total size of the files that contain frames, in bytes. */
@@ -314,8 +315,8 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
      * Returns how long the current journal write or sync has been pending, in milliseconds, or 0 if the journal is
      * idle. Thread-safe.
      */
-    public long unansweredMillis() {
-        return writer.unansweredMillis();
+    public long pendingIoMillis() {
+        return writer.pendingIoMillis();
     }
 
     /**
@@ -325,19 +326,19 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
      */
     @Override
     public void close() {
-        close(END_MILLIS);
+        close(CLOSE_TIMEOUT_MILLIS);
     }
 
     void close(long millis) {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         try {
-            background.execute(() -> partitions.values().forEach(this::noteEnd));
+            background.execute(() -> partitions.values().forEach(this::recordLogEnd));
             background.shutdown();
-            boolean ended = background.awaitTermination(millis, TimeUnit.MILLISECONDS);
-            ended &= writer.stop(deadline);
+            boolean terminated = background.awaitTermination(millis, TimeUnit.MILLISECONDS);
+            terminated &= writer.stop(deadline);
             reader.shutdown();
-            ended &= reader.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
-            if (ended) {
+            terminated &= reader.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+            if (terminated) {
                 journal.close();
             } else {
                 onFailure.accept("failed to close the journal in " + directory + ": the disk is not responding");

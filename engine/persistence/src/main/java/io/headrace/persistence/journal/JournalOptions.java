@@ -25,7 +25,7 @@ public record JournalOptions(Path directory, long fileBytes, long budgetBytes) {
     }
 
     /** Creates options with a file size derived from the budget. */
-    public static JournalOptions in(Path directory, long budgetBytes) {
+    public static JournalOptions of(Path directory, long budgetBytes) {
         return new JournalOptions(directory, fileBytes(budgetBytes), budgetBytes);
     }
 

@@ -4,8 +4,8 @@ package io.headrace.persistence.journal;
 import io.headrace.engine.log.Callback;
 import io.headrace.engine.log.Checkpoint;
 import io.headrace.engine.log.Done;
+import io.headrace.engine.log.LogAppendStats;
 import io.headrace.engine.log.LogException;
-import io.headrace.engine.log.LogNumbers;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.log.PendingAppends;
 import io.headrace.engine.partition.Loop;
@@ -33,8 +33,8 @@ final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener 
 
     // Written by the journal writer thread.
     private volatile long durableEnd;
-    private volatile @Nullable LogException refusal;
-    private final AtomicBoolean told = new AtomicBoolean();
+    private volatile @Nullable LogException writeFailure;
+    private final AtomicBoolean completionScheduled = new AtomicBoolean();
 
     JournalPartitionLog(
             JournalLogStore store,
@@ -83,8 +83,8 @@ final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener 
     }
 
     /** Returns the append statistics. Thread-safe. */
-    LogNumbers numbers() {
-        return pending.numbers();
+    LogAppendStats stats() {
+        return pending.stats();
     }
 
     @Override
@@ -96,32 +96,32 @@ final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener 
     }
 
     @Override
-    public void written(long frame) {
+    public void onWritten(long frame) {
         // The writer reports frames in reverse order.
         if (frame >= durableEnd) {
             durableEnd = frame + 1;
-            tell();
+            scheduleCompletion();
         }
     }
 
     @Override
-    public void failed(LogException cause) {
-        refusal = cause;
-        tell();
+    public void onFailed(LogException cause) {
+        writeFailure = cause;
+        scheduleCompletion();
     }
 
-    private void tell() {
-        if (told.compareAndSet(false, true)) {
+    private void scheduleCompletion() {
+        if (completionScheduled.compareAndSet(false, true)) {
             loop.execute(() -> {
-                told.set(false);
-                complete();
+                completionScheduled.set(false);
+                completeAppends();
             });
         }
     }
 
-    private void complete() {
+    private void completeAppends() {
         pending.acknowledge(durableEnd);
-        LogException cause = refusal;
+        LogException cause = writeFailure;
         if (cause != null) {
             fail(cause);
         }
@@ -161,32 +161,33 @@ final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener 
 
     @Override
     public void publish(List<Checkpoint> checkpoints, Callback<Done> published) {
-        change(known -> known.withCheckpoints(checkpoints), published);
+        updateDescriptor(current -> current.withCheckpoints(checkpoints), published);
     }
 
     @Override
     public void truncate(long frame, Callback<Done> truncated) {
         long point = Math.min(frame, durableEnd);
-        change(known -> known.truncated(point), truncated);
+        updateDescriptor(current -> current.withTruncation(point), truncated);
     }
 
-    private void change(UnaryOperator<PartitionDescriptor> edit, Callback<Done> callback) {
+    private void updateDescriptor(UnaryOperator<PartitionDescriptor> edit, Callback<Done> callback) {
         assert loop.inLoop();
-        Callback<Done> answer = whileOpen(callback);
-        store.change(
+        Callback<Done> guardedCallback = whileOpen(callback);
+        store.updateDescriptor(
                 partition,
                 epoch(),
                 edit,
                 Callback.of(
                         changed -> loop.execute(() -> {
                             descriptor = changed;
-                            answer.done(Done.DONE);
+                            guardedCallback.done(Done.DONE);
                         }),
                         cause -> loop.execute(() -> {
-                            if (cause instanceof LogException known && known.kind() == LogException.Kind.FENCED) {
-                                fail(known);
+                            if (cause instanceof LogException logException
+                                    && logException.kind() == LogException.Kind.FENCED) {
+                                fail(logException);
                             }
-                            answer.failed(cause);
+                            guardedCallback.failed(cause);
                         })));
     }
 
@@ -209,6 +210,6 @@ final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener 
         assert loop.inLoop();
         closed = true;
         pending.close();
-        store.closed(this);
+        store.onLogClosed(this);
     }
 }

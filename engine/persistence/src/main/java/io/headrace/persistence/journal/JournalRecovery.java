@@ -27,7 +27,7 @@ final class JournalRecovery {
     // The newest file's end offset, known synced offset and runs.
     private long end;
     private long synced;
-    private List<NamedRun> newestRuns = List.of();
+    private List<PartitionFrameRun> newestRuns = List.of();
 
     private JournalRecovery(JournalDirectory directory) throws IOException {
         this.directory = directory;
@@ -39,24 +39,24 @@ final class JournalRecovery {
      *
      * @param partitions all partitions that have a log
      */
-    record Recovered(Journal journal, List<JournaledPartition> partitions) {}
+    record RecoveryResult(Journal journal, List<JournaledPartition> partitions) {}
 
     /**
      * Opens a journal, or creates one if the directory is empty.
      *
-     * @throws DamagedException if data is missing or corrupt
+     * @throws CorruptJournalException if data is missing or corrupt
      */
-    static Recovered open(JournalDirectory directory, long fileBytes) throws IOException {
+    static RecoveryResult open(JournalDirectory directory, long fileBytes) throws IOException {
         JournalRecovery recovery = new JournalRecovery(directory);
-        JournalFormat format = recovery.format();
+        JournalFormat format = recovery.readOrCreateFormat();
         recovery.readFiles(format);
         recovery.readDescriptors();
         long newest = recovery.names.stream()
-                .filter(name -> JournalFile.isName(name) || JournalFile.isSpareName(name))
+                .filter(name -> JournalFile.isJournalName(name) || JournalFile.isSpareName(name))
                 .mapToLong(JournalFile::number)
                 .max()
                 .orElse(0);
-        recovery.cut();
+        recovery.sealTail();
         if (format.isVersion1()) {
             long lastFile =
                     recovery.files.stream().mapToLong(JournalFile::number).max().orElse(0);
@@ -65,25 +65,27 @@ final class JournalRecovery {
         }
         Journal journal =
                 new Journal(directory, format, fileBytes, recovery.files, recovery.end, newest, recovery.spares);
-        return new Recovered(
+        return new RecoveryResult(
                 journal,
                 recovery.descriptors.entrySet().stream()
-                        .map(each ->
-                                new JournaledPartition(each.getKey(), recovery.frames(each.getKey()), each.getValue()))
+                        .map(entry -> new JournaledPartition(
+                                entry.getKey(), recovery.frames(entry.getKey()), entry.getValue()))
                         .toList());
     }
 
     /** Returns whether a file with this name indicates an existing journal. */
-    static boolean isOfJournal(String name) {
-        return JournalFile.isName(name) || PartitionDescriptor.isName(name) || name.equals(JournalFormat.FILE);
+    static boolean belongsToJournal(String name) {
+        return JournalFile.isJournalName(name)
+                || PartitionDescriptor.isDescriptorName(name)
+                || name.equals(JournalFormat.FILE);
     }
 
-    private JournalFormat format() throws IOException {
+    private JournalFormat readOrCreateFormat() throws IOException {
         if (names.contains(JournalFormat.FILE)) {
             return JournalFormat.read(directory);
         }
-        if (names.stream().anyMatch(JournalRecovery::isOfJournal)) {
-            throw new DamagedException(directory + " contains a journal but no file named " + JournalFormat.FILE
+        if (names.stream().anyMatch(JournalRecovery::belongsToJournal)) {
+            throw new CorruptJournalException(directory + " contains a journal but no file named " + JournalFormat.FILE
                     + "; restore it from a backup");
         }
         JournalFormat format = JournalFormat.random();
@@ -96,10 +98,10 @@ final class JournalRecovery {
         for (String name : names) {
             if (JournalFile.isSpareName(name)) {
                 spares.add(name);
-            } else if (JournalFile.isName(name)) {
+            } else if (JournalFile.isJournalName(name)) {
                 JournalFile file =
                         new JournalFile(directory.toString(), format, JournalFile.number(name), directory.open(name));
-                FileHeader header = header(file, format.identity());
+                FileHeader header = readHeader(file, format.identity());
                 if (header != null) {
                     files.add(file);
                     headers.add(header);
@@ -111,42 +113,43 @@ final class JournalRecovery {
         }
         for (int i = 0; i < files.size(); i++) {
             boolean isNewest = i == files.size() - 1;
-            List<NamedRun> runs = isNewest ? readNewest(files.get(i)) : readComplete(files.get(i), headers.get(i + 1));
-            runs.forEach(named -> frames(named.partition()).add(named.run()));
-            files.get(i).completed();
+            List<PartitionFrameRun> runs =
+                    isNewest ? readNewest(files.get(i)) : readComplete(files.get(i), headers.get(i + 1));
+            runs.forEach(entry -> frames(entry.partition()).add(entry.run()));
+            files.get(i).markComplete();
         }
     }
 
     /** Reads a file's header. Returns null if it has none, for example after a crash right after a rollover. */
-    private static @Nullable FileHeader header(JournalFile file, long identity) throws IOException {
+    private static @Nullable FileHeader readHeader(JournalFile file, long identity) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(JournalFile.SECTOR_BYTES);
         file.channel().read(bytes, 0);
-        FileHeader header = FileHeader.of(bytes.flip());
+        FileHeader header = FileHeader.decode(bytes.flip());
         if (header != null && header.journal() != identity) {
-            throw new DamagedException(file + " belongs to another journal; restore the original file");
+            throw new CorruptJournalException(file + " belongs to another journal; restore the original file");
         }
         // A reused file keeps its previous header until its first frames are synced.
         return header == null || header.file() != file.number() ? null : header;
     }
 
-    private List<NamedRun> readComplete(JournalFile file, FileHeader next) throws IOException {
-        if (next.before() != file.number()) {
-            throw new DamagedException(directory + "/" + JournalFile.name(next.before())
+    private List<PartitionFrameRun> readComplete(JournalFile file, FileHeader next) throws IOException {
+        if (next.previousFile() != file.number()) {
+            throw new CorruptJournalException(directory + "/" + JournalFile.name(next.previousFile())
                     + " is missing or corrupt; restore it from a backup");
         }
-        List<NamedRun> runs = FileIndex.read(file, next.end());
+        List<PartitionFrameRun> runs = FileIndex.read(file, next.previousEnd());
         if (runs != null) {
             return runs;
         }
         JournalScan scan = JournalScan.of(file);
-        if (scan.end() != next.end()) {
-            throw new DamagedException("journal is corrupt at " + file.at(scan.end())
-                    + ": expected valid entries up to byte " + next.end());
+        if (scan.end() != next.previousEnd()) {
+            throw new CorruptJournalException("journal is corrupt at " + file.describePosition(scan.end())
+                    + ": expected valid entries up to byte " + next.previousEnd());
         }
         return scan.runs();
     }
 
-    private List<NamedRun> readNewest(JournalFile file) throws IOException {
+    private List<PartitionFrameRun> readNewest(JournalFile file) throws IOException {
         JournalScan scan = JournalScan.of(file);
         end = scan.end();
         synced = scan.synced();
@@ -159,19 +162,19 @@ final class JournalRecovery {
      * succeeded. A killed process may have written frames without syncing them; these become part of the log, but may
      * so far exist only in the page cache.
      */
-    private void cut() throws IOException {
+    private void sealTail() throws IOException {
         if (!files.isEmpty()) {
             JournalFile newest = files.get(files.size() - 1);
             // Must precede the index, which marks all earlier data as synced.
-            writeAgain(newest.channel());
+            rewriteUnsynced(newest.channel());
             FileIndex.write(newest, end, newestRuns);
             newest.channel().sync();
         }
-        JournalFile begun = unwritten;
-        if (begun != null) {
-            begun.channel().close();
-            String spare = JournalFile.spareName(begun.number());
-            directory.rename(JournalFile.name(begun.number()), spare);
+        JournalFile emptyFile = unwritten;
+        if (emptyFile != null) {
+            emptyFile.channel().close();
+            String spare = JournalFile.spareName(emptyFile.number());
+            directory.rename(JournalFile.name(emptyFile.number()), spare);
             spares.add(spare);
         }
     }
@@ -181,12 +184,12 @@ final class JournalRecovery {
      * sync, Linux keeps the affected pages cached and marks them clean (Rebello et al., "Can Applications Recover from
      * fsync Failures?", USENIX ATC 2020).
      */
-    private void writeAgain(JournalChannel newest) throws IOException {
+    private void rewriteUnsynced(JournalChannel newest) throws IOException {
         if (synced < end) {
             ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(end - synced, COPY_BYTES));
-            for (long at = synced; at < end; at += bytes.capacity()) {
-                newest.read(bytes.clear().limit((int) Math.min(bytes.capacity(), end - at)), at);
-                newest.write(new ByteBuffer[] {bytes.flip()}, at);
+            for (long offset = synced; offset < end; offset += bytes.capacity()) {
+                newest.read(bytes.clear().limit((int) Math.min(bytes.capacity(), end - offset)), offset);
+                newest.write(new ByteBuffer[] {bytes.flip()}, offset);
             }
             newest.sync();
         }
@@ -198,28 +201,28 @@ final class JournalRecovery {
 
     private void readDescriptors() throws IOException {
         for (String name : names) {
-            if (PartitionDescriptor.isName(name)) {
+            if (PartitionDescriptor.isDescriptorName(name)) {
                 String partition = PartitionDescriptor.partition(name);
                 descriptors.put(partition, PartitionDescriptor.read(directory, partition));
             }
         }
         for (String partition : frames.keySet()) {
             if (!descriptors.containsKey(partition)) {
-                throw new DamagedException(directory + " contains frames of " + partition
+                throw new CorruptJournalException(directory + " contains frames of " + partition
                         + " but its descriptor is missing; restore it from a backup");
             }
         }
-        for (Map.Entry<String, PartitionDescriptor> each : descriptors.entrySet()) {
-            checkFrames(each.getKey(), each.getValue());
+        for (Map.Entry<String, PartitionDescriptor> entry : descriptors.entrySet()) {
+            checkFrames(entry.getKey(), entry.getValue());
         }
     }
 
     /** Verifies that a partition has all required frames, and removes truncated frames from its index. */
-    private void checkFrames(String partition, PartitionDescriptor descriptor) throws DamagedException {
+    private void checkFrames(String partition, PartitionDescriptor descriptor) throws CorruptJournalException {
         FrameIndex index = frames(partition);
         long missing = index.firstMissing(descriptor.firstFrame());
         if (missing < Math.max(descriptor.end(), index.end())) {
-            throw new DamagedException("acknowledged frame " + missing + " of " + partition + " is missing from "
+            throw new CorruptJournalException("acknowledged frame " + missing + " of " + partition + " is missing from "
                     + directory + "; restore the directory from a backup");
         }
         index.removeBelow(descriptor.firstFrame());

@@ -19,13 +19,13 @@ final class JournalScan {
 
     private final JournalFile file;
     private final long size;
-    private final List<NamedRun> runs = new ArrayList<>();
+    private final List<PartitionFrameRun> runs = new ArrayList<>();
     private final Map<String, FrameRun> newest = new HashMap<>();
 
-    /** Buffered file content starting at {@link #windowAt}. */
+    /** Buffered file content starting at {@link #windowOffset}. */
     private ByteBuffer window = ByteBuffer.allocate(0);
 
-    private long windowAt;
+    private long windowOffset;
     private long end;
     private long synced;
 
@@ -37,12 +37,12 @@ final class JournalScan {
     /**
      * Scans a file that has a valid header.
      *
-     * @throws DamagedException if synced data is missing
+     * @throws CorruptJournalException if synced data is missing
      */
     static JournalScan of(JournalFile file) throws IOException {
         JournalScan scan = new JournalScan(file);
         scan.end = JournalFile.SECTOR_BYTES;
-        for (EntryHeader entry = scan.entry(scan.end); entry != null; entry = scan.entry(scan.end)) {
+        for (EntryHeader entry = scan.readEntry(scan.end); entry != null; entry = scan.readEntry(scan.end)) {
             scan.synced = entry.synced();
             if (entry.isIndex()) {
                 return scan;
@@ -59,7 +59,7 @@ final class JournalScan {
     }
 
     /** Returns the frame runs found by the scan. */
-    List<NamedRun> runs() {
+    List<PartitionFrameRun> runs() {
         return runs;
     }
 
@@ -77,7 +77,7 @@ final class JournalScan {
         FrameRun run = newest.get(entry.partition());
         if (run == null || run.end() != entry.frame()) {
             run = new FrameRun(file, entry.frame());
-            runs.add(new NamedRun(entry.partition(), run));
+            runs.add(new PartitionFrameRun(entry.partition(), run));
             newest.put(entry.partition(), run);
         }
         run.add(end, entry.length());
@@ -85,41 +85,41 @@ final class JournalScan {
     }
 
     /** Reads the entry at the given offset. Returns null if it is incomplete or invalid. */
-    private @Nullable EntryHeader entry(long at) throws IOException {
-        EntryHeader entry = EntryHeader.of(bytes(at, EntryHeader.MAX_BYTES), file.tag());
-        if (entry == null || entry.length() > size - at - entry.bytes()) {
+    private @Nullable EntryHeader readEntry(long offset) throws IOException {
+        EntryHeader entry = EntryHeader.decode(readBytes(offset, EntryHeader.MAX_BYTES), file.tag());
+        if (entry == null || entry.length() > size - offset - entry.bytes()) {
             return null;
         }
-        return entry.isOf(bytes(at, entry.bytes() + entry.length())) ? entry : null;
+        return entry.matchesChecksum(readBytes(offset, entry.bytes() + entry.length())) ? entry : null;
     }
 
     /** Fails if a later entry shows that the file was synced beyond the end of the scan. */
     private void checkUnsynced() throws IOException {
-        for (long at = end; at < size; at += JournalFile.SECTOR_BYTES) {
-            ByteBuffer bytes = bytes(at, EntryHeader.MAX_BYTES);
+        for (long offset = end; offset < size; offset += JournalFile.SECTOR_BYTES) {
+            ByteBuffer bytes = readBytes(offset, EntryHeader.MAX_BYTES);
             if (bytes.remaining() < Integer.BYTES || bytes.getInt(bytes.position()) != EntryHeader.MAGIC) {
                 continue;
             }
-            EntryHeader later = entry(at);
+            EntryHeader later = readEntry(offset);
             if (later != null && later.synced() > end) {
-                throw new DamagedException("journal is corrupt at " + file.at(end) + ": the entry at byte " + at
-                        + " shows that this data had been synced");
+                throw new CorruptJournalException("journal is corrupt at " + file.describePosition(end)
+                        + ": the entry at byte " + offset + " shows that this data had been synced");
             }
         }
     }
 
     /** Returns at least {@code length} bytes starting at the given offset, or fewer at the end of the file. */
-    private ByteBuffer bytes(long at, int length) throws IOException {
-        int wanted = (int) Math.min(length, Math.max(0, size - at));
-        if (at < windowAt || at + wanted > windowAt + window.limit()) {
-            int capacity = Math.max(WINDOW_BYTES, wanted);
+    private ByteBuffer readBytes(long offset, int length) throws IOException {
+        int required = (int) Math.min(length, Math.max(0, size - offset));
+        if (offset < windowOffset || offset + required > windowOffset + window.limit()) {
+            int capacity = Math.max(WINDOW_BYTES, required);
             if (window.capacity() < capacity) {
                 window = ByteBuffer.allocateDirect(capacity);
             }
-            file.channel().read(window.clear(), at);
+            file.channel().read(window.clear(), offset);
             window.flip();
-            windowAt = at;
+            windowOffset = offset;
         }
-        return window.duplicate().position((int) (at - windowAt));
+        return window.duplicate().position((int) (offset - windowOffset));
     }
 }

@@ -31,17 +31,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class JournalWriter {
     /** Syncs of at least this size, or at least one eighth of a file, run on the sync thread. */
-    private static final int LARGE_BYTES = 256 << 10;
+    private static final int LARGE_SYNC_BYTES = 256 << 10;
 
     private final Journal journal;
-    private final Runnable fileBegun;
+    private final Runnable onRollover;
     private final Consumer<String> onFailure;
     private final ExecutorService syncer;
     private final BlockingQueue<Request> queue = new LinkedBlockingQueue<>();
     private final Thread thread = new Thread(this::run, "journal-writer");
 
     // Accessed only on the writer thread.
-    private List<Request> begun = new ArrayList<>();
+    private List<Request> started = new ArrayList<>();
     private @Nullable SyncInFlight inFlight;
     private long syncedFile;
     private boolean stopped;
@@ -50,20 +50,20 @@ final class JournalWriter {
     private volatile @Nullable LogException failure;
 
     /** The {@link System#nanoTime} at which the pending I/O started, or 0 if idle. */
-    private volatile long askedNanos;
+    private volatile long ioStartNanos;
 
     /**
      * Creates the writer and starts its thread.
      *
      * @param syncer a single-threaded executor for large syncs; shut down with the writer
-     * @param fileBegun runs on the writer thread when the first frames in a new file become durable
+     * @param onRollover runs on the writer thread when the first frames in a new file become durable
      * @param onFailure notified with the reason when the journal can no longer be written
      */
-    JournalWriter(Journal journal, ExecutorService syncer, Runnable fileBegun, Consumer<String> onFailure) {
+    JournalWriter(Journal journal, ExecutorService syncer, Runnable onRollover, Consumer<String> onFailure) {
         this.journal = journal;
         this.syncer = syncer;
         this.syncedFile = journal.newestFile();
-        this.fileBegun = fileBegun;
+        this.onRollover = onRollover;
         this.onFailure = onFailure;
         thread.setDaemon(true);
         thread.start();
@@ -71,9 +71,9 @@ final class JournalWriter {
 
     /** Receives the result of an append on the writer thread. */
     interface Listener {
-        void written(long frame);
+        void onWritten(long frame);
 
-        void failed(LogException cause);
+        void onFailed(LogException cause);
     }
 
     /** Appends a frame under the given epoch. The buffer is released after it has been written. */
@@ -89,16 +89,16 @@ final class JournalWriter {
     /**
      * Fences previous owners, rejecting their subsequent appends.
      *
-     * @param taken receives the next frame number once all earlier frames are durable
+     * @param callback receives the next frame number once all earlier frames are durable
      */
-    void takeOver(JournaledPartition partition, long epoch, Callback<Long> taken) {
-        queue.add(new TakeOver(partition, epoch, taken));
+    void acquireOwnership(JournaledPartition partition, long epoch, Callback<Long> callback) {
+        queue.add(new AcquireOwnership(partition, epoch, callback));
     }
 
     /** Returns how long the current I/O has been pending. Thread-safe. */
-    long unansweredMillis() {
-        long asked = askedNanos;
-        return asked == 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - asked);
+    long pendingIoMillis() {
+        long startNanos = ioStartNanos;
+        return startNanos == 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
     }
 
     /**
@@ -126,7 +126,7 @@ final class JournalWriter {
             syncer.shutdown();
             LogException closed = new LogException(LogException.Kind.UNAVAILABLE, "journal is closed");
             for (next = next == null ? queue.poll() : next; next != null; next = queue.poll()) {
-                next.end(closed);
+                next.complete(closed);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -140,15 +140,15 @@ final class JournalWriter {
             sync(false);
         }
         if (inFlight == null) {
-            askedNanos = System.nanoTime();
+            ioStartNanos = System.nanoTime();
         }
         Request next = first;
-        while (next != null && !stopped && (failure != null || next.hasRoom())) {
-            begun.add(next);
-            attempt(next::begin);
+        while (next != null && !stopped && (failure != null || next.canStart())) {
+            started.add(next);
+            runUnlessFailed(next::begin);
             next = queue.poll();
         }
-        attempt(journal::write);
+        runUnlessFailed(journal::write);
         sync(next != null || stopped);
         return next;
     }
@@ -156,48 +156,48 @@ final class JournalWriter {
     /**
      * Starts the next sync unless one is in flight, and completes the durable requests.
      *
-     * @param all whether to block until all requests have completed
+     * @param waitForAll whether to block until all requests have completed
      */
-    private void sync(boolean all) {
-        SyncInFlight former = inFlight;
-        if (former != null) {
-            if (!all && !former.result().isDone()) {
+    private void sync(boolean waitForAll) {
+        SyncInFlight previous = inFlight;
+        if (previous != null) {
+            if (!waitForAll && !previous.result().isDone()) {
                 return;
             }
-            await(former);
+            await(previous);
             inFlight = null;
-            askedNanos = System.nanoTime();
-            end(former.requests());
+            ioStartNanos = System.nanoTime();
+            complete(previous.requests());
         }
-        List<Request> requests = begun;
-        begun = new ArrayList<>();
-        boolean isLarge = journal.unsyncedBytes() >= Math.min(LARGE_BYTES, journal.fileBytes() / 8);
-        if (isLarge && !all && failure == null) {
+        List<Request> requests = started;
+        started = new ArrayList<>();
+        boolean isLarge = journal.unsyncedBytes() >= Math.min(LARGE_SYNC_BYTES, journal.fileBytes() / 8);
+        if (isLarge && !waitForAll && failure == null) {
             inFlight = beginSync(requests);
         } else {
-            attempt(journal::commit);
-            askedNanos = 0;
-            end(requests);
+            runUnlessFailed(journal::commit);
+            ioStartNanos = 0;
+            complete(requests);
         }
     }
 
     /** Completes the requests covered by a sync. */
-    private void end(List<Request> requests) {
+    private void complete(List<Request> requests) {
         // Complete in reverse order, so that each owner sees its last frame first and needs only one event loop task.
         for (int i = requests.size() - 1; i >= 0; i--) {
-            requests.get(i).end(failure);
+            requests.get(i).complete(failure);
         }
         if (journal.newestFile() != syncedFile) {
             syncedFile = journal.newestFile();
-            fileBegun.run();
+            onRollover.run();
         }
     }
 
     /** Waits for a sync even after a failure, because the file must not be closed while it is being synced. */
-    private void await(SyncInFlight former) {
+    private void await(SyncInFlight previous) {
         try {
-            former.result().join();
-            attempt(() -> journal.synced(former.sync()));
+            previous.result().join();
+            runUnlessFailed(() -> journal.onSynced(previous.sync()));
         } catch (CompletionException e) {
             fail(Objects.requireNonNullElse(e.getCause(), e));
         }
@@ -224,7 +224,7 @@ final class JournalWriter {
         void run() throws IOException;
     }
 
-    private void attempt(Step step) {
+    private void runUnlessFailed(Step step) {
         if (failure == null) {
             try {
                 step.run();
@@ -236,23 +236,23 @@ final class JournalWriter {
 
     private void fail(Throwable cause) {
         if (failure == null) {
-            String what = "failed to write the journal: " + cause;
-            failure = new LogException(LogException.Kind.LOCAL, what, cause);
-            onFailure.accept(what);
+            String message = "failed to write the journal: " + cause;
+            failure = new LogException(LogException.Kind.LOCAL, message, cause);
+            onFailure.accept(message);
         }
     }
 
     /** An operation for the writer thread. Requests are executed in submission order. */
     private abstract static class Request {
         /** Returns whether this request can be started before the next sync. */
-        boolean hasRoom() {
+        boolean canStart() {
             return true;
         }
 
         abstract void begin() throws IOException;
 
         /** Called once this and all earlier requests are durable, or with the failure that stopped the writer. */
-        abstract void end(@Nullable LogException cause);
+        abstract void complete(@Nullable LogException cause);
     }
 
     private final class Append extends Request {
@@ -275,8 +275,8 @@ final class JournalWriter {
         }
 
         @Override
-        boolean hasRoom() {
-            return journal.hasRoom(bytes.readableBytes());
+        boolean canStart() {
+            return journal.hasCapacity(bytes.readableBytes());
         }
 
         @Override
@@ -285,46 +285,46 @@ final class JournalWriter {
             if (!fenced) {
                 journal.add(partition.name(), partition.frames(), partition.epoch(), frame, bytes);
                 if (epoch != COPY) {
-                    partition.appended(frame);
+                    partition.onAppended(frame);
                 }
             }
         }
 
         @Override
-        void end(@Nullable LogException cause) {
+        void complete(@Nullable LogException cause) {
             bytes.release();
             if (fenced) {
-                listener.failed(partition.fenced(epoch));
+                listener.onFailed(partition.fencedException(epoch));
             } else if (cause != null) {
-                listener.failed(cause);
+                listener.onFailed(cause);
             } else {
-                listener.written(frame);
+                listener.onWritten(frame);
             }
         }
     }
 
-    private static final class TakeOver extends Request {
+    private static final class AcquireOwnership extends Request {
         private final JournaledPartition partition;
         private final long epoch;
-        private final Callback<Long> taken;
+        private final Callback<Long> callback;
 
-        TakeOver(JournaledPartition partition, long epoch, Callback<Long> taken) {
+        AcquireOwnership(JournaledPartition partition, long epoch, Callback<Long> callback) {
             this.partition = partition;
             this.epoch = epoch;
-            this.taken = taken;
+            this.callback = callback;
         }
 
         @Override
         void begin() {
-            partition.takeOver(epoch);
+            partition.setEpoch(epoch);
         }
 
         @Override
-        void end(@Nullable LogException cause) {
+        void complete(@Nullable LogException cause) {
             if (cause != null) {
-                taken.failed(cause);
+                callback.failed(cause);
             } else {
-                taken.done(partition.nextFrame());
+                callback.done(partition.nextFrame());
             }
         }
     }
@@ -335,7 +335,7 @@ final class JournalWriter {
         void begin() {}
 
         @Override
-        void end(@Nullable LogException cause) {}
+        void complete(@Nullable LogException cause) {}
     }
 
     private final class Stop extends Request {
@@ -345,7 +345,7 @@ final class JournalWriter {
         }
 
         @Override
-        void end(@Nullable LogException cause) {
+        void complete(@Nullable LogException cause) {
             stopped = true;
         }
     }

@@ -17,7 +17,7 @@ final class JournaledPartition {
     // Accessed only on the background thread.
     private PartitionDescriptor descriptor;
 
-    private long truncatedIn;
+    private long lastTruncationFile;
 
     private volatile long reclaimBelow;
 
@@ -43,7 +43,7 @@ final class JournaledPartition {
     }
 
     /** Sets the epoch that is allowed to append, fencing all others. Writer thread only. */
-    void takeOver(long newEpoch) {
+    void setEpoch(long newEpoch) {
         epoch = newEpoch;
     }
 
@@ -53,7 +53,7 @@ final class JournaledPartition {
     }
 
     /** Records an appended frame. Writer thread only. */
-    void appended(long frame) {
+    void onAppended(long frame) {
         nextFrame = frame + 1;
     }
 
@@ -67,9 +67,9 @@ final class JournaledPartition {
      *
      * @param file the current journal file number
      */
-    void changed(PartitionDescriptor newDescriptor, long file) {
+    void onDescriptorWritten(PartitionDescriptor newDescriptor, long file) {
         if (newDescriptor.firstFrame() > descriptor.firstFrame()) {
-            truncatedIn = file;
+            lastTruncationFile = file;
         }
         descriptor = newDescriptor;
     }
@@ -78,8 +78,8 @@ final class JournaledPartition {
      * Returns the number of the file that was current at the last truncation, or 0 if this process has not truncated
      * the log. Background thread only.
      */
-    long truncatedIn() {
-        return truncatedIn;
+    long lastTruncationFile() {
+        return lastTruncationFile;
     }
 
     /** Returns the last durable frame number plus one. Background thread only. */
@@ -96,9 +96,9 @@ final class JournaledPartition {
         return last == null ? 0 : last.file().number();
     }
 
-    LogException fenced(long formerEpoch) {
+    LogException fencedException(long staleEpoch) {
         return new LogException(
-                LogException.Kind.FENCED, "log " + name + " at epoch " + formerEpoch + " was fenced by a newer owner");
+                LogException.Kind.FENCED, "log " + name + " at epoch " + staleEpoch + " was fenced by a newer owner");
     }
 
     /** See {@link io.headrace.engine.log.PartitionLog#reclaimBelow}. */

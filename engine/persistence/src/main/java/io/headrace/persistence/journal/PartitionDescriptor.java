@@ -27,7 +27,7 @@ record PartitionDescriptor(long epoch, long firstFrame, long end, List<Checkpoin
         checkpoints = List.copyOf(checkpoints);
     }
 
-    PartitionDescriptor ofNextOwner() {
+    PartitionDescriptor withNextEpoch() {
         return new PartitionDescriptor(epoch + 1, firstFrame, end, checkpoints);
     }
 
@@ -35,7 +35,7 @@ record PartitionDescriptor(long epoch, long firstFrame, long end, List<Checkpoin
         return new PartitionDescriptor(epoch, firstFrame, end, newestFirst);
     }
 
-    PartitionDescriptor truncated(long frame) {
+    PartitionDescriptor withTruncation(long frame) {
         return new PartitionDescriptor(epoch, Math.max(firstFrame, frame), end, checkpoints);
     }
 
@@ -43,7 +43,7 @@ record PartitionDescriptor(long epoch, long firstFrame, long end, List<Checkpoin
         return new PartitionDescriptor(epoch, firstFrame, newEnd, checkpoints);
     }
 
-    static boolean isName(String file) {
+    static boolean isDescriptorName(String file) {
         return file.endsWith(SUFFIX);
     }
 
@@ -54,14 +54,15 @@ record PartitionDescriptor(long epoch, long firstFrame, long end, List<Checkpoin
 
     void write(JournalDirectory directory, String partition) throws IOException {
         StringBuilder text = new StringBuilder();
-        line(text, EPOCH, epoch);
-        line(text, FIRST_FRAME, firstFrame);
-        line(text, END, end);
-        checkpoints.forEach(each -> line(text, CHECKPOINT, each.frame() + " " + each.location()));
-        TextFile.write(directory, partition + SUFFIX, text.toString());
+        appendLine(text, EPOCH, epoch);
+        appendLine(text, FIRST_FRAME, firstFrame);
+        appendLine(text, END, end);
+        checkpoints.forEach(
+                checkpoint -> appendLine(text, CHECKPOINT, checkpoint.frame() + " " + checkpoint.location()));
+        ChecksummedTextFile.write(directory, partition + SUFFIX, text.toString());
     }
 
-    private static void line(StringBuilder text, String name, Object value) {
+    private static void appendLine(StringBuilder text, String name, Object value) {
         text.append(name).append(' ').append(value).append('\n');
     }
 
@@ -70,7 +71,8 @@ record PartitionDescriptor(long epoch, long firstFrame, long end, List<Checkpoin
         long firstFrame = 1;
         long end = 1;
         List<Checkpoint> checkpoints = new ArrayList<>();
-        for (String line : TextFile.read(directory, partition + SUFFIX).lines().toList()) {
+        for (String line :
+                ChecksummedTextFile.read(directory, partition + SUFFIX).lines().toList()) {
             String[] words = line.split(" ", 3);
             long number = Long.parseLong(words[1]);
             switch (words[0]) {
@@ -79,7 +81,7 @@ record PartitionDescriptor(long epoch, long firstFrame, long end, List<Checkpoin
                 case END -> end = number;
                 case CHECKPOINT -> checkpoints.add(new Checkpoint(words[2], number));
                 default ->
-                    throw new DamagedException(
+                    throw new CorruptJournalException(
                             directory + "/" + partition + SUFFIX + " contains an unrecognized line: " + line);
             }
         }

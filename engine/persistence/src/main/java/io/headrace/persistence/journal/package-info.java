@@ -7,7 +7,7 @@
  * <p><b>Threads.</b> {@link io.headrace.persistence.journal.JournalLogStore} is called on event loops, runs its
  * callbacks there, and never blocks them. The writer thread ({@code JournalWriter}) writes and syncs, and offloads
  * large syncs to the sync thread. The reader thread serves reads, and the background thread updates descriptors and
- * frees files. Only {@link io.headrace.persistence.journal.JournalLogStore#open} and {@code close} block. Frames are
+ * frees files. Only {@link io.headrace.persistence.journal.JournalLogStore#openLogs} and {@code close} block. Frames are
  * opaque to this package.
  *
  * <p><b>Files.</b> The directory contains:

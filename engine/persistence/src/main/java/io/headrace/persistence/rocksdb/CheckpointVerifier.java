@@ -24,14 +24,14 @@ final class CheckpointVerifier {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointVerifier.class);
     private static final long POLL_MILLIS = 200;
 
-    private final CheckpointChunks chunks;
-    private final CheckpointUploads uploads;
+    private final CheckpointChunkStore chunks;
+    private final CheckpointUploader uploads;
     private final SerialQueue uploadQueue;
     private final BooleanSupplier closed;
     private final Set<StoredFile> lost = ConcurrentHashMap.newKeySet();
 
     CheckpointVerifier(
-            CheckpointChunks chunks, CheckpointUploads uploads, SerialQueue uploadQueue, BooleanSupplier closed) {
+            CheckpointChunkStore chunks, CheckpointUploader uploads, SerialQueue uploadQueue, BooleanSupplier closed) {
         this.chunks = chunks;
         this.uploads = uploads;
         this.uploadQueue = uploadQueue;
@@ -40,19 +40,19 @@ final class CheckpointVerifier {
 
     /** See {@link RocksCheckpointStore#verify}. */
     CheckpointVerification verify(LongConsumer bytesRead) {
-        Set<StoredFile> files = inUploadQueue(uploads::neededFiles);
+        Set<StoredFile> files = callInUploadQueue(uploads::neededFiles);
         List<String> repaired = new ArrayList<>();
         List<String> unrepaired = new ArrayList<>();
         for (StoredFile file : files) {
             boolean firstIntact = chunks.isIntact(file, bytesRead);
             boolean copyIntact = chunks.isIntact(file.copy(), bytesRead);
             if (!firstIntact && !copyIntact) {
-                if (ifStillNeeded(file, () -> markLost(file))) {
+                if (runIfStillNeeded(file, () -> markLost(file))) {
                     unrepaired.add(file.chunk());
                 }
             } else if (firstIntact != copyIntact) {
                 StoredFile corrupt = firstIntact ? file.copy() : file;
-                if (ifStillNeeded(file, () -> chunks.repair(corrupt, firstIntact ? file : file.copy()))) {
+                if (runIfStillNeeded(file, () -> chunks.repair(corrupt, firstIntact ? file : file.copy()))) {
                     LOG.warn(
                             "Checkpoint file {} was corrupt or missing and has been restored from its other copy",
                             corrupt.chunk());
@@ -80,15 +80,15 @@ final class CheckpointVerifier {
     }
 
     /** Called in the upload queue when checkpoints have been replaced. */
-    void published() {
+    void onPublished() {
         if (hasLostFiles()) {
             lost.retainAll(uploads.neededFiles());
         }
     }
 
     /** Runs the action and returns true, unless the file became obsolete while it was being read. */
-    private boolean ifStillNeeded(StoredFile file, Runnable action) {
-        return inUploadQueue(() -> {
+    private boolean runIfStillNeeded(StoredFile file, Runnable action) {
+        return callInUploadQueue(() -> {
             boolean needed = uploads.neededFiles().contains(file);
             if (needed) {
                 action.run();
@@ -97,7 +97,7 @@ final class CheckpointVerifier {
         });
     }
 
-    private <T> T inUploadQueue(Supplier<T> task) {
+    private <T> T callInUploadQueue(Supplier<T> task) {
         CompletableFuture<T> result = CompletableFuture.supplyAsync(
                 () -> {
                     throwIfClosed();

@@ -26,17 +26,17 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * @param frame the last frame included in the checkpoint
- * @param tables the table files; both this and {@code others} are empty if the state has no rows
+ * @param tables the table files; both this and {@code inlineFiles} are empty if the state has no rows
  */
-record Manifest(long frame, StoredFile snapshot, List<StoredFile> tables, Map<String, ByteBuf> others) {
+record Manifest(long frame, StoredFile snapshot, List<StoredFile> tables, Map<String, ByteBuf> inlineFiles) {
     private static final int MAGIC = 0x48524350;
     private static final int VERSION = 1;
     private static final int CRC_BYTES = 4;
-    private static final int SMALLEST_FILE_BYTES = 2 + 2 + 8 + 4;
+    private static final int MIN_FILE_BYTES = 2 + 2 + 8 + 4;
 
     Manifest {
         tables = List.copyOf(tables);
-        others = new TreeMap<>(others);
+        inlineFiles = new TreeMap<>(inlineFiles);
     }
 
     ByteBuf encode() {
@@ -45,8 +45,8 @@ record Manifest(long frame, StoredFile snapshot, List<StoredFile> tables, Map<St
         write(snapshot, out);
         out.writeInt(tables.size());
         tables.forEach(file -> write(file, out));
-        out.writeInt(others.size());
-        others.forEach((name, bytes) -> {
+        out.writeInt(inlineFiles.size());
+        inlineFiles.forEach((name, bytes) -> {
             write(name, out);
             out.writeInt(bytes.readableBytes()).writeBytes(bytes, bytes.readerIndex(), bytes.readableBytes());
         });
@@ -84,37 +84,37 @@ record Manifest(long frame, StoredFile snapshot, List<StoredFile> tables, Map<St
             }
             long frame = in.readLong();
             StoredFile snapshot = readFile(in);
-            int tableCount = count(in.readInt(), SMALLEST_FILE_BYTES, in);
+            int tableCount = checkCount(in.readInt(), MIN_FILE_BYTES, in);
             List<StoredFile> tables = new ArrayList<>(tableCount);
             for (int i = 0; i < tableCount; i++) {
                 tables.add(readFile(in));
             }
-            Map<String, ByteBuf> others = new TreeMap<>();
-            for (int left = count(in.readInt(), 2 + 4, in); left > 0; left--) {
-                String name = readText(in);
-                others.put(name, Unpooled.wrappedBuffer(readBytes(in.readInt(), in)));
+            Map<String, ByteBuf> inlineFiles = new TreeMap<>();
+            for (int left = checkCount(in.readInt(), 2 + 4, in); left > 0; left--) {
+                String name = readString(in);
+                inlineFiles.put(name, Unpooled.wrappedBuffer(readBytes(in.readInt(), in)));
             }
-            return new Manifest(frame, snapshot, tables, others);
+            return new Manifest(frame, snapshot, tables, inlineFiles);
         } catch (IndexOutOfBoundsException e) {
             throw new IllegalArgumentException("unexpected end of data", e);
         }
     }
 
     private static StoredFile readFile(ByteBuf in) {
-        return new StoredFile(readText(in), readText(in), in.readLong(), in.readInt());
+        return new StoredFile(readString(in), readString(in), in.readLong(), in.readInt());
     }
 
-    private static String readText(ByteBuf in) {
+    private static String readString(ByteBuf in) {
         return new String(readBytes(in.readUnsignedShort(), in), StandardCharsets.UTF_8);
     }
 
     private static byte[] readBytes(int length, ByteBuf in) {
-        byte[] bytes = new byte[count(length, 1, in)];
+        byte[] bytes = new byte[checkCount(length, 1, in)];
         in.readBytes(bytes);
         return bytes;
     }
 
-    private static int count(int claimed, int bytesEach, ByteBuf in) {
+    private static int checkCount(int claimed, int bytesEach, ByteBuf in) {
         if (claimed < 0 || claimed > in.readableBytes() / bytesEach) {
             throw new IndexOutOfBoundsException(
                     "invalid element count " + claimed + " with " + in.readableBytes() + " bytes remaining");

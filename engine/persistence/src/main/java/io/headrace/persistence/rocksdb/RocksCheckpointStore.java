@@ -30,16 +30,16 @@ import org.slf4j.LoggerFactory;
 /** A {@link CheckpointStore} that keeps rows in RocksDB and stores checkpoints as chunks. */
 public final class RocksCheckpointStore implements CheckpointStore, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RocksCheckpointStore.class);
-    private static final int END_SECONDS = 3;
+    private static final int SHUTDOWN_TIMEOUT_SECONDS = 3;
 
     private final Path directory;
-    private final CheckpointChunks chunks;
-    private final RocksMemory memory;
+    private final CheckpointChunkStore chunks;
+    private final RocksSharedResources memory;
     private final Map<String, CheckpointVerifier> verifiers = new ConcurrentHashMap<>();
     private final ExecutorService readers;
-    private final ExecutorService restores = threads("rows-restores", 2);
-    private final ExecutorService changes = threads("rows-changes", 2);
-    private final ExecutorService moves = threads("rows-checkpoints", 2);
+    private final ExecutorService restoreExecutor = newThreadPool("rows-restores", 2);
+    private final ExecutorService writeExecutor = newThreadPool("rows-changes", 2);
+    private final ExecutorService uploadExecutor = newThreadPool("rows-checkpoints", 2);
 
     /**
      * Preloads the RocksDB native library, which is the slowest part of creating the first store.
@@ -47,7 +47,7 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
      * @param directory the directory that will be passed to the store
      */
     public static void loadLibrary(Path directory) {
-        RocksMemory.loadLibrary(directory);
+        RocksSharedResources.loadLibrary(directory);
     }
 
     /**
@@ -55,7 +55,7 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
      * {@code java.library.path} can skip extraction.
      */
     public static void unpackLibrary(Path directory) throws IOException {
-        RocksMemory.unpackLibrary(directory);
+        RocksSharedResources.unpackLibrary(directory);
     }
 
     /**
@@ -66,17 +66,17 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
      */
     public RocksCheckpointStore(Path directory, ChunkStorage chunks, RocksOptions options) {
         this.directory = directory;
-        this.chunks = new CheckpointChunks(chunks);
-        this.memory = new RocksMemory(options, directory);
-        this.readers = threads("rows-readers", options.readers());
+        this.chunks = new CheckpointChunkStore(chunks);
+        this.memory = new RocksSharedResources(options, directory);
+        this.readers = newThreadPool("rows-readers", options.readers());
     }
 
     /** Deletes the local databases of a closed store. Failures are logged and ignored. */
     public static void deleteDirectory(Path directory) {
-        LocalDirectory.delete(directory);
+        DatabaseDirectoryManager.delete(directory);
     }
 
-    private static ExecutorService threads(String name, int count) {
+    private static ExecutorService newThreadPool(String name, int count) {
         AtomicInteger number = new AtomicInteger();
         return Executors.newFixedThreadPool(count, task -> {
             Thread thread = new Thread(task, name + "-" + number.incrementAndGet());
@@ -87,15 +87,15 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
 
     @Override
     public PartitionCheckpoints open(String partition, long epoch, boolean withRows, Loop loop) {
-        return new RocksPartition(
+        return new RocksPartitionCheckpoints(
                 partition,
                 epoch,
                 withRows,
                 loop,
                 this,
-                new SerialQueue(restores),
-                new SerialQueue(changes),
-                new SerialQueue(moves));
+                new SerialQueue(restoreExecutor),
+                new SerialQueue(writeExecutor),
+                new SerialQueue(uploadExecutor));
     }
 
     /**
@@ -121,13 +121,13 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
      * @throws LogException UNAVAILABLE if the storage fails
      */
     public List<Checkpoint> discover(String partition, Consumer<String> corrupt) {
-        return new CheckpointUploads(chunks, partition, 0, () -> false).discover(corrupt);
+        return new CheckpointUploader(chunks, partition, 0, () -> false).discover(corrupt);
     }
 
     /** Returns the sorted names of the partitions that have checkpoint files in a storage. This method blocks. */
     public static Set<String> storedPartitions(ChunkStorage storage) {
         return new SyncChunkClient(storage)
-                .list(CheckpointUploads.ROOT).stream()
+                .list(CheckpointUploader.ROOT).stream()
                         .map(name -> name.split("/", 2)[0])
                         .collect(Collectors.toCollection(TreeSet::new));
     }
@@ -137,7 +137,7 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
      * blocks.
      */
     public long highestEpoch(String partition) {
-        return new CheckpointUploads(chunks, partition, 0, () -> false).highestEpoch();
+        return new CheckpointUploader(chunks, partition, 0, () -> false).highestEpoch();
     }
 
     /**
@@ -158,11 +158,11 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
         return directory;
     }
 
-    CheckpointChunks chunks() {
+    CheckpointChunkStore chunks() {
         return chunks;
     }
 
-    RocksMemory memory() {
+    RocksSharedResources memory() {
         return memory;
     }
 
@@ -173,27 +173,30 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     /** Stops all checkpoint tasks and abandons unpublished checkpoints. Blocks briefly. */
     @Override
     public void close() {
-        restores.shutdownNow();
-        moves.shutdownNow();
+        restoreExecutor.shutdownNow();
+        uploadExecutor.shutdownNow();
         readers.shutdown();
-        boolean ended = false;
+        boolean terminated = false;
         try {
             // Let pending database closes finish.
-            ended = end(restores) && end(changes) && end(moves) && end(readers);
+            terminated = shutdownAndAwait(restoreExecutor)
+                    && shutdownAndAwait(writeExecutor)
+                    && shutdownAndAwait(uploadExecutor)
+                    && shutdownAndAwait(readers);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        if (ended) {
+        if (terminated) {
             memory.close();
         } else {
             LOG.warn(
                     "Checkpoint tasks did not stop within {} s; leaving them running until the process" + " exits",
-                    END_SECONDS);
+                    SHUTDOWN_TIMEOUT_SECONDS);
         }
     }
 
-    private static boolean end(ExecutorService threads) throws InterruptedException {
-        threads.shutdown();
-        return threads.awaitTermination(END_SECONDS, TimeUnit.SECONDS);
+    private static boolean shutdownAndAwait(ExecutorService executor) throws InterruptedException {
+        executor.shutdown();
+        return executor.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 }

@@ -12,12 +12,12 @@ import org.slf4j.LoggerFactory;
 final class SerialQueue {
     private static final Logger LOG = LoggerFactory.getLogger(SerialQueue.class);
 
-    private final Executor threads;
+    private final Executor executor;
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private boolean running;
 
-    SerialQueue(Executor threads) {
-        this.threads = threads;
+    SerialQueue(Executor executor) {
+        this.executor = executor;
     }
 
     void execute(Runnable task) {
@@ -29,7 +29,7 @@ final class SerialQueue {
             running = true;
         }
         try {
-            threads.execute(this::runAll);
+            executor.execute(this::runAll);
         } catch (RejectedExecutionException e) {
             LOG.debug("Dropping checkpoint task because the store is closed", e);
         }

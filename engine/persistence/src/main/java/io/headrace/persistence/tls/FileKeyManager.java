@@ -27,76 +27,76 @@ import org.slf4j.LoggerFactory;
  */
 final class FileKeyManager extends X509ExtendedKeyManager {
     private static final Logger LOG = LoggerFactory.getLogger(FileKeyManager.class);
-    private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * One version of the file's content.
      *
      * @param alias differs between versions, because a handshake fetches the key and the chain separately
      */
-    private record Pair(String alias, PrivateKey key, List<X509Certificate> chain) {}
+    private record KeyEntry(String alias, PrivateKey key, List<X509Certificate> chain) {}
 
     private final File file;
     private long modified;
-    private long looked = System.nanoTime();
-    private Pair present;
-    private Pair former;
+    private long lastCheckNanos = System.nanoTime();
+    private KeyEntry current;
+    private KeyEntry previous;
 
     /** @throws IOException if the file does not contain a certificate and its private key */
     FileKeyManager(Path path) throws IOException {
         this.file = path.toFile();
         this.modified = file.lastModified();
-        this.present = read();
-        this.former = present;
+        this.current = read();
+        this.previous = current;
     }
 
-    private Pair read() throws IOException {
+    private KeyEntry read() throws IOException {
         try {
             List<X509Certificate> chain = PemReader.readCertificateChain(file);
             if (chain.isEmpty()) {
                 throw new IOException("no certificate found in " + file);
             }
-            return new Pair(Long.toString(modified), PemReader.loadPrivateKey(file, Optional.empty()), chain);
+            return new KeyEntry(Long.toString(modified), PemReader.loadPrivateKey(file, Optional.empty()), chain);
         } catch (GeneralSecurityException e) {
             // Omit the cause, because its message could contain key material.
             throw new IOException("invalid certificate or private key in " + file);
         }
     }
 
-    private synchronized Pair present() {
+    private synchronized KeyEntry currentEntry() {
         long now = System.nanoTime();
-        if (now - looked >= LOOK_NANOS) {
-            looked = now;
-            long found = file.lastModified();
-            if (found != modified) {
-                modified = found;
-                renew();
+        if (now - lastCheckNanos >= CHECK_INTERVAL_NANOS) {
+            lastCheckNanos = now;
+            long lastModified = file.lastModified();
+            if (lastModified != modified) {
+                modified = lastModified;
+                reload();
             }
         }
-        return present;
+        return current;
     }
 
-    private void renew() {
+    private void reload() {
         try {
-            Pair next = read();
-            former = present;
-            present = next;
+            KeyEntry next = read();
+            previous = current;
+            current = next;
             LOG.info("Reloaded the certificate for new intra-cluster connections from {}", file);
         } catch (IOException e) {
             LOG.error("Failed to reload the certificate, keeping the previous one: {}", e.getMessage());
         }
     }
 
-    private synchronized @Nullable Pair of(String alias) {
-        if (alias.equals(present.alias)) {
-            return present;
+    private synchronized @Nullable KeyEntry findByAlias(String alias) {
+        if (alias.equals(current.alias)) {
+            return current;
         }
-        return alias.equals(former.alias) ? former : null;
+        return alias.equals(previous.alias) ? previous : null;
     }
 
     private @Nullable String aliasFor(String... types) {
-        Pair pair = present();
-        return Arrays.asList(types).contains(pair.key.getAlgorithm()) ? pair.alias : null;
+        KeyEntry entry = currentEntry();
+        return Arrays.asList(types).contains(entry.key.getAlgorithm()) ? entry.alias : null;
     }
 
     @Override
@@ -132,13 +132,13 @@ final class FileKeyManager extends X509ExtendedKeyManager {
 
     @Override
     public X509Certificate @Nullable [] getCertificateChain(String alias) {
-        Pair pair = of(alias);
-        return pair == null ? null : pair.chain.toArray(new X509Certificate[0]);
+        KeyEntry entry = findByAlias(alias);
+        return entry == null ? null : entry.chain.toArray(new X509Certificate[0]);
     }
 
     @Override
     public @Nullable PrivateKey getPrivateKey(String alias) {
-        Pair pair = of(alias);
-        return pair == null ? null : pair.key;
+        KeyEntry entry = findByAlias(alias);
+        return entry == null ? null : entry.key;
     }
 }

@@ -19,54 +19,54 @@ import org.apache.zookeeper.server.NettyServerCnxnFactory;
  *
  * @param file the PEM file with this process's certificate, any intermediate certificates, and its private key
  *     (unencrypted PKCS #8)
- * @param authority the PEM file with the cluster's CA certificate
+ * @param caFile the PEM file with the cluster's CA certificate
  */
-public record ProcessCertificate(Path file, Path authority) {
-    static final String FILE = "headrace.certificate";
-    static final String AUTHORITY = "headrace.authority";
+public record ProcessCertificate(Path file, Path caFile) {
+    static final String CERTIFICATE_PROPERTY = "headrace.certificate";
+    static final String CA_PROPERTY = "headrace.authority";
 
-    private static final String ZOOKEEPER = "zookeeper.";
+    private static final String ZOOKEEPER_PREFIX = "zookeeper.";
     private static final String PEM = "PEM";
 
     /** System property that makes ZooKeeper clients and servers reload certificates when the files change. */
-    private static final String RELOAD = "zookeeper.client.certReload";
+    private static final String RELOAD_PROPERTY = "zookeeper.client.certReload";
 
     /**
      * Enables TLS for all subsequent ZooKeeper connections from this process. This cannot be configured per client,
      * because BookKeeper creates ZooKeeper clients internally.
      */
-    public void useWithZooKeeper() {
+    public void enableForZooKeeperClients() {
         System.setProperty(ZKClientConfig.SECURE_CLIENT, "true");
-        System.setProperty(RELOAD, "true");
+        System.setProperty(RELOAD_PROPERTY, "true");
         System.setProperty(ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET, ClientCnxnSocketNetty.class.getName());
-        files("ssl.").forEach((name, value) -> System.setProperty(ZOOKEEPER + name, value));
+        storeSettings("ssl.").forEach((name, value) -> System.setProperty(ZOOKEEPER_PREFIX + name, value));
     }
 
     /**
      * Returns the ZooKeeper server settings that enable TLS for client and quorum connections. Also sets the system
      * property that enables certificate reloading.
      */
-    public Map<String, String> ofZooKeeperServer() {
-        System.setProperty(RELOAD, "true");
-        Map<String, String> settings = new TreeMap<>(files("ssl."));
-        settings.putAll(files("ssl.quorum."));
+    public Map<String, String> zooKeeperServerSettings() {
+        System.setProperty(RELOAD_PROPERTY, "true");
+        Map<String, String> settings = new TreeMap<>(storeSettings("ssl."));
+        settings.putAll(storeSettings("ssl.quorum."));
         settings.put("ssl.clientAuth", "need");
         settings.put("ssl.quorum.clientAuth", "need");
-        settings.put("ssl.quorum.context.supplier.class", QuorumTls.class.getName());
+        settings.put("ssl.quorum.context.supplier.class", QuorumSslContextSupplier.class.getName());
         settings.put("sslQuorum", "true");
         settings.put("sslQuorumReloadCertFiles", "true");
         settings.put("serverCnxnFactory", NettyServerCnxnFactory.class.getName());
         return settings;
     }
 
-    private Map<String, String> files(String prefix) {
+    private Map<String, String> storeSettings(String prefix) {
         return Map.of(
                 prefix + "keyStore.location",
                 file.toString(),
                 prefix + "keyStore.type",
                 PEM,
                 prefix + "trustStore.location",
-                authority.toString(),
+                caFile.toString(),
                 prefix + "trustStore.type",
                 PEM);
     }
@@ -77,7 +77,7 @@ public record ProcessCertificate(Path file, Path authority) {
      *
      * @throws UncheckedIOException if the file does not contain a certificate and its private key
      */
-    public X509ExtendedKeyManager keys() {
+    public X509ExtendedKeyManager keyManager() {
         try {
             return new FileKeyManager(file);
         } catch (IOException e) {
@@ -86,13 +86,13 @@ public record ProcessCertificate(Path file, Path authority) {
     }
 
     /** Enables TLS in a bookie or BookKeeper client configuration. */
-    public void addTo(AbstractConfiguration<?> configuration) {
-        configuration.setProperty(FILE, file.toString());
-        configuration.setProperty(AUTHORITY, authority.toString());
-        configuration.setTLSProviderFactoryClass(BookieTls.class.getName());
+    public void applyTo(AbstractConfiguration<?> configuration) {
+        configuration.setProperty(CERTIFICATE_PROPERTY, file.toString());
+        configuration.setProperty(CA_PROPERTY, caFile.toString());
+        configuration.setTLSProviderFactoryClass(BookieTlsHandlerFactory.class.getName());
         configuration.setTLSClientAuthentication(true);
         if (configuration instanceof ServerConfiguration bookie) {
-            bookie.setBookieAuthProviderFactoryClass(KnownPeers.class.getName());
+            bookie.setBookieAuthProviderFactoryClass(CertificateAuthProviderFactory.class.getName());
         }
     }
 }

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.persistence.ensemble.BookieOptions;
 import io.headrace.persistence.tls.ProcessCertificate;
-import io.headrace.security.Certificates;
+import io.headrace.security.GeneratedCertificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,9 +33,9 @@ final class AutoRecoveryTest {
     @Test
     @Timeout(180)
     void restoresReplicasOfIdleLogAcrossRacksWithTls(@TempDir Path directory) throws Exception {
-        Certificates files = Certificates.ofMachine(
+        GeneratedCertificates files = GeneratedCertificates.forMachine(
                 Files.createDirectory(directory.resolve("tls")), "machine.pem", List.of(RACK_A, RACK_B));
-        Optional<ProcessCertificate> tls = Optional.of(new ProcessCertificate(files.certificate(), files.authority()));
+        Optional<ProcessCertificate> tls = Optional.of(new ProcessCertificate(files.certificate(), files.ca()));
         UnaryOperator<BookieOptions> secured = plain -> new BookieOptions(
                 plain.directory(),
                 plain.zooKeeper(),
@@ -48,7 +48,7 @@ final class AutoRecoveryTest {
         try (TestLog logs = new TestLog("test")) {
             LogOptions options = cluster.options(2, 2)
                     .withRollBytes(10_000)
-                    .withSession(8_000)
+                    .withSessionTimeout(8_000)
                     .withCertificate(tls)
                     .withRacks(Map.of(RACK_A, "a", RACK_B, "b"));
             cluster.start(0, RACK_A, secured);

@@ -56,10 +56,10 @@ class BookKeeperLogStoreTest extends LogStoreContract {
     }
 
     @Test
-    void whatWasConnectedIsClosedWhenTheRestFails() throws Exception {
+    void closesClientWhenConnectFails() throws Exception {
         BookKeeper client = new BookKeeper(ensemble.connectString());
-        LogOptions nobody = LogOptions.of("127.0.0.1:1").withTimeouts(1, 1);
-        assertThatThrownBy(() -> BookKeeperLogStore.connect(nobody, () -> client))
+        LogOptions unreachable = LogOptions.of("127.0.0.1:1").withTimeouts(1, 1);
+        assertThatThrownBy(() -> BookKeeperLogStore.connect(unreachable, () -> client))
                 .isInstanceOf(LogException.class);
         assertThatThrownBy(() -> client.createLedger(1, 1, DigestType.CRC32C, new byte[0]))
                 .isInstanceOf(BKException.BKClientClosedException.class);
@@ -67,31 +67,32 @@ class BookKeeperLogStoreTest extends LogStoreContract {
 
     @Test
     @SuppressWarnings("try") // BookKeeper.close() throws InterruptedException
-    void aClientThatThrowsLeavesNobodyWaiting() throws InterruptedException {
+    void failsOpenWhenClientThrows() throws InterruptedException {
         LogOptions options = LogOptions.of(ensemble.connectString());
-        BookKeeperLogStore.Connecting connecting = () -> new BookKeeper(BookKeeperLogStore.configuration(options)) {
-            @Override
-            public void asyncCreateLedger(
-                    int ensemble,
-                    int writes,
-                    int acknowledgements,
-                    DigestType digest,
-                    byte[] password,
-                    AsyncCallback.CreateCallback created,
-                    Object context,
-                    Map<String, byte[]> properties) {
-                throw new IllegalStateException("injected failure");
-            }
-        };
-        try (BookKeeperLogStore throwing = BookKeeperLogStore.connect(options, connecting);
+        BookKeeperLogStore.ClientFactory clientFactory =
+                () -> new BookKeeper(BookKeeperLogStore.configuration(options)) {
+                    @Override
+                    public void asyncCreateLedger(
+                            int ensemble,
+                            int writes,
+                            int acknowledgements,
+                            DigestType digest,
+                            byte[] password,
+                            AsyncCallback.CreateCallback created,
+                            Object context,
+                            Map<String, byte[]> properties) {
+                        throw new IllegalStateException("injected failure");
+                    }
+                };
+        try (BookKeeperLogStore throwing = BookKeeperLogStore.connect(options, clientFactory);
                 TestLog log = new TestLog("thrown")) {
-            log.assertOpeningFails(throwing, LogException.Kind.UNAVAILABLE);
+            log.assertOpenFails(throwing, LogException.Kind.UNAVAILABLE);
         }
     }
 
     /** Frames are 1,000 bytes each, and each read requests 64 KiB. */
     @Test
-    void readsComeToBringAsManyFramesAsTheyMay() {
+    void growsReadBatchesUpToByteLimit() {
         try (TestLog log = new TestLog("long")) {
             log.append(log.open(store), 330);
             PartitionLog next = log.open(store);

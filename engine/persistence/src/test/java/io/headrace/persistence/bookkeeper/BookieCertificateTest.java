@@ -9,7 +9,7 @@ import io.headrace.persistence.ensemble.BookieMember;
 import io.headrace.persistence.ensemble.BookieOptions;
 import io.headrace.persistence.ensemble.TestZooKeeper;
 import io.headrace.persistence.tls.ProcessCertificate;
-import io.headrace.security.Certificates;
+import io.headrace.security.GeneratedCertificates;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -28,31 +28,31 @@ final class BookieCertificateTest {
     private static final InetAddress HOST = InetAddress.getLoopbackAddress();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     @Timeout(120)
-    void onlyThoseWithACertificateOfItsAuthorityWriteToABookie() throws Exception {
-        Optional<ProcessCertificate> own = Optional.of(certificate("own"));
-        ProcessCertificate foreign = certificate("foreign");
-        try (TestZooKeeper zooKeeper = TestZooKeeper.start(folder.resolve("zookeeper"))) {
+    void acceptsWritesOnlyWithCertificateFromSameCa() throws Exception {
+        Optional<ProcessCertificate> trusted = Optional.of(certificate("own"));
+        ProcessCertificate untrusted = certificate("foreign");
+        try (TestZooKeeper zooKeeper = TestZooKeeper.start(directory.resolve("zookeeper"))) {
             BookieOptions options = new BookieOptions(
-                    folder.resolve("bookie"),
+                    directory.resolve("bookie"),
                     zooKeeper.connectString(),
                     HOST,
                     HOST.getHostAddress(),
                     0,
-                    own,
+                    trusted,
                     BookieOptions.DEFAULT_TIMEOUT);
             BookieMember bookie = BookieMember.start(options, reason -> {});
             try {
-                LogOptions anybody = LogOptions.of(zooKeeper.connectString());
-                assertThatCode(() -> write(anybody.withCertificate(own))).doesNotThrowAnyException();
-                assertRefused(anybody);
-                assertRefused(anybody.withCertificate(Optional.of(foreign)));
+                LogOptions plaintext = LogOptions.of(zooKeeper.connectString());
+                assertThatCode(() -> write(plaintext.withCertificate(trusted))).doesNotThrowAnyException();
+                assertRejected(plaintext);
+                assertRejected(plaintext.withCertificate(Optional.of(untrusted)));
                 // This client trusts the bookie, but its certificate is from a different CA.
-                assertRefused(anybody.withCertificate(Optional.of(
-                        new ProcessCertificate(foreign.file(), own.orElseThrow().authority()))));
+                assertRejected(plaintext.withCertificate(Optional.of(new ProcessCertificate(
+                        untrusted.file(), trusted.orElseThrow().caFile()))));
             } finally {
                 bookie.close();
             }
@@ -60,12 +60,12 @@ final class BookieCertificateTest {
     }
 
     private ProcessCertificate certificate(String name) throws IOException {
-        Certificates made = Certificates.ofMachine(
-                Files.createDirectory(folder.resolve(name)), "machine.pem", List.of(HOST.getHostAddress()));
-        return new ProcessCertificate(made.certificate(), made.authority());
+        GeneratedCertificates generated = GeneratedCertificates.forMachine(
+                Files.createDirectory(directory.resolve(name)), "machine.pem", List.of(HOST.getHostAddress()));
+        return new ProcessCertificate(generated.certificate(), generated.ca());
     }
 
-    private static void assertRefused(LogOptions options) {
+    private static void assertRejected(LogOptions options) {
         assertThatThrownBy(() -> write(options)).isInstanceOf(LogException.class);
     }
 

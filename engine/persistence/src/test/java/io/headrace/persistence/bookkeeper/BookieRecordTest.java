@@ -25,7 +25,7 @@ final class BookieRecordTest {
     }
 
     @Test
-    void malformedInputFailsOnlyWithIoException() throws IOException {
+    void throwsOnlyIoExceptionOnMalformedInput() throws IOException {
         Random random = new Random(1);
         for (int i = 0; i < 10_000; i++) {
             byte[] bytes = Arrays.copyOf(RECORD.encode(), 1 + random.nextInt(60));

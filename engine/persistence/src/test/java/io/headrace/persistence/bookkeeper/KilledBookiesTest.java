@@ -40,7 +40,7 @@ final class KilledBookiesTest {
     /**
      * Maximum frames across all logs between two kills. The bookies flush their entry logs about every 1,700 frames.
      */
-    private static final int MOST_FRAMES = 4_000;
+    private static final int MAX_FRAMES = 4_000;
 
     private static final long ROLL_BYTES = 8L << 20;
 
@@ -49,19 +49,19 @@ final class KilledBookiesTest {
 
     private final Random random = new Random(7);
     private final List<BookieProcess> bookies = new ArrayList<>();
-    private final List<Written> logs = new ArrayList<>();
+    private final List<TrackedLog> logs = new ArrayList<>();
     private TestZooKeeper zooKeeper;
 
     @BeforeEach
     void startZooKeeper() throws InterruptedException {
         zooKeeper = TestZooKeeper.start(directory.resolve("zookeeper"));
         for (int i = 0; i < LOGS; i++) {
-            logs.add(new Written("test-" + i));
+            logs.add(new TrackedLog("test-" + i));
         }
     }
 
     @AfterEach
-    void endAll() {
+    void tearDown() {
         killBookies();
         logs.forEach(log -> log.frames.close());
         zooKeeper.close();
@@ -69,19 +69,19 @@ final class KilledBookiesTest {
 
     @Test
     @Timeout(1_800)
-    void whatWasAcknowledgedIsThere() throws Exception {
+    void preservesAcknowledgedFramesWhenAllBookiesAreKilled() throws Exception {
         for (int kill = 0; kill < KILLS; kill++) {
             startBookies();
             try (BookKeeperLogStore store = connect()) {
-                for (Written log : logs) {
+                for (TrackedLog log : logs) {
                     log.verify(store);
                 }
-                writeAndKill(random.nextInt(MOST_FRAMES));
+                writeAndKill(random.nextInt(MAX_FRAMES));
             }
         }
         startBookies();
         try (BookKeeperLogStore store = connect()) {
-            for (Written log : logs) {
+            for (TrackedLog log : logs) {
                 log.verify(store);
             }
         }
@@ -95,7 +95,7 @@ final class KilledBookiesTest {
 
     private void startBookies() throws IOException {
         for (String name : BOOKIES) {
-            bookies.add(BookieProcess.begin(directory.resolve(name), zooKeeper.connectString()));
+            bookies.add(BookieProcess.launch(directory.resolve(name), zooKeeper.connectString()));
         }
         for (BookieProcess bookie : bookies) {
             bookie.awaitReady();
@@ -107,7 +107,7 @@ final class KilledBookiesTest {
             logs.get(i % LOGS).append();
         }
         killBookies();
-        logs.forEach(Written::close);
+        logs.forEach(TrackedLog::close);
     }
 
     private void killBookies() {
@@ -117,9 +117,9 @@ final class KilledBookiesTest {
     }
 
     /** A log and its expected state. */
-    private static final class Written {
+    private static final class TrackedLog {
         private final TestLog frames;
-        private final Deque<CompletableFuture<Done>> appending = new ArrayDeque<>();
+        private final Deque<CompletableFuture<Done>> pendingAppends = new ArrayDeque<>();
 
         /** Null until the log is opened. */
         private @Nullable PartitionLog log;
@@ -132,7 +132,7 @@ final class KilledBookiesTest {
 
         private long nextOldest = 1;
 
-        Written(String partition) {
+        TrackedLog(String partition) {
             frames = new TestLog(partition, FRAME_BYTES);
         }
 
@@ -150,19 +150,19 @@ final class KilledBookiesTest {
         }
 
         void append() {
-            if (appending.size() == IN_FLIGHT) {
-                frames.await(appending.remove());
+            if (pendingAppends.size() == IN_FLIGHT) {
+                frames.await(pendingAppends.remove());
                 acknowledged++;
             }
-            appending.add(frames.appending(Objects.requireNonNull(log)));
+            pendingAppends.add(frames.appendAsync(Objects.requireNonNull(log)));
         }
 
         /** Closes the log and records which frames have been acknowledged. */
         void close() {
-            while (!appending.isEmpty() && isAcknowledged(appending.remove())) {
+            while (!pendingAppends.isEmpty() && isAcknowledged(pendingAppends.remove())) {
                 acknowledged++;
             }
-            appending.clear();
+            pendingAppends.clear();
             frames.loop().execute(Objects.requireNonNull(log)::close);
         }
 

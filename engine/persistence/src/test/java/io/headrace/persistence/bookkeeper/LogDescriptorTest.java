@@ -30,43 +30,43 @@ class LogDescriptorTest {
             + "00000002" + "0000000000000003" + "0000000000000009" + "0000000000000005" + "0000010000000000"
             + "35b4db68";
 
-    private static final LogDescriptor WITH_TWO =
+    private static final LogDescriptor WITH_TWO_CHECKPOINTS =
             DESCRIPTOR.withCheckpoints(List.of(new Checkpoint("42", 11), new Checkpoint("a/b", 4)));
 
     @Test
     void writesFormat3AndReadsFormat2() {
         String version3 = VERSION_2.replace("48524c4402", "48524c4403").replace("35b4db68", "3e58387f");
-        assertThat(HexFormat.of().formatHex(WITH_TWO.encode())).isEqualTo(version3);
-        assertThat(LogDescriptor.decode(HexFormat.of().parseHex(VERSION_2))).isEqualTo(WITH_TWO);
+        assertThat(HexFormat.of().formatHex(WITH_TWO_CHECKPOINTS.encode())).isEqualTo(version3);
+        assertThat(LogDescriptor.decode(HexFormat.of().parseHex(VERSION_2))).isEqualTo(WITH_TWO_CHECKPOINTS);
     }
 
     @Test
-    void aDescriptorWithoutCheckpointAndLedgersIsReadBack() {
+    void roundTripsEmptyDescriptor() {
         assertThat(LogDescriptor.decode(LogDescriptor.empty().encode())).isEqualTo(LogDescriptor.empty());
     }
 
     @Test
-    void anyDamageIsNoticed() {
+    void detectsTruncationAndBitFlips() {
         byte[] intact = DESCRIPTOR.encode();
         for (int length = 0; length < intact.length; length++) {
-            assertThatIsRefused(Arrays.copyOf(intact, length));
+            assertRejected(Arrays.copyOf(intact, length));
         }
         for (int bit = 0; bit < intact.length * 8; bit++) {
-            byte[] damaged = intact.clone();
-            damaged[bit / 8] ^= (byte) (1 << (bit % 8));
-            assertThatIsRefused(damaged);
+            byte[] corrupt = intact.clone();
+            corrupt[bit / 8] ^= (byte) (1 << (bit % 8));
+            assertRejected(corrupt);
         }
     }
 
     @Test
-    void aNewerFormatIsRefusedByName() {
+    void rejectsNewerFormatVersion() {
         byte[] newer = DESCRIPTOR.encode();
         newer[4] = 4;
         assertThatThrownBy(() -> LogDescriptor.decode(newer)).hasMessageContaining("unsupported format version 4");
     }
 
     @Test
-    void aLedgerIsTruncatedOnlyWhenItsSuccessorStartsAtOrBelowThePoint() {
+    void treatsLedgerAsTruncatedOnlyIfEntirelyBelowTruncationPoint() {
         assertThat(DESCRIPTOR.isTruncated(0)).isFalse();
         LogDescriptor later = DESCRIPTOR.withTruncation(1L << 40);
         assertThat(later.isTruncated(0)).isTrue();
@@ -74,7 +74,7 @@ class LogDescriptorTest {
     }
 
     @Test
-    void theDescriptorOfAHugeLogFitsIntoAZooKeeperNode() {
+    void staysWithinZnodeLimitForHugeLog() {
         long first = 64L << 20;
         List<LedgerRef> ledgers = new ArrayList<>();
         for (long bytes = 0; bytes < 100L << 40; bytes += LogDescriptor.rollBytes(ledgers.size(), first)) {
@@ -84,7 +84,7 @@ class LogDescriptorTest {
         assertThat(LogDescriptor.rollBytes(999, first)).isEqualTo(first);
     }
 
-    private static void assertThatIsRefused(byte[] bytes) {
+    private static void assertRejected(byte[] bytes) {
         assertThatThrownBy(() -> LogDescriptor.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
     }
 }

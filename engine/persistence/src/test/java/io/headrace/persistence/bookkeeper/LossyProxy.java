@@ -24,26 +24,26 @@ public final class LossyProxy implements AutoCloseable {
     private static final int SET_DATA = 5;
 
     public enum Loss {
-        NOTHING,
+        NONE,
         /** The connection is dropped before the server receives the request. */
         REQUEST,
         /** The connection is dropped after the server has executed the request. */
-        ANSWER
+        RESPONSE
     }
 
     private final String host;
     private final int port;
-    private final ServerSocket listening;
+    private final ServerSocket serverSocket;
     private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
-    private final AtomicReference<Loss> next = new AtomicReference<>(Loss.NOTHING);
+    private final AtomicReference<Loss> next = new AtomicReference<>(Loss.NONE);
     private final AtomicInteger losses = new AtomicInteger();
-    private volatile boolean shut;
+    private volatile boolean blocked;
     private volatile String path = "";
 
     private LossyProxy(String host, int port) throws IOException {
         this.host = host;
         this.port = port;
-        this.listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        this.serverSocket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     }
 
     /** Starts listening on a free port. */
@@ -55,30 +55,30 @@ public final class LossyProxy implements AutoCloseable {
     }
 
     public String address() {
-        return "127.0.0.1:" + listening.getLocalPort();
+        return "127.0.0.1:" + serverSocket.getLocalPort();
     }
 
     /** Drops the request or response of the next write. */
-    public void lose(Loss loss) {
-        lose(loss, "");
+    public void dropNext(Loss loss) {
+        dropNext(loss, "");
     }
 
     /** Drops the request or response of the next write to a znode whose path contains {@code pathPart}. */
-    public void lose(Loss loss, String pathPart) {
+    public void dropNext(Loss loss, String pathPart) {
         path = pathPart;
         next.set(loss);
     }
 
-    /** Closes all connections and rejects new ones until {@link #open} is called. */
-    public void shut() throws IOException {
-        shut = true;
+    /** Closes all connections and rejects new ones until {@link #unblock} is called. */
+    public void block() throws IOException {
+        blocked = true;
         for (Socket socket : sockets) {
             socket.close();
         }
     }
 
-    public void open() {
-        shut = false;
+    public void unblock() {
+        blocked = false;
     }
 
     /** Returns the number of connections dropped by injected losses. */
@@ -89,7 +89,7 @@ public final class LossyProxy implements AutoCloseable {
     @Override
     public void close() {
         try {
-            listening.close();
+            serverSocket.close();
             for (Socket socket : sockets) {
                 socket.close();
             }
@@ -100,21 +100,21 @@ public final class LossyProxy implements AutoCloseable {
 
     private void accept() throws IOException {
         while (true) {
-            Socket client = listening.accept();
+            Socket client = serverSocket.accept();
             sockets.add(client);
-            if (shut) {
+            if (blocked) {
                 client.close();
                 continue;
             }
             Socket server = new Socket(host, port);
             sockets.add(server);
-            AtomicInteger lostAnswer = new AtomicInteger(Integer.MIN_VALUE);
-            run(() -> passRequests(client, server, lostAnswer));
-            run(() -> passAnswers(client, server, lostAnswer));
+            AtomicInteger droppedXid = new AtomicInteger(Integer.MIN_VALUE);
+            run(() -> forwardRequests(client, server, droppedXid));
+            run(() -> forwardResponses(client, server, droppedXid));
         }
     }
 
-    private void passRequests(Socket client, Socket server, AtomicInteger lostAnswer) throws IOException {
+    private void forwardRequests(Socket client, Socket server, AtomicInteger droppedXid) throws IOException {
         try (client;
                 server) {
             DataInputStream in = new DataInputStream(client.getInputStream());
@@ -122,17 +122,17 @@ public final class LossyProxy implements AutoCloseable {
             boolean connected = false;
             while (true) {
                 byte[] packet = read(in);
-                int type = connected ? number(packet, 4) : 0;
+                int type = connected ? readInt(packet, 4) : 0;
                 connected = true;
                 if ((type == CREATE || type == DELETE || type == SET_DATA)
                         && new String(packet, StandardCharsets.ISO_8859_1).contains(path)) {
-                    Loss loss = next.getAndSet(Loss.NOTHING);
+                    Loss loss = next.getAndSet(Loss.NONE);
                     if (loss == Loss.REQUEST) {
                         losses.incrementAndGet();
                         return;
                     }
-                    if (loss == Loss.ANSWER) {
-                        lostAnswer.set(number(packet, 0));
+                    if (loss == Loss.RESPONSE) {
+                        droppedXid.set(readInt(packet, 0));
                     }
                 }
                 write(out, packet);
@@ -140,7 +140,7 @@ public final class LossyProxy implements AutoCloseable {
         }
     }
 
-    private void passAnswers(Socket client, Socket server, AtomicInteger lostAnswer) throws IOException {
+    private void forwardResponses(Socket client, Socket server, AtomicInteger droppedXid) throws IOException {
         try (client;
                 server) {
             DataInputStream in = new DataInputStream(server.getInputStream());
@@ -148,7 +148,7 @@ public final class LossyProxy implements AutoCloseable {
             boolean connected = false;
             while (true) {
                 byte[] packet = read(in);
-                if (connected && number(packet, 0) == lostAnswer.get()) {
+                if (connected && readInt(packet, 0) == droppedXid.get()) {
                     losses.incrementAndGet();
                     return;
                 }
@@ -170,7 +170,7 @@ public final class LossyProxy implements AutoCloseable {
         out.flush();
     }
 
-    private static int number(byte[] packet, int offset) {
+    private static int readInt(byte[] packet, int offset) {
         int value = 0;
         for (int i = 0; i < Integer.BYTES; i++) {
             value = (value << Byte.SIZE) | (packet[offset + i] & 0xff);
@@ -178,16 +178,16 @@ public final class LossyProxy implements AutoCloseable {
         return value;
     }
 
-    private interface Piping {
+    private interface IoTask {
         void run() throws IOException;
     }
 
     /** Runs a task on a daemon thread until its sockets are closed. */
-    private void run(Piping piping) {
+    private void run(IoTask task) {
         Thread thread = new Thread(
                 () -> {
                     try {
-                        piping.run();
+                        task.run();
                     } catch (IOException e) {
                         // Expected when a socket is closed.
                     }

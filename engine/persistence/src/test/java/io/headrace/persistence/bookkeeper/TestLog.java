@@ -54,15 +54,15 @@ final class TestLog implements AutoCloseable {
         executor.shutdownNow();
     }
 
-    CompletableFuture<PartitionLog> opening(LogStore store) {
+    CompletableFuture<PartitionLog> openAsync(LogStore store) {
         return call(callback -> store.open(partition, loop, callback));
     }
 
     PartitionLog open(LogStore store) {
-        return await(opening(store));
+        return await(openAsync(store));
     }
 
-    void assertOpeningFails(LogStore store, LogException.Kind kind) {
+    void assertOpenFails(LogStore store, LogException.Kind kind) {
         assertThatThrownBy(() -> open(store))
                 .isInstanceOfSatisfying(LogException.class, failure -> assertThat(failure.kind())
                         .as(failure.getMessage())
@@ -72,11 +72,11 @@ final class TestLog implements AutoCloseable {
     /** Appends frames sequentially, waiting for each acknowledgement. */
     void append(PartitionLog log, int frames) {
         for (int i = 0; i < frames; i++) {
-            await(appending(log));
+            await(appendAsync(log));
         }
     }
 
-    CompletableFuture<Done> appending(PartitionLog log) {
+    CompletableFuture<Done> appendAsync(PartitionLog log) {
         return call(callback -> {
             long frame = log.nextFrame();
             ByteBuf bytes =
@@ -102,9 +102,9 @@ final class TestLog implements AutoCloseable {
             reads++;
             List<ByteBuf> frames = await(this.<List<ByteBuf>>call(callback -> log.read(from, 1 << 16, callback)));
             List<byte[]> contents = new ArrayList<>();
-            for (ByteBuf each : frames) {
-                contents.add(ByteBufUtil.getBytes(each));
-                each.release();
+            for (ByteBuf buffer : frames) {
+                contents.add(ByteBufUtil.getBytes(buffer));
+                buffer.release();
             }
             for (byte[] content : contents) {
                 assertThat(content).as("frame %s", frame).isEqualTo(bytes(frame));
@@ -116,20 +116,20 @@ final class TestLog implements AutoCloseable {
     }
 
     <T> CompletableFuture<T> call(Consumer<Callback<T>> step) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
+        CompletableFuture<T> future = new CompletableFuture<>();
         loop.execute(() -> {
             try {
-                step.accept(Callback.of(answer::complete, answer::completeExceptionally));
+                step.accept(Callback.of(future::complete, future::completeExceptionally));
             } catch (RuntimeException | AssertionError e) {
-                answer.completeExceptionally(e);
+                future.completeExceptionally(e);
             }
         });
-        return answer;
+        return future;
     }
 
-    <T> T await(CompletableFuture<T> answer) {
+    <T> T await(CompletableFuture<T> future) {
         try {
-            return answer.orTimeout(60, TimeUnit.SECONDS).join();
+            return future.orTimeout(60, TimeUnit.SECONDS).join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof RuntimeException failure) {
                 throw failure;

@@ -9,11 +9,11 @@ import io.headrace.engine.partition.PartitionListener;
 import io.headrace.engine.partition.PartitionOptions;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.LoadOptions;
-import io.headrace.engine.segments.LoadReports;
 import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.SegmentLoadListener;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsMachine;
-import io.headrace.engine.segments.tier.Tier;
+import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
 import io.headrace.engine.segments.tier.TierOptions;
 import io.headrace.engine.segments.tier.TierStatus;
@@ -59,7 +59,7 @@ class TieredLogTest {
     private @Nullable Partition<SegmentCommand, SegmentReply> opened;
 
     @Test
-    void ledgersAreDeletedAndTheDataIsThere() throws Exception {
+    void deletesLedgersAndServesDataFromLongTermStorage() throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"));
                 BookKeeperLogStore store = BookKeeperLogStore.connect(
                         LogOptions.of(ensemble.connectString()).withRollBytes(500_000));
@@ -73,27 +73,28 @@ class TieredLogTest {
             opened = open(store, checkpoints, chunks);
             logs.loop().execute(partition()::start);
             logs.await(serving);
-            ask(new SegmentCommand.Create(SEGMENT, 0, 0, 0));
-            ask(new SegmentCommand.SetupAppend(SEGMENT, WRITER, 1));
+            execute(new SegmentCommand.Create(SEGMENT, 0, 0, 0));
+            execute(new SegmentCommand.SetupAppend(SEGMENT, WRITER, 1));
             Set<Long> seen = new HashSet<>();
             for (int i = 1; i <= APPENDS; i++) {
-                ask(append(i));
+                execute(append(i));
                 seen.addAll(ledgers(store));
             }
             assertThat(seen).as("ledgers created").hasSizeGreaterThan(8);
             int number = APPENDS;
             long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(3);
-            while (status.logBytes() > 0 || existing(ensemble, seen).size() > 3) {
+            while (status.logBytes() > 0 || existingLedgerIds(ensemble, seen).size() > 3) {
                 assertThat(System.nanoTime()).as("%s", status).isLessThan(deadline);
                 // Increase the delay each time, so that tiering eventually catches up between appends.
                 TimeUnit.MILLISECONDS.sleep(10 + (number - APPENDS) / 10);
                 tick();
                 // Checkpoints are triggered by log writes.
-                ask(append(++number));
+                execute(append(++number));
             }
             assertThat(ledgers(store)).hasSizeLessThan(4);
             for (int i = 0; i < APPENDS; i++) {
-                SegmentReply reply = ask(new SegmentCommand.Read(SEGMENT, (long) i * APPEND_BYTES, APPEND_BYTES, 1));
+                SegmentReply reply =
+                        execute(new SegmentCommand.Read(SEGMENT, (long) i * APPEND_BYTES, APPEND_BYTES, 1));
                 assertThat(reply).isInstanceOf(SegmentReply.Data.class);
             }
             CompletableFuture<Boolean> closed = new CompletableFuture<>();
@@ -102,18 +103,18 @@ class TieredLogTest {
         }
     }
 
-    private static Set<Long> existing(TestEnsemble ensemble, Set<Long> of) throws Exception {
+    private static Set<Long> existingLedgerIds(TestEnsemble ensemble, Set<Long> candidates) throws Exception {
         Set<Long> ids = new HashSet<>();
         BookKeeperAdmin admin = new BookKeeperAdmin(ensemble.connectString());
         admin.listLedgers().forEach(ids::add);
         admin.close();
-        ids.retainAll(of);
+        ids.retainAll(candidates);
         return ids;
     }
 
     private List<Long> ledgers(BookKeeperLogStore store) {
         return logs
-                .await(logs.<DescriptorNodes.Stored>call(
+                .await(logs.<LogDescriptorStore.VersionedDescriptor>call(
                         callback -> store.nodes().read(logs.partition(), callback)))
                 .descriptor()
                 .ledgers()
@@ -128,7 +129,7 @@ class TieredLogTest {
 
     private Partition<SegmentCommand, SegmentReply> open(
             BookKeeperLogStore store, CheckpointStore checkpoints, ChunkStorage chunks) {
-        ReplyTo<SegmentReply> nobody = new ReplyTo<>() {
+        ReplyTo<SegmentReply> ignoreReply = new ReplyTo<>() {
             @Override
             public void reply(SegmentReply reply) {}
 
@@ -138,15 +139,15 @@ class TieredLogTest {
         SegmentsMachine machine = new SegmentsMachine(
                 PooledByteBufAllocator.DEFAULT,
                 LoadOptions.DEFAULT,
-                LoadReports.NONE,
-                new Tier(
+                SegmentLoadListener.NONE,
+                new TierContext(
                         "segments-0",
                         chunks,
                         logs.loop()::execute,
-                        command -> logs.loop().execute(() -> partition().submit(command, nobody)),
+                        command -> logs.loop().execute(() -> partition().submit(command, ignoreReply)),
                         new TierOptions(4 << 20, 1, 512L << 20, TierLimits.DEFAULT),
-                        Tier.blocks(16 << 20, 1),
-                        now -> status = now));
+                        TierContext.blocks(16 << 20, 1),
+                        newStatus -> status = newStatus));
         return new Partition<>(
                 logs.partition(),
                 machine,
@@ -187,7 +188,7 @@ class TieredLogTest {
         }));
     }
 
-    private SegmentReply ask(SegmentCommand command) {
+    private SegmentReply execute(SegmentCommand command) {
         tick();
         return logs.await(logs.<SegmentReply>call(callback -> partition().submit(command, new ReplyTo<>() {
             @Override

@@ -53,7 +53,7 @@ final class BookieMemberTest {
     }
 
     @Test
-    void clientsAreToldAName() throws Exception {
+    void advertisesHostName() throws Exception {
         Path data = directory.resolve("named");
         try (BookieMember bookie = start(data, "127.0.0.1", "localhost")) {
             assertThat(bookie).isNotNull();
@@ -69,7 +69,7 @@ final class BookieMemberTest {
     }
 
     @Test
-    void aNameThatMeansAnotherAddressIsRefused() {
+    void rejectsAdvertisedHostThatDoesNotResolveToBindAddress() {
         assertThatThrownBy(() -> start(directory.resolve("other"), "127.0.0.1", "127.0.0.2"))
                 .isInstanceOf(EnsembleException.class)
                 .hasMessage("advertised host 127.0.0.2 resolves to 127.0.0.2, but the bookie listens on 127.0.0.1;"
@@ -80,7 +80,7 @@ final class BookieMemberTest {
     }
 
     @Test
-    void aDirectoryThatBookKeeperWouldSplitIsRefused() {
+    void rejectsDirectoryContainingComma() {
         Path data = directory.resolve("one,two");
         assertThatThrownBy(() -> start(data, "127.0.0.1", "127.0.0.1"))
                 .isInstanceOf(EnsembleException.class)
@@ -89,7 +89,7 @@ final class BookieMemberTest {
     }
 
     @Test
-    void listensOnItsAddressOnly() throws Exception {
+    void listensOnlyOnConfiguredAddress() throws Exception {
         int port = TestPorts.next();
         try (BookieMember bookie = start(directory.resolve("listening"), port)) {
             assertThat(bookie).isNotNull();
@@ -103,7 +103,7 @@ final class BookieMemberTest {
     }
 
     @Test
-    void aPortThatIsInUseIsNamed() throws Exception {
+    void reportsPortInUse() throws Exception {
         Path data = directory.resolve("without-port");
         try (ServerSocket taken = new ServerSocket(0, 1, address(1))) {
             int port = taken.getLocalPort();
@@ -115,7 +115,7 @@ final class BookieMemberTest {
     }
 
     @Test
-    void aDirectoryServesOneAtATime() throws Exception {
+    void rejectsDirectoryInUse() throws Exception {
         Path data = directory.resolve("shared");
         try (BookieMember first = start(data, 0)) {
             assertThat(first).isNotNull();
@@ -127,11 +127,11 @@ final class BookieMemberTest {
 
     /** With default settings, BookKeeper would wait 30 seconds before retrying. */
     @Test
-    void aRegistrationThatIsLostIsRepeated() throws Exception {
+    void retriesRegistrationAfterConnectionLoss() throws Exception {
         Path data = directory.resolve("registering");
         start(data, 0).close();
         try (LossyProxy zooKeeper = LossyProxy.to(ensemble.connectString())) {
-            zooKeeper.lose(LossyProxy.Loss.REQUEST, "/ledgers/available/bookie-");
+            zooKeeper.dropNext(LossyProxy.Loss.REQUEST, "/ledgers/available/bookie-");
             assertTimeout(Duration.ofSeconds(30), () -> TestEnsemble.startBookie(data, zooKeeper.address()))
                     .close();
             assertThat(zooKeeper.losses()).isOne();
@@ -139,7 +139,7 @@ final class BookieMemberTest {
     }
 
     @Test
-    void aDirectoryMayBeMoved() throws Exception {
+    void startsAfterDirectoryIsMoved() throws Exception {
         Path data = directory.resolve("moved-from");
         start(data, 0).close();
         Path moved = Files.move(data, directory.resolve("moved-to"));
@@ -148,7 +148,7 @@ final class BookieMemberTest {
 
     /** Simulates a power failure shortly after the first startup. */
     @Test
-    void cookiesThatAreEmptyAreWrittenAgain() throws Exception {
+    void rewritesEmptyCookies() throws Exception {
         Path data = directory.resolve("empty-cookies");
         start(data, 0).close();
         for (String kind : List.of("journal", "ledgers")) {
@@ -159,7 +159,7 @@ final class BookieMemberTest {
 
     /** Simulates a kill after the first cookie file was created but before it was written. */
     @Test
-    void aFirstStartThatWasCutShortIsMadeAgain() throws Exception {
+    void recoversFromInterruptedFirstStartup() throws Exception {
         Path data = directory.resolve("cut-short");
         Path journal = Files.createDirectories(data.resolve("journal/current"));
         Files.createFile(journal.resolve("VERSION"));

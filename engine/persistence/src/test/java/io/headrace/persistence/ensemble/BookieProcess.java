@@ -17,7 +17,7 @@ public final class BookieProcess implements AutoCloseable {
     }
 
     /** Launches a bookie on a free loopback port without waiting for it to become ready. */
-    public static BookieProcess begin(Path directory, String zooKeeper) throws IOException {
+    public static BookieProcess launch(Path directory, String zooKeeper) throws IOException {
         List<String> command = List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx256m",

@@ -31,7 +31,7 @@ final class ZooKeeperMemberTest {
 
     @Test
     @Timeout(120)
-    void whatIsOldIsDeleted(@TempDir Path directory) throws Exception {
+    void purgesOldSnapshotsAndLogs(@TempDir Path directory) throws Exception {
         writeHistory(directory);
         Path files = directory.resolve("version-2");
         assertThat(files).isDirectoryContaining("glob:**/snapshot.1").isDirectoryContaining("glob:**/log.1");
@@ -52,7 +52,7 @@ final class ZooKeeperMemberTest {
     }
 
     @Test
-    void anotherProgramIsNotTakenForTheServer(@TempDir Path directory) throws IOException {
+    void failsToStartIfPortIsInUse(@TempDir Path directory) throws IOException {
         InetAddress host = InetAddress.getLoopbackAddress();
         try (ServerSocket other = new ServerSocket(0, 1, host)) {
             int port = other.getLocalPort();

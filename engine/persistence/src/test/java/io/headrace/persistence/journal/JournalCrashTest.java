@@ -4,7 +4,7 @@ package io.headrace.persistence.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.headrace.persistence.journal.JournalRecovery.Recovered;
+import io.headrace.persistence.journal.JournalRecovery.RecoveryResult;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -25,25 +25,25 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests journal recovery after disk and power failures at arbitrary points. */
 class JournalCrashTest {
     private static final int FILE_BYTES = 64 << 10;
-    private static final int MAX_FRAME = 12 << 10;
+    private static final int MAX_FRAME_BYTES = 12 << 10;
     private static final List<String> PARTITIONS = List.of("segments-0", "segments-1", "streams-0");
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3})
-    void whatWasCommittedIsThereAfterEachCrash(int seed) throws IOException {
-        for (int life = 0; life < 50; life++) {
-            Server server = new Server(100L * seed + life);
+    void preservesCommittedFramesAcrossCrashes(int seed) throws IOException {
+        for (int iteration = 0; iteration < 50; iteration++) {
+            SimulatedServer server = new SimulatedServer(100L * seed + iteration);
             for (int start = 0; start < 8; start++) {
-                server.runUntilItFails();
+                server.runUntilFailure();
             }
-            server.verifyWhatIsThere();
+            server.recoverAndVerify();
         }
     }
 
     @Test
-    void aDamagedFrameThatHadBeenSyncedIsReportedWithItsPlace() throws IOException {
+    void reportsPositionOfCorruptSyncedFrame() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
-        JournaledPartition partition = begin(disk);
+        JournaledPartition partition = createJournal(disk);
         Journal journal = JournalRecovery.open(disk, FILE_BYTES).journal();
         for (long frame = 1; frame <= 3; frame++) {
             journal.add(partition.name(), partition.frames(), 1, frame, Unpooled.wrappedBuffer(new byte[100]));
@@ -57,30 +57,34 @@ class JournalCrashTest {
     }
 
     @Test
-    void aMissingFileIsReported() throws IOException {
+    void reportsMissingFile() throws IOException {
         for (long missing = 1; missing <= 3; missing++) {
             MemoryDirectory disk = new MemoryDirectory(1);
-            JournaledPartition partition = begin(disk);
+            JournaledPartition partition = createJournal(disk);
             Journal journal = JournalRecovery.open(disk, FILE_BYTES).journal();
             for (long frame = 1; journal.newestFile() < 4; frame++) {
                 journal.add(
-                        partition.name(), partition.frames(), 1, frame, Unpooled.wrappedBuffer(new byte[MAX_FRAME]));
+                        partition.name(),
+                        partition.frames(),
+                        1,
+                        frame,
+                        Unpooled.wrappedBuffer(new byte[MAX_FRAME_BYTES]));
                 journal.commit();
             }
             disk.delete(JournalFile.name(missing));
             assertThatThrownBy(() -> JournalRecovery.open(disk, FILE_BYTES))
-                    .isInstanceOf(DamagedException.class)
+                    .isInstanceOf(CorruptJournalException.class)
                     .hasMessageContaining("missing");
         }
     }
 
     @Test
-    void aFileOfAnotherJournalIsRefused() throws IOException {
+    void rejectsFileFromAnotherJournal() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
         MemoryDirectory other = new MemoryDirectory(2);
-        for (MemoryDirectory each : List.of(disk, other)) {
-            JournaledPartition partition = begin(each);
-            Journal journal = JournalRecovery.open(each, FILE_BYTES).journal();
+        for (MemoryDirectory directory : List.of(disk, other)) {
+            JournaledPartition partition = createJournal(directory);
+            Journal journal = JournalRecovery.open(directory, FILE_BYTES).journal();
             journal.add(partition.name(), partition.frames(), 1, 1, Unpooled.wrappedBuffer(new byte[100]));
             journal.commit();
         }
@@ -91,29 +95,29 @@ class JournalCrashTest {
 
     /** Stale event data in a reused file can look like a valid entry. */
     @Test
-    void whatOnlyLooksLikeAnEntryIsNone() throws IOException {
+    void ignoresForgedEntry() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
-        JournaledPartition partition = begin(disk);
+        JournaledPartition partition = createJournal(disk);
         Journal journal = JournalRecovery.open(disk, FILE_BYTES).journal();
         journal.add(partition.name(), partition.frames(), 1, 1, Unpooled.wrappedBuffer(new byte[100]));
         journal.commit();
-        ByteBuffer behind = ByteBuffer.wrap(disk.bytes(JournalFile.name(1))).position(2 * JournalFile.SECTOR_BYTES);
-        EntryHeader.put(behind, 1, 0, 1, 2, partition.name(), ByteBuffer.allocate(10));
+        ByteBuffer tail = ByteBuffer.wrap(disk.bytes(JournalFile.name(1))).position(2 * JournalFile.SECTOR_BYTES);
+        EntryHeader.encode(tail, 1, 0, 1, 2, partition.name(), ByteBuffer.allocate(10));
 
         assertThat(JournalRecovery.open(disk, FILE_BYTES).partitions().get(0).end())
                 .isEqualTo(2);
     }
 
     @Test
-    void aJournalOfVersion1GoesOn() throws IOException {
+    void upgradesVersion1Journal() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
-        JournaledPartition partition = begin(disk);
-        TextFile.write(disk, JournalFormat.FILE, "headrace journal 1\nidentity 2a\n");
+        JournaledPartition partition = createJournal(disk);
+        ChecksummedTextFile.write(disk, JournalFormat.FILE, "headrace journal 1\nidentity 2a\n");
         Journal journal = new Journal(disk, JournalFormat.read(disk), FILE_BYTES, List.of(), 0, 0, List.of());
         for (long frame = 1; frame <= 3; frame++) {
             journal.add(partition.name(), partition.frames(), 1, frame, Unpooled.wrappedBuffer(new byte[100]));
             journal.commit();
-            Recovered recovered = JournalRecovery.open(disk, FILE_BYTES);
+            RecoveryResult recovered = JournalRecovery.open(disk, FILE_BYTES);
             journal = recovered.journal();
             partition = recovered.partitions().get(0);
             assertThat(partition.frames().firstMissing(1)).isEqualTo(frame + 1);
@@ -126,14 +130,14 @@ class JournalCrashTest {
     }
 
     /** Creates a journal with one partition descriptor. */
-    private static JournaledPartition begin(MemoryDirectory disk) throws IOException {
+    private static JournaledPartition createJournal(MemoryDirectory disk) throws IOException {
         JournalRecovery.open(disk, FILE_BYTES);
-        PartitionDescriptor.NEW.ofNextOwner().write(disk, "segments-0");
-        return new JournaledPartition("segments-0", new FrameIndex(), PartitionDescriptor.NEW.ofNextOwner());
+        PartitionDescriptor.NEW.withNextEpoch().write(disk, "segments-0");
+        return new JournaledPartition("segments-0", new FrameIndex(), PartitionDescriptor.NEW.withNextEpoch());
     }
 
     /** Simulates a server on a faulty disk and tracks which frames must survive. */
-    private static final class Server {
+    private static final class SimulatedServer {
         private final Random random;
         private final MemoryDirectory disk;
 
@@ -142,45 +146,45 @@ class JournalCrashTest {
 
         private final Map<String, Integer> committed = new HashMap<>();
 
-        Server(long seed) throws IOException {
+        SimulatedServer(long seed) throws IOException {
             random = new Random(seed);
             disk = new MemoryDirectory(seed);
             JournalRecovery.open(disk, FILE_BYTES);
             for (String partition : PARTITIONS) {
-                PartitionDescriptor.NEW.ofNextOwner().write(disk, partition);
+                PartitionDescriptor.NEW.withNextEpoch().write(disk, partition);
                 written.put(partition, new ArrayList<>());
                 committed.put(partition, 0);
             }
         }
 
-        void runUntilItFails() throws IOException {
+        void runUntilFailure() throws IOException {
             if (random.nextBoolean()) {
                 failWhileRecovering();
             }
-            Recovered recovered = verifyWhatIsThere();
+            RecoveryResult recovered = recoverAndVerify();
             disk.failAfter(random.nextInt(200));
             try {
                 while (true) {
                     write(recovered);
                 }
             } catch (IOException e) {
-                end();
+                crashOrRestart();
             }
         }
 
-        private void failWhileRecovering() throws DamagedException {
+        private void failWhileRecovering() throws CorruptJournalException {
             disk.failAfter(random.nextInt(6));
             try {
                 JournalRecovery.open(disk, FILE_BYTES);
-            } catch (DamagedException e) {
+            } catch (CorruptJournalException e) {
                 throw e;
             } catch (IOException e) {
                 assertThat(e).hasMessage("simulated disk failure");
             }
-            end();
+            crashOrRestart();
         }
 
-        private void end() {
+        private void crashOrRestart() {
             if (random.nextBoolean()) {
                 disk.crash();
             } else {
@@ -192,7 +196,7 @@ class JournalCrashTest {
          * Writes and syncs frames. Half of the time, more frames are written during the sync; these are uncommitted
          * even if the sync happens to persist them.
          */
-        private void write(Recovered recovered) throws IOException {
+        private void write(RecoveryResult recovered) throws IOException {
             Journal journal = recovered.journal();
             add(recovered);
             Map<String, Integer> covered = new HashMap<>();
@@ -211,7 +215,7 @@ class JournalCrashTest {
                 if (!isSyncFirst) {
                     sync.run();
                 }
-                journal.synced(sync);
+                journal.onSynced(sync);
             }
             committed.putAll(covered);
             for (JournaledPartition partition : recovered.partitions()) {
@@ -221,14 +225,14 @@ class JournalCrashTest {
             }
         }
 
-        private void add(Recovered recovered) throws IOException {
+        private void add(RecoveryResult recovered) throws IOException {
             for (int count = 1 + random.nextInt(5); count > 0; count--) {
                 JournaledPartition partition = recovered
                         .partitions()
                         .get(random.nextInt(recovered.partitions().size()));
-                byte[] bytes = new byte[1 + random.nextInt(random.nextBoolean() ? 300 : MAX_FRAME)];
+                byte[] bytes = new byte[1 + random.nextInt(random.nextBoolean() ? 300 : MAX_FRAME_BYTES)];
                 random.nextBytes(bytes);
-                if (!recovered.journal().hasRoom(bytes.length)) {
+                if (!recovered.journal().hasCapacity(bytes.length)) {
                     break;
                 }
                 List<byte[]> frames = written(partition.name());
@@ -243,8 +247,8 @@ class JournalCrashTest {
             return Objects.requireNonNull(written.get(partition));
         }
 
-        Recovered verifyWhatIsThere() throws IOException {
-            Recovered recovered = JournalRecovery.open(disk, FILE_BYTES);
+        RecoveryResult recoverAndVerify() throws IOException {
+            RecoveryResult recovered = JournalRecovery.open(disk, FILE_BYTES);
             assertThat(recovered.partitions()).hasSize(PARTITIONS.size());
             for (JournaledPartition partition : recovered.partitions()) {
                 List<byte[]> frames = written(partition.name());

@@ -29,7 +29,7 @@ class JournalLogStoreTest extends LogStoreContract {
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         store.close();
         assertThat(failures).isEmpty();
     }

@@ -41,31 +41,31 @@ final class JournalOwner implements AutoCloseable {
 
     /** Waits until the event loop has run all previously queued tasks. */
     void awaitLoop() {
-        this.<Done>ask(callback -> callback.done(Done.DONE));
+        this.<Done>call(callback -> callback.done(Done.DONE));
     }
 
-    private <T> T ask(Consumer<Callback<T>> step) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
-        loop.execute(() -> step.accept(Callback.of(answer::complete, answer::completeExceptionally)));
-        return answer.join();
+    private <T> T call(Consumer<Callback<T>> step) {
+        CompletableFuture<T> future = new CompletableFuture<>();
+        loop.execute(() -> step.accept(Callback.of(future::complete, future::completeExceptionally)));
+        return future.join();
     }
 
     PartitionLog open(JournalLogStore store, String partition) {
-        return this.<PartitionLog>ask(callback -> store.open(partition, loop, callback));
+        return this.<PartitionLog>call(callback -> store.open(partition, loop, callback));
     }
 
     void append(PartitionLog log, byte[] bytes) {
-        this.<Done>ask(callback -> log.append(log.nextFrame(), Unpooled.wrappedBuffer(bytes), callback));
+        this.<Done>call(callback -> log.append(log.nextFrame(), Unpooled.wrappedBuffer(bytes), callback));
     }
 
     /** Publishes a checkpoint and truncates the log below the given frame. */
     void truncate(PartitionLog log, long frame) {
-        this.<Done>ask(callback -> log.publish(List.of(new Checkpoint("a place", frame)), callback));
-        this.<Done>ask(callback -> log.truncate(frame, callback));
+        this.<Done>call(callback -> log.publish(List.of(new Checkpoint("a place", frame)), callback));
+        this.<Done>call(callback -> log.truncate(frame, callback));
     }
 
     byte[] read(PartitionLog log, long frame) {
-        List<ByteBuf> frames = this.<List<ByteBuf>>ask(callback -> log.read(frame, 1, callback));
+        List<ByteBuf> frames = this.<List<ByteBuf>>call(callback -> log.read(frame, 1, callback));
         ByteBuf first = Objects.requireNonNull(frames.get(0));
         byte[] bytes = ByteBufUtil.getBytes(first);
         first.release();

@@ -35,12 +35,12 @@ class JournalSpaceTest {
     private final JournalOwner owner = new JournalOwner();
 
     @AfterEach
-    void end() {
+    void tearDown() {
         owner.close();
     }
 
     @Test
-    void aFrameOfAQuietPartitionDoesNotKeepTheJournal() throws IOException {
+    void freesFilesPinnedByIdlePartition() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
         try (JournalLogStore store = JournalLogStore.open(disk, OPTIONS, reason -> {})) {
             PartitionLog quiet = owner.open(store, "quiet");
@@ -55,7 +55,7 @@ class JournalSpaceTest {
             assertThat(store.bytes()).isLessThanOrEqualTo(BUDGET_BYTES + 2 * FILE_BYTES);
             // Read first, because files are freed on the reader thread.
             assertThat(owner.read(quiet, 1)).isEqualTo(bytes(1));
-            assertThat(disk.list().stream().filter(JournalFile::isName)).hasSizeLessThan(12);
+            assertThat(disk.list().stream().filter(JournalFile::isJournalName)).hasSizeLessThan(12);
             owner.append(quiet, bytes(2));
         }
         try (JournalLogStore store = JournalLogStore.open(disk, OPTIONS, reason -> {})) {
@@ -67,7 +67,7 @@ class JournalSpaceTest {
     }
 
     @Test
-    void aFileThatHasAFrameTwiceIsFreed() {
+    void freesFileWithDuplicateFrame() {
         JournalFile file = new JournalFile("memory", JournalFormat.random(), 1, new MemoryDirectory(1).open("file"));
         FrameIndex index = new FrameIndex();
         for (int copy = 1; copy <= 2; copy++) {
@@ -75,13 +75,13 @@ class JournalSpaceTest {
             run.add((long) copy * JournalFile.SECTOR_BYTES, 100);
             index.add(run);
         }
-        file.completed();
+        file.markComplete();
         index.removeBelow(2);
         assertThat(file.isNeeded()).isFalse();
     }
 
     @Test
-    void anOwnerIsAskedForTheOldestFramesUntilItHasTruncatedThem() throws IOException {
+    void requestsReclaimUntilOldestFramesAreTruncated() throws IOException {
         AtomicLong nanos = new AtomicLong();
         try (JournalLogStore store = JournalLogStore.open(new MemoryDirectory(1), OPTIONS, nanos::get, reason -> {})) {
             PartitionLog log = owner.open(store, "busy");
@@ -108,7 +108,7 @@ class JournalSpaceTest {
 
     /** Otherwise a single old frame followed only by deleted data would force owners to move all new data. */
     @Test
-    void aFrameOfAQuietPartitionDoesNotMakeTheJournalNearlyFull() throws IOException {
+    void doesNotRequestReclaimBecauseOfIdlePartition() throws IOException {
         try (JournalLogStore store = JournalLogStore.open(new MemoryDirectory(1), LARGE, () -> 0, reason -> {})) {
             PartitionLog quiet = owner.open(store, "quiet");
             PartitionLog busy = owner.open(store, "busy");
@@ -124,7 +124,7 @@ class JournalSpaceTest {
 
     /** Otherwise the journal would still be full when writes resume, and all new data would be moved. */
     @Test
-    void deletedDataIsFreedThoughNothingIsWrittenAnyMore() throws IOException {
+    void freesDeletedDataWithoutFurtherWrites() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
         try (JournalLogStore store = JournalLogStore.open(disk, LARGE, reason -> {})) {
             PartitionLog kept = owner.open(store, "kept");
@@ -141,7 +141,7 @@ class JournalSpaceTest {
 
             eventually(() -> store.bytes() <= LARGE.budgetBytes() / 4 * 3);
             eventually(() -> disk.list().stream()
-                            .filter(name -> JournalFile.isName(name) || JournalFile.isSpareName(name))
+                            .filter(name -> JournalFile.isJournalName(name) || JournalFile.isSpareName(name))
                             .count()
                     <= 64 + 2);
             assertThat(disk.list().stream().filter(JournalFile::isSpareName))
@@ -158,7 +158,7 @@ class JournalSpaceTest {
      * would be copied repeatedly.
      */
     @Test
-    void aFileThatIsFullOfSmallFramesIsNotCopied() throws IOException {
+    void doesNotCopyFileFullOfSmallFrames() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
         try (JournalLogStore store = JournalLogStore.open(disk, OPTIONS, reason -> {})) {
             PartitionLog quiet = owner.open(store, "quiet");
@@ -178,10 +178,10 @@ class JournalSpaceTest {
 
     /** Oversized files would be only partly filled, so they would appear nearly empty. */
     @Test
-    void filesOfALargerBudgetAreNotKeptToBeWrittenOver() throws IOException {
+    void doesNotReuseOversizedFiles() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
-        JournalOptions former = new JournalOptions(Path.of("unused"), 8 * FILE_BYTES, LARGE.budgetBytes());
-        try (JournalLogStore store = JournalLogStore.open(disk, former, reason -> {})) {
+        JournalOptions previous = new JournalOptions(Path.of("unused"), 8 * FILE_BYTES, LARGE.budgetBytes());
+        try (JournalLogStore store = JournalLogStore.open(disk, previous, reason -> {})) {
             PartitionLog log = owner.open(store, "busy");
             for (int frame = 1; frame <= 100; frame++) {
                 owner.append(log, bytes(frame));
@@ -200,7 +200,7 @@ class JournalSpaceTest {
     }
 
     @Test
-    void aFullDiskEndsTheStoreAndLosesNothing() throws IOException {
+    void failsWithoutDataLossWhenDiskIsFull() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
         List<String> failures = new ArrayList<>();
         try (JournalLogStore store = JournalLogStore.open(disk, OPTIONS, failures::add)) {
@@ -222,7 +222,7 @@ class JournalSpaceTest {
     /** Repeatedly appends, truncates, copies frames and reuses files until the disk fails. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4, 5})
-    void whatIsNeededIsThereAfterEachCrash(int seed) throws IOException {
+    void preservesLiveFramesAcrossCrashes(int seed) throws IOException {
         Random random = new Random(seed);
         MemoryDirectory disk = new MemoryDirectory(seed);
         Map<String, Long> acknowledged = new HashMap<>();

@@ -23,7 +23,7 @@ final class MemoryDirectory implements JournalDirectory {
     private final Map<String, Content> files = new TreeMap<>();
 
     /** The number of mutating operations remaining before the disk fails. */
-    private final AtomicLong left = new AtomicLong(Long.MAX_VALUE);
+    private final AtomicLong remainingOperations = new AtomicLong(Long.MAX_VALUE);
 
     MemoryDirectory(long seed) {
         random = new Random(seed);
@@ -62,7 +62,7 @@ final class MemoryDirectory implements JournalDirectory {
             syncedSize = bytes.length;
         }
 
-        private void loseSome(Random random) {
+        private void loseRandomSectors(Random random) {
             unsynced.forEach((sector, before) -> {
                 if (random.nextBoolean()) {
                     lost.put(sector, before);
@@ -72,7 +72,7 @@ final class MemoryDirectory implements JournalDirectory {
         }
 
         private void crash(Random random) {
-            loseSome(random);
+            loseRandomSectors(random);
             lost.forEach((sector, before) -> {
                 int from = sector * JournalFile.SECTOR_BYTES;
                 System.arraycopy(before, 0, bytes, from, Math.min(before.length, bytes.length - from));
@@ -86,19 +86,19 @@ final class MemoryDirectory implements JournalDirectory {
     }
 
     /** Fails the disk after the given number of mutating operations. A failing write is partially applied. */
-    void failAfter(long changes) {
-        left.set(changes);
+    void failAfter(long operations) {
+        remainingOperations.set(operations);
     }
 
     /** Simulates a process restart. Unsynced data remains in the page cache and may still be lost later. */
     void restartProcess() {
-        left.set(Long.MAX_VALUE);
+        remainingOperations.set(Long.MAX_VALUE);
     }
 
     /** Simulates a power failure and reboot. Directory entries are preserved. */
     synchronized void crash() {
         files.values().forEach(content -> content.crash(random));
-        left.set(Long.MAX_VALUE);
+        remainingOperations.set(Long.MAX_VALUE);
     }
 
     /** Returns a file's backing array, which tests may modify. */
@@ -106,9 +106,9 @@ final class MemoryDirectory implements JournalDirectory {
         return Objects.requireNonNull(files.get(name)).bytes;
     }
 
-    private void change() throws IOException {
-        if (left.getAndDecrement() <= 0) {
-            left.set(0);
+    private void beforeMutation() throws IOException {
+        if (remainingOperations.getAndDecrement() <= 0) {
+            remainingOperations.set(0);
             throw new IOException("simulated disk failure");
         }
     }
@@ -125,13 +125,13 @@ final class MemoryDirectory implements JournalDirectory {
 
     @Override
     public synchronized void rename(String from, String to) throws IOException {
-        change();
+        beforeMutation();
         files.put(to, files.remove(from));
     }
 
     @Override
     public synchronized void delete(String name) throws IOException {
-        change();
+        beforeMutation();
         files.remove(name);
     }
 
@@ -165,20 +165,20 @@ final class MemoryDirectory implements JournalDirectory {
         @Override
         public void write(ByteBuffer[] sources, long position) throws IOException {
             synchronized (MemoryDirectory.this) {
-                int at = (int) position;
+                int offset = (int) position;
                 for (ByteBuffer source : sources) {
                     byte[] bytes = new byte[source.remaining()];
                     source.get(bytes);
                     try {
-                        change();
+                        beforeMutation();
                     } catch (IOException e) {
-                        content.write(at, Arrays.copyOf(bytes, random.nextInt(bytes.length + 1)));
+                        content.write(offset, Arrays.copyOf(bytes, random.nextInt(bytes.length + 1)));
                         throw e;
                     }
                     if (bytes.length > 0) {
-                        content.write(at, bytes);
+                        content.write(offset, bytes);
                     }
-                    at += bytes.length;
+                    offset += bytes.length;
                 }
             }
         }
@@ -187,9 +187,9 @@ final class MemoryDirectory implements JournalDirectory {
         public void sync() throws IOException {
             synchronized (MemoryDirectory.this) {
                 try {
-                    change();
+                    beforeMutation();
                 } catch (IOException e) {
-                    content.loseSome(random);
+                    content.loseRandomSectors(random);
                     throw new SyncFailedException(e.getMessage());
                 }
                 content.sync();

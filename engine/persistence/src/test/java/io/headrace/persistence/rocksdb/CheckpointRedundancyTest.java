@@ -25,7 +25,7 @@ final class CheckpointRedundancyTest {
 
     private ChunkStorage storage;
 
-    private enum Damage {
+    private enum Corruption {
         FLIPPED,
         TRUNCATED,
         MISSING;
@@ -52,11 +52,11 @@ final class CheckpointRedundancyTest {
     }
 
     /** Creates an owner with a separate local directory, so that it must download all files. */
-    private Owner owner(long epoch) {
-        return new Owner(directory.resolve("local-" + epoch), storage, epoch);
+    private TestCheckpointOwner owner(long epoch) {
+        return new TestCheckpointOwner(directory.resolve("local-" + epoch), storage, epoch);
     }
 
-    private static Checkpoint firstCheckpoint(Owner owner) {
+    private static Checkpoint firstCheckpoint(TestCheckpointOwner owner) {
         owner.restore(null);
         owner.put(0, "key", "value");
         owner.write();
@@ -71,16 +71,16 @@ final class CheckpointRedundancyTest {
 
     @ParameterizedTest
     @EnumSource
-    void restoresWithAnySingleFileDamaged(Damage damage) throws IOException {
+    void restoresWithAnySingleFileCorrupt(Corruption corruption) throws IOException {
         Checkpoint checkpoint;
-        try (Owner first = owner(1)) {
+        try (TestCheckpointOwner first = owner(1)) {
             checkpoint = firstCheckpoint(first);
         }
         long epoch = 2;
         for (Path file : storedFiles()) {
             byte[] intact = Files.readAllBytes(file);
-            damage.apply(file);
-            try (Owner next = owner(epoch++)) {
+            corruption.apply(file);
+            try (TestCheckpointOwner next = owner(epoch++)) {
                 assertThat(next.restore(checkpoint)).isEqualTo("snapshot");
                 assertThat(next.get(0, "key")).isEqualTo("value");
             }
@@ -90,13 +90,13 @@ final class CheckpointRedundancyTest {
 
     @ParameterizedTest
     @EnumSource
-    void repairsEachFileFromItsOtherCopy(Damage damage) throws IOException {
-        try (Owner owner = owner(1)) {
+    void repairsEachFileFromItsOtherCopy(Corruption corruption) throws IOException {
+        try (TestCheckpointOwner owner = owner(1)) {
             firstCheckpoint(owner);
             assertThat(storedFiles()).hasSize(6);
             for (Path file : storedFiles()) {
                 byte[] intact = Files.readAllBytes(file);
-                damage.apply(file);
+                corruption.apply(file);
                 CheckpointVerification result = owner.store.verify("p-0", bytes -> {});
                 assertThat(result.repaired()).containsExactly("checkpoints/p-0/" + file.getFileName());
                 assertThat(result.lost()).isEmpty();
@@ -108,10 +108,10 @@ final class CheckpointRedundancyTest {
     @Test
     void uploadsTableAgainWhenBothCopiesAreCorrupt() throws IOException {
         Checkpoint replacement;
-        try (Owner owner = owner(1)) {
+        try (TestCheckpointOwner owner = owner(1)) {
             Checkpoint corrupt = firstCheckpoint(owner);
             for (Path file : storedFiles()) {
-                Damage.FLIPPED.apply(file);
+                Corruption.FLIPPED.apply(file);
             }
             assertThat(owner.store.verify("p-0", bytes -> {}).lost()).hasSize(3);
             assertThat(owner.store.lostFiles().get("p-0")).hasSize(3);
@@ -122,7 +122,7 @@ final class CheckpointRedundancyTest {
             assertThat(owner.store.verify("p-0", bytes -> {}).lost()).isEmpty();
             assertThat(owner.checkpoints.isCorrupt()).isFalse();
         }
-        try (Owner next = owner(2)) {
+        try (TestCheckpointOwner next = owner(2)) {
             next.restore(replacement);
             assertThat(next.get(0, "key")).isEqualTo("value");
         }

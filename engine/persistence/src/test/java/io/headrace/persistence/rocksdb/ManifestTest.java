@@ -29,34 +29,34 @@ class ManifestTest {
     }
 
     @Test
-    void itIsWrittenAsEver() {
+    void encodesVersion1Format() {
         assertThat(ByteBufUtil.hexDump(MANIFEST.encode())).isEqualTo(BYTES);
     }
 
     @Test
-    void itIsReadAsEver() {
+    void decodesVersion1Format() {
         assertThat(Manifest.decode(bytes())).isEqualTo(MANIFEST);
     }
 
     @Test
-    void anyDamageIsNoticed() {
+    void detectsTruncationAndBitFlips() {
         for (int length = 0; length < bytes().readableBytes(); length++) {
-            assertThatIsRefused(bytes().slice(0, length));
+            assertRejected(bytes().slice(0, length));
         }
         for (int bit = 0; bit < bytes().readableBytes() * 8; bit++) {
-            ByteBuf damaged = Unpooled.copiedBuffer(bytes());
-            damaged.setByte(bit / 8, damaged.getByte(bit / 8) ^ (1 << (bit % 8)));
-            assertThatIsRefused(damaged);
+            ByteBuf corrupt = Unpooled.copiedBuffer(bytes());
+            corrupt.setByte(bit / 8, corrupt.getByte(bit / 8) ^ (1 << (bit % 8)));
+            assertRejected(corrupt);
         }
     }
 
     @Test
-    void aNewerFormatIsRefusedByName() {
+    void rejectsNewerFormatVersion() {
         ByteBuf newer = Unpooled.copiedBuffer(bytes()).setByte(4, 2);
         assertThatThrownBy(() -> Manifest.decode(newer)).hasMessageContaining("unsupported format version 2");
     }
 
-    private static void assertThatIsRefused(ByteBuf bytes) {
+    private static void assertRejected(ByteBuf bytes) {
         assertThatThrownBy(() -> Manifest.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
     }
 }

@@ -56,13 +56,13 @@ class RocksCheckpointStoreTest {
         storage.close();
     }
 
-    private Owner owner(long epoch) {
-        return new Owner(local, storage, epoch);
+    private TestCheckpointOwner owner(long epoch) {
+        return new TestCheckpointOwner(local, storage, epoch);
     }
 
     /** Takes a checkpoint and publishes it alongside the previous one. */
-    private void checkpoint(Owner owner, long frame) {
-        Map<String, String> rows = owner.all();
+    private void checkpoint(TestCheckpointOwner owner, long frame) {
+        Map<String, String> rows = owner.allRows();
         owner.write();
         Checkpoint saved = owner.save(frame, "snapshot " + frame);
         rowsAt.put(frame, rows);
@@ -73,18 +73,18 @@ class RocksCheckpointStoreTest {
         owner.published(kept, dropped);
     }
 
-    private void assertRecovered(Owner owner, long frame) {
+    private void assertRecovered(TestCheckpointOwner owner, long frame) {
         assertThat(owner.recover(published)).isEqualTo("snapshot " + frame);
-        assertThat(owner.all()).isEqualTo(rowsAt.get(frame));
+        assertThat(owner.allRows()).isEqualTo(rowsAt.get(frame));
     }
 
-    private static void change(Owner owner, Random random, int count) {
+    private static void applyRandomUpdates(TestCheckpointOwner owner, Random random, int count) {
         for (int i = 0; i < count; i++) {
             String key = "k" + random.nextInt(200);
             if (random.nextInt(4) == 0) {
-                owner.remove(random.nextInt(Owner.MAPS), key);
+                owner.remove(random.nextInt(TestCheckpointOwner.MAPS), key);
             } else {
-                owner.put(random.nextInt(Owner.MAPS), key, "v" + random.nextInt());
+                owner.put(random.nextInt(TestCheckpointOwner.MAPS), key, "v" + random.nextInt());
             }
         }
     }
@@ -102,54 +102,54 @@ class RocksCheckpointStoreTest {
     }
 
     @Test
-    void rowsAndSnapshotComeBack() {
-        try (Owner first = owner(1)) {
+    void restoresRowsAndSnapshot() {
+        try (TestCheckpointOwner first = owner(1)) {
             assertThat(first.restore(null)).isEmpty();
-            change(first, new Random(1), 500);
+            applyRandomUpdates(first, new Random(1), 500);
             checkpoint(first, 10);
             first.put(0, "later", "lost");
             first.write();
         }
-        try (Owner second = owner(2)) {
+        try (TestCheckpointOwner second = owner(2)) {
             assertRecovered(second, 10);
         }
-        LocalDirectory.delete(local);
-        try (Owner third = owner(3)) {
+        DatabaseDirectoryManager.delete(local);
+        try (TestCheckpointOwner third = owner(3)) {
             assertRecovered(third, 10);
             third.state.drop(1);
             checkpoint(third, 20);
         }
-        try (Owner fourth = owner(4)) {
+        try (TestCheckpointOwner fourth = owner(4)) {
             assertRecovered(fourth, 20);
             assertThat(fourth.get(1, "k1")).isNull();
         }
     }
 
     @Test
-    void rowsAreWrittenWhileOtherPartitionsWaitForTheirs() {
-        MortalStorage chunks = new MortalStorage(storage);
-        try (Owner owner = new Owner(local, chunks, 1)) {
+    void writesRowsWhileOtherPartitionsAreRestoring() {
+        CrashingChunkStorage chunks = new CrashingChunkStorage(storage);
+        try (TestCheckpointOwner owner = new TestCheckpointOwner(local, chunks, 1)) {
             owner.restore(null);
             owner.put(0, "a", "1");
             checkpoint(owner, 10);
-            chunks.fallSilent();
+            chunks.hang();
             owner.restoreOthers(5, published.get(0));
             owner.put(0, "b", "2");
             owner.write();
-            assertThat(owner.all()).hasSize(2);
+            assertThat(owner.allRows()).hasSize(2);
         }
     }
 
     @Test
-    void rowsThatAreNotInMemoryAreLoadedByAnother() {
-        try (Owner first = owner(1)) {
+    void loadsUncachedRowsAsynchronously() {
+        try (TestCheckpointOwner first = owner(1)) {
             first.restore(null);
             for (int i = 0; i < 3000; i++) {
-                first.put(i % Owner.MAPS, "k" + i, "v" + i);
+                first.put(i % TestCheckpointOwner.MAPS, "k" + i, "v" + i);
             }
             checkpoint(first, 10);
         }
-        try (Owner second = owner(2)) {
+        try (TestCheckpointOwner second = owner(2)) {
             second.restore(published.get(0));
             assertThat(second.get(0, "k0")).isEqualTo("v0");
             assertThat(second.misses).isPositive();
@@ -162,8 +162,8 @@ class RocksCheckpointStoreTest {
     }
 
     @Test
-    void aWalkPassesManyRowsThatWereRemoved() {
-        try (Owner owner = owner(1)) {
+    void scansPastManyDeletedRows() {
+        try (TestCheckpointOwner owner = owner(1)) {
             owner.restore(null);
             owner.put(0, "a", "1");
             owner.put(0, "z", "2");
@@ -175,34 +175,34 @@ class RocksCheckpointStoreTest {
                 owner.remove(0, "removed " + i);
             }
             owner.write();
-            assertThat(owner.all()).containsOnlyKeys("0/a", "0/z");
+            assertThat(owner.allRows()).containsOnlyKeys("0/a", "0/z");
         }
     }
 
     @Test
-    void aLongWalkThroughMemoryTakesSeveralTurns() {
+    void splitsLongInMemoryScanAcrossTurns() {
         int rows = 20 * LoadedRows.MAX_RANGE_ROWS;
-        try (Owner owner = owner(1)) {
+        try (TestCheckpointOwner owner = owner(1)) {
             owner.restore(null);
             for (int i = 0; i < rows; i++) {
                 owner.put(0, "k" + i, "v" + i);
             }
             owner.write();
-            assertThat(owner.all()).hasSize(rows);
+            assertThat(owner.allRows()).hasSize(rows);
             for (int i = 0; i < rows; i++) {
                 owner.remove(0, "k" + i);
             }
             int misses = owner.misses;
-            assertThat(owner.all()).isEmpty();
+            assertThat(owner.allRows()).isEmpty();
             assertThat(owner.misses - misses).isBetween(4, 10);
         }
     }
 
     @Test
-    void tableFilesThatAreStoredAlreadyAreNotStoredAgain() {
-        try (Owner first = owner(1)) {
+    void uploadsEachTableFileOnlyOnce() {
+        try (TestCheckpointOwner first = owner(1)) {
             first.restore(null);
-            change(first, new Random(1), 1000);
+            applyRandomUpdates(first, new Random(1), 1000);
             checkpoint(first, 10);
             first.put(0, "one", "more");
             checkpoint(first, 20);
@@ -213,13 +213,13 @@ class RocksCheckpointStoreTest {
     }
 
     @Test
-    void aChunkThatCannotBeDeletedKeepsNoOthersFromBeing() {
-        MortalStorage chunks = new MortalStorage(storage);
-        try (Owner owner = new Owner(local, chunks, 1)) {
+    void deletesOtherChunksWhenOneDeletionFails() {
+        CrashingChunkStorage chunks = new CrashingChunkStorage(storage);
+        try (TestCheckpointOwner owner = new TestCheckpointOwner(local, chunks, 1)) {
             owner.restore(null);
             owner.put(0, "a", "1");
             checkpoint(owner, 10);
-            chunks.keep(manifest(published.get(0)));
+            chunks.failDeletionOf(manifest(published.get(0)));
             for (long frame = 20; frame <= 50; frame += 10) {
                 checkpoint(owner, frame);
             }
@@ -236,10 +236,10 @@ class RocksCheckpointStoreTest {
     }
 
     @Test
-    void aDamagedLocalDirectoryIsNotTrusted() throws IOException {
-        try (Owner first = owner(1)) {
+    void ignoresCorruptLocalFilesOnRestore() throws IOException {
+        try (TestCheckpointOwner first = owner(1)) {
             first.restore(null);
-            change(first, new Random(1), 1000);
+            applyRandomUpdates(first, new Random(1), 1000);
             checkpoint(first, 10);
         }
         for (Path file : files(local)) {
@@ -251,47 +251,47 @@ class RocksCheckpointStoreTest {
             Files.write(file, bytes);
         }
         Files.writeString(local.resolve("p-0").resolve("not ours"), "what is this?");
-        try (Owner second = owner(2)) {
+        try (TestCheckpointOwner second = owner(2)) {
             assertRecovered(second, 10);
         }
     }
 
     /** A LOCAL failure causes the partition to fail over to another node. */
     @Test
-    void rowsThatTheDiskHasSpoiltAreNotDamageOfThePartition() throws IOException {
-        try (Owner first = owner(1)) {
+    void reportsCorruptLocalRowsAsLocalFailure() throws IOException {
+        try (TestCheckpointOwner first = owner(1)) {
             first.restore(null);
-            change(first, new Random(1), 1000);
+            applyRandomUpdates(first, new Random(1), 1000);
             checkpoint(first, 10);
         }
-        try (Owner second = owner(2)) {
+        try (TestCheckpointOwner second = owner(2)) {
             second.restore(published.get(0));
             for (Path file : files(local)) {
                 if (file.toString().endsWith(".sst")) {
                     Files.write(file, new byte[(int) Files.size(file) / 2], StandardOpenOption.WRITE);
                 }
             }
-            assertFails(LogException.Kind.LOCAL, second::all);
+            assertFails(LogException.Kind.LOCAL, second::allRows);
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {".sst", "MANIFEST"})
-    void whatTheDiskHasSpoiltGetsIntoNoCheckpoint(String kind) throws IOException {
-        MortalStorage chunks = new MortalStorage(storage);
-        try (Owner first = new Owner(local, chunks, 1)) {
+    void doesNotCheckpointCorruptLocalFiles(String kind) throws IOException {
+        CrashingChunkStorage chunks = new CrashingChunkStorage(storage);
+        try (TestCheckpointOwner first = new TestCheckpointOwner(local, chunks, 1)) {
             first.restore(null);
             first.put(0, "a", "1");
             checkpoint(first, 10);
             List<Path> before = files(local.resolve("p-0/rows-1-1"));
-            change(first, new Random(1), 1000);
+            applyRandomUpdates(first, new Random(1), 1000);
             first.write();
-            chunks.runOutOfMemory(true);
+            chunks.setOutOfMemory(true);
             assertFails(LogException.Kind.UNAVAILABLE, () -> first.save(11, "flushed, but not stored"));
-            chunks.runOutOfMemory(false);
+            chunks.setOutOfMemory(false);
             for (Path file : files(local.resolve("p-0/rows-1-1"))) {
                 boolean isStored = kind.equals(".sst") && before.contains(file);
-                if (CheckpointChunks.fileName(file).contains(kind) && !isStored) {
+                if (CheckpointChunkStore.fileName(file).contains(kind) && !isStored) {
                     byte[] bytes = Files.readAllBytes(file);
                     bytes[10] ^= 1;
                     Files.write(file, bytes, StandardOpenOption.WRITE);
@@ -300,23 +300,23 @@ class RocksCheckpointStoreTest {
             assertFails(LogException.Kind.LOCAL, () -> first.save(12, "never stored"));
             assertFails(LogException.Kind.CORRUPT, first::write);
         }
-        try (Owner second = owner(2)) {
+        try (TestCheckpointOwner second = owner(2)) {
             assertRecovered(second, 10);
             checkpoint(second, 20);
         }
     }
 
     @Test
-    void damageIsNamedAndTheOlderCheckpointStillGood() throws IOException {
-        try (Owner first = owner(1)) {
+    void reportsCorruptFileAndFallsBackToOlderCheckpoint() throws IOException {
+        try (TestCheckpointOwner first = owner(1)) {
             first.restore(null);
-            change(first, new Random(1), 300);
+            applyRandomUpdates(first, new Random(1), 300);
             checkpoint(first, 10);
         }
         List<Path> older = chunkFiles();
-        try (Owner second = owner(2)) {
+        try (TestCheckpointOwner second = owner(2)) {
             second.restore(published.get(0));
-            change(second, new Random(2), 300);
+            applyRandomUpdates(second, new Random(2), 300);
             checkpoint(second, 20);
         }
         // Delete the second copies to simulate a checkpoint written by version 0.1.0.
@@ -330,38 +330,38 @@ class RocksCheckpointStoreTest {
             if (older.contains(file)) {
                 continue;
             }
-            byte[] whole = Files.readAllBytes(file);
-            byte[] changed = whole.clone();
+            byte[] original = Files.readAllBytes(file);
+            byte[] changed = original.clone();
             changed[changed.length / 2] ^= 1;
             Files.delete(file);
-            assertDamaged(epoch++, file);
+            assertCorrupt(epoch++, file);
             Files.write(file, changed);
-            assertDamaged(epoch++, file);
-            Files.write(file, Arrays.copyOf(whole, whole.length / 2));
-            assertDamaged(epoch++, file);
-            Files.write(file, whole);
+            assertCorrupt(epoch++, file);
+            Files.write(file, Arrays.copyOf(original, original.length / 2));
+            assertCorrupt(epoch++, file);
+            Files.write(file, original);
         }
         assertThat(epoch).as("every file type was corrupted").isGreaterThanOrEqualTo(3 + 9);
-        try (Owner last = owner(epoch)) {
+        try (TestCheckpointOwner last = owner(epoch)) {
             assertRecovered(last, 20);
         }
     }
 
-    private void assertDamaged(long epoch, Path file) {
-        LocalDirectory.delete(local);
-        try (Owner owner = owner(epoch)) {
+    private void assertCorrupt(long epoch, Path file) {
+        DatabaseDirectoryManager.delete(local);
+        try (TestCheckpointOwner owner = owner(epoch)) {
             assertThatThrownBy(() -> owner.restore(published.get(0)))
                     .isInstanceOfSatisfying(LogException.class, failure -> assertThat(failure.kind())
                             .isEqualTo(LogException.Kind.CORRUPT))
-                    .hasMessageContaining(CheckpointChunks.fileName(file));
+                    .hasMessageContaining(CheckpointChunkStore.fileName(file));
             assertThat(owner.recover(published)).isEqualTo("snapshot 10");
-            assertThat(owner.all()).isEqualTo(rowsAt.get(10L));
+            assertThat(owner.allRows()).isEqualTo(rowsAt.get(10L));
         }
     }
 
     @Test
-    void afterTheOlderCheckpointWasTakenTheDamagedOneIsReplaced() throws IOException {
-        try (Owner first = owner(1)) {
+    void replacesCorruptCheckpointAfterFallback() throws IOException {
+        try (TestCheckpointOwner first = owner(1)) {
             first.restore(null);
             first.put(0, "a", "1");
             checkpoint(first, 10);
@@ -370,7 +370,7 @@ class RocksCheckpointStoreTest {
         }
         Files.delete(stored.resolve(manifest(published.get(0))));
         Files.delete(stored.resolve(manifest(published.get(0)) + StoredFile.COPY_SUFFIX));
-        try (Owner second = owner(2)) {
+        try (TestCheckpointOwner second = owner(2)) {
             Checkpoint good = published.get(1);
             assertThat(second.recover(published)).isEqualTo("snapshot 10");
             second.put(0, "b", "again");
@@ -378,21 +378,21 @@ class RocksCheckpointStoreTest {
             checkpoint(second, 30);
             assertThat(published).hasSize(2).contains(good);
         }
-        try (Owner third = owner(3)) {
+        try (TestCheckpointOwner third = owner(3)) {
             assertRecovered(third, 30);
             assertThat(third.restore(published.get(1))).isEqualTo("snapshot 10");
         }
     }
 
     @Test
-    void anotherStorageIsNotTakenForAnEmptyOne() {
-        try (Owner first = owner(1)) {
+    void rejectsCheckpointFromDifferentStorage() {
+        try (TestCheckpointOwner first = owner(1)) {
             first.restore(null);
             first.put(0, "a", "1");
             checkpoint(first, 10);
         }
         try (ChunkStorage other = ChunkStorages.open(directory.resolve("other").toUri());
-                Owner second = new Owner(local, other, 2)) {
+                TestCheckpointOwner second = new TestCheckpointOwner(local, other, 2)) {
             assertThatThrownBy(() -> second.recover(published))
                     .isInstanceOf(LogException.class)
                     .hasMessageContaining("check the configured directory or bucket");
@@ -400,33 +400,33 @@ class RocksCheckpointStoreTest {
     }
 
     @Test
-    void anOwnerOfOldThatIsStillRestoringLeavesTheRowsOfItsSuccessor() {
-        try (Owner first = owner(1)) {
+    void keepsSuccessorDatabaseWhenStaleOwnerRestores() {
+        try (TestCheckpointOwner first = owner(1)) {
             first.restore(null);
-            change(first, new Random(1), 300);
+            applyRandomUpdates(first, new Random(1), 300);
             checkpoint(first, 10);
         }
-        try (Owner old = owner(2);
-                Owner successor = owner(3)) {
+        try (TestCheckpointOwner old = owner(2);
+                TestCheckpointOwner successor = owner(3)) {
             assertRecovered(successor, 10);
             assertRecovered(old, 10);
-            change(successor, new Random(2), 300);
+            applyRandomUpdates(successor, new Random(2), 300);
             checkpoint(successor, 20);
         }
-        try (Owner next = owner(4)) {
+        try (TestCheckpointOwner next = owner(4)) {
             assertRecovered(next, 20);
         }
     }
 
     @Test
-    void aDatabaseThatHasFailedToWriteSaysThatItIsBroken() {
-        try (Owner first = owner(1)) {
+    void reportsDatabaseAsCorruptAfterWriteFailure() {
+        try (TestCheckpointOwner first = owner(1)) {
             first.restore(null);
-            change(first, new Random(1), 300);
+            applyRandomUpdates(first, new Random(1), 300);
             checkpoint(first, 10);
             first.put(0, "later", "lost");
             first.write();
-            LocalDirectory.delete(local);
+            DatabaseDirectoryManager.delete(local);
             assertFails(LogException.Kind.LOCAL, () -> first.save(11, "never stored"));
             for (int i = 0; i < 3; i++) {
                 assertThatThrownBy(first::write)
@@ -434,7 +434,7 @@ class RocksCheckpointStoreTest {
                                 .isEqualTo(LogException.Kind.CORRUPT));
             }
         }
-        try (Owner second = owner(2)) {
+        try (TestCheckpointOwner second = owner(2)) {
             assertRecovered(second, 10);
             second.put(0, "more", "1");
             checkpoint(second, 20);
@@ -443,10 +443,10 @@ class RocksCheckpointStoreTest {
 
     /** Requires root to mount a tmpfs. */
     @Test
-    void aDiskThatWasFullTakesRowsAgain() throws Exception {
+    void resumesWritesAfterDiskSpaceIsFreed() throws Exception {
         Path disk = Files.createDirectory(directory.resolve("disk"));
         assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", disk.toString()), "mounting requires root");
-        try (Owner owner = new Owner(disk.resolve("local"), storage, 1)) {
+        try (TestCheckpointOwner owner = new TestCheckpointOwner(disk.resolve("local"), storage, 1)) {
             owner.restore(null);
             owner.put(0, "a", "1");
             checkpoint(owner, 10);
@@ -473,22 +473,22 @@ class RocksCheckpointStoreTest {
             // process exits.
             assertThat(run("umount", "--lazy", disk.toString())).isTrue();
         }
-        try (Owner next = owner(2)) {
+        try (TestCheckpointOwner next = owner(2)) {
             assertRecovered(next, 20);
         }
     }
 
     /** Requires root to mount a tmpfs. */
     @Test
-    void aDiskThatIsFullOfOutdatedRowsTakesACheckpoint() throws Exception {
-        try (Owner first = owner(1)) {
+    void deletesStaleFilesToRestoreOnFullDisk() throws Exception {
+        try (TestCheckpointOwner first = owner(1)) {
             first.restore(null);
             first.put(0, "a", "1");
             checkpoint(first, 10);
         }
         Path disk = Files.createDirectory(directory.resolve("disk"));
         assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", disk.toString()), "mounting requires root");
-        try (Owner second = new Owner(disk, storage, 2)) {
+        try (TestCheckpointOwner second = new TestCheckpointOwner(disk, storage, 2)) {
             Path outdated =
                     Files.createDirectories(disk.resolve("p-0/rows-1-1")).resolve("000099.sst");
             assertThatThrownBy(() -> Files.write(outdated, new byte[65 << 20])).isInstanceOf(IOException.class);
@@ -505,9 +505,9 @@ class RocksCheckpointStoreTest {
      */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void outdatedRowsThatLeaveNoRoomForADirectoryAreDeleted(boolean hasCheckpoint) throws Exception {
+    void deletesStaleFilesWhenDirectoryCreationFails(boolean hasCheckpoint) throws Exception {
         if (hasCheckpoint) {
-            try (Owner first = owner(1)) {
+            try (TestCheckpointOwner first = owner(1)) {
                 first.restore(null);
                 first.put(0, "a", "1");
                 checkpoint(first, 10);
@@ -516,7 +516,7 @@ class RocksCheckpointStoreTest {
         Path disk = Files.createDirectory(directory.resolve("disk"));
         assumeTrue(
                 run("mount", "-t", "tmpfs", "-o", "nr_inodes=100", "tmpfs", disk.toString()), "mounting requires root");
-        try (Owner second = new Owner(disk, storage, 2)) {
+        try (TestCheckpointOwner second = new TestCheckpointOwner(disk, storage, 2)) {
             Path outdated = Files.createDirectories(disk.resolve("p-0/rows-1-1"));
             assertThatThrownBy(() -> {
                         for (int i = 100; i < 200; i++) {
@@ -544,20 +544,20 @@ class RocksCheckpointStoreTest {
     }
 
     @Test
-    void whereMemoryIsShortItFailsAndMayBeTriedAgain() {
-        MortalStorage chunks = new MortalStorage(storage);
-        try (Owner first = new Owner(local, chunks, 1)) {
+    void allowsRetryAfterOutOfMemoryError() {
+        CrashingChunkStorage chunks = new CrashingChunkStorage(storage);
+        try (TestCheckpointOwner first = new TestCheckpointOwner(local, chunks, 1)) {
             first.restore(null);
             first.put(0, "a", "1");
-            chunks.runOutOfMemory(true);
+            chunks.setOutOfMemory(true);
             assertFails(LogException.Kind.UNAVAILABLE, () -> first.save(5, "never stored"));
-            chunks.runOutOfMemory(false);
+            chunks.setOutOfMemory(false);
             checkpoint(first, 10);
         }
-        try (Owner second = new Owner(local, chunks, 2)) {
-            chunks.runOutOfMemory(true);
+        try (TestCheckpointOwner second = new TestCheckpointOwner(local, chunks, 2)) {
+            chunks.setOutOfMemory(true);
             assertFails(LogException.Kind.UNAVAILABLE, () -> second.recover(published));
-            chunks.runOutOfMemory(false);
+            chunks.setOutOfMemory(false);
             assertRecovered(second, 10);
         }
     }
@@ -572,60 +572,60 @@ class RocksCheckpointStoreTest {
      * consistent state.
      */
     @Test
-    void aCrashAnywhereLeavesTheOldOrTheNewCheckpoint() throws IOException {
-        int operations = live(Integer.MAX_VALUE, false);
+    void recoversOldOrNewCheckpointAfterCrashAtAnyPoint() throws IOException {
+        int operations = runWithCrashAt(Integer.MAX_VALUE, false);
         assertThat(operations).isGreaterThan(20);
         for (int last = 0; last < operations; last++) {
-            live(last, false);
-            live(last, true);
+            runWithCrashAt(last, false);
+            runWithCrashAt(last, true);
         }
     }
 
-    private int live(int last, boolean lastTakesEffect) throws IOException {
+    private int runWithCrashAt(int last, boolean lastTakesEffect) throws IOException {
         close();
-        LocalDirectory.delete(directory);
+        DatabaseDirectoryManager.delete(directory);
         Files.createDirectories(directory);
         open();
         published = List.of();
         rowsAt.clear();
         Random random = new Random(last);
-        MortalStorage mortal = new MortalStorage(storage);
-        mortal.dieAt(last, lastTakesEffect);
-        String when = "crash at operation " + last + (lastTakesEffect ? ", applied" : ", not applied");
-        try (Owner first = new Owner(local, mortal, 1)) {
+        CrashingChunkStorage crashing = new CrashingChunkStorage(storage);
+        crashing.crashAt(last, lastTakesEffect);
+        String scenario = "crash at operation " + last + (lastTakesEffect ? ", applied" : ", not applied");
+        try (TestCheckpointOwner first = new TestCheckpointOwner(local, crashing, 1)) {
             first.restore(null);
             for (long frame = 10; frame <= 40; frame += 10) {
-                change(first, random, 100);
+                applyRandomUpdates(first, random, 100);
                 checkpoint(first, frame);
             }
             first.save(41, "never published");
             // Compaction timing is nondeterministic, so with fewer table files to upload the crash point may not be
             // reached.
-            assertThat(mortal.isDead()).as(when).isFalse();
+            assertThat(crashing.hasCrashed()).as(scenario).isFalse();
         } catch (LogException e) {
-            assertThat(mortal.isDead()).as(when).isTrue();
+            assertThat(crashing.hasCrashed()).as(scenario).isTrue();
         }
         if (random.nextBoolean()) {
-            LocalDirectory.delete(local);
+            DatabaseDirectoryManager.delete(local);
         }
-        try (Owner second = owner(2)) {
-            assertThat(second.recover(published)).as(when).isEqualTo(snapshot(published));
-            assertThat(second.all()).as(when).isEqualTo(rows(published));
-            change(second, random, 100);
+        try (TestCheckpointOwner second = owner(2)) {
+            assertThat(second.recover(published)).as(scenario).isEqualTo(snapshot(published));
+            assertThat(second.allRows()).as(scenario).isEqualTo(rows(published));
+            applyRandomUpdates(second, random, 100);
             checkpoint(second, 50);
             checkpoint(second, 60);
             second.save(61, "waits for pending deletions");
         }
         assertThat(chunkFiles().stream()
-                        .map(CheckpointChunks::fileName)
+                        .map(CheckpointChunkStore::fileName)
                         .filter(name -> name.startsWith("1-") && !name.contains(".sst")))
-                .as(when)
+                .as(scenario)
                 .isEmpty();
-        LocalDirectory.delete(local);
-        try (Owner third = owner(3)) {
+        DatabaseDirectoryManager.delete(local);
+        try (TestCheckpointOwner third = owner(3)) {
             assertRecovered(third, 60);
         }
-        return mortal.operations();
+        return crashing.operations();
     }
 
     private static String snapshot(List<Checkpoint> published) {

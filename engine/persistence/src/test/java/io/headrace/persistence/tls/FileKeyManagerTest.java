@@ -5,7 +5,7 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.headrace.security.Certificates;
+import io.headrace.security.GeneratedCertificates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,44 +17,45 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FileKeyManagerTest {
-    private static final String KIND = "EC";
+    private static final String KEY_TYPE = "EC";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
-    private Path make(String file) throws IOException {
-        return Certificates.ofMachine(folder, file, List.of("127.0.0.1")).certificate();
+    private Path createCertificate(String file) throws IOException {
+        return GeneratedCertificates.forMachine(directory, file, List.of("127.0.0.1"))
+                .certificate();
     }
 
-    private static X509Certificate shown(X509ExtendedKeyManager keys) {
-        return keys.getCertificateChain(keys.chooseEngineServerAlias(KIND, null, null))[0];
+    private static X509Certificate presentedCertificate(X509ExtendedKeyManager keys) {
+        return keys.getCertificateChain(keys.chooseEngineServerAlias(KEY_TYPE, null, null))[0];
     }
 
     @Test
-    void newConnectionsGetTheCertificateThatIsInTheFile() throws Exception {
-        Path file = make("one.pem");
-        Path next = make("two.pem");
+    void usesReloadedCertificateForNewConnections() throws Exception {
+        Path file = createCertificate("one.pem");
+        Path next = createCertificate("two.pem");
         X509ExtendedKeyManager keys = new FileKeyManager(file);
-        X509Certificate first = shown(keys);
-        String alias = keys.chooseEngineClientAlias(new String[] {"RSA", KIND}, null, null);
+        X509Certificate first = presentedCertificate(keys);
+        String alias = keys.chooseEngineClientAlias(new String[] {"RSA", KEY_TYPE}, null, null);
         assertThat(keys.chooseEngineServerAlias("RSA", null, null)).isNull();
 
         Files.move(next, file, StandardCopyOption.REPLACE_EXISTING);
-        eventually(() -> !shown(keys).equals(first));
+        eventually(() -> !presentedCertificate(keys).equals(first));
         // A handshake in progress continues to use the previous certificate.
         assertThat(keys.getCertificateChain(alias)[0]).isEqualTo(first);
         assertThat(keys.getPrivateKey(alias)).isNotNull();
     }
 
     @Test
-    void aDamagedFileChangesNothing() throws Exception {
-        Path file = make("one.pem");
+    void keepsCertificateWhenFileIsCorrupt() throws Exception {
+        Path file = createCertificate("one.pem");
         X509ExtendedKeyManager keys = new FileKeyManager(file);
-        X509Certificate first = shown(keys);
+        X509Certificate first = presentedCertificate(keys);
         Files.writeString(file, "nothing");
         assertThatThrownBy(() -> new FileKeyManager(file))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("one.pem");
-        assertThat(shown(keys)).isEqualTo(first);
+        assertThat(presentedCertificate(keys)).isEqualTo(first);
     }
 }

@@ -3,7 +3,7 @@ package io.headrace.engine.segments.tier;
 
 import io.headrace.engine.partition.MemoryBudget;
 import io.headrace.engine.segments.Chunk;
-import io.headrace.engine.segments.Extents;
+import io.headrace.engine.segments.ExtentList;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.Iterator;
@@ -24,12 +24,12 @@ public final class BlockCache {
     public static final int BLOCK_BYTES = 256 << 10;
 
     /** Number of blocks guaranteed to each partition, enough for one reader's read-ahead. */
-    public static final int OWN_BLOCKS = 8;
+    public static final int GUARANTEED_BLOCKS = 8;
 
-    private static final int BLOCK_BITS = Integer.numberOfTrailingZeros(Extents.MAX_CHUNK_BYTES / BLOCK_BYTES);
+    private static final int BLOCK_BITS = Integer.numberOfTrailingZeros(ExtentList.MAX_CHUNK_BYTES / BLOCK_BYTES);
 
     /** Each tick releases an eighth of the blocks in excess of the partition's fair share. */
-    private static final int PART_GIVEN_BACK = 8;
+    private static final int RELEASE_DIVISOR = 8;
 
     /**
      * A cached block.
@@ -47,12 +47,12 @@ public final class BlockCache {
     /** Number of blocks acquired from the budget, whether cached or being filled. */
     private int held;
 
-    private int refusals;
+    private int lastDenialCount;
 
     public BlockCache(MemoryBudget budget, ByteBufAllocator allocator) {
         this.budget = budget;
         this.allocator = allocator;
-        this.refusals = budget.refusals();
+        this.lastDenialCount = budget.denials();
     }
 
     static long key(long chunk, int block) {
@@ -65,7 +65,7 @@ public final class BlockCache {
     }
 
     /** Returns whether a block is cached. Unlike {@link #get}, does not update the LRU order. */
-    boolean has(long key) {
+    boolean contains(long key) {
         return blocks.containsKey(key);
     }
 
@@ -75,12 +75,12 @@ public final class BlockCache {
     }
 
     /**
-     * Acquires a block buffer, which must be passed to {@link #put} or {@link #giveBack}. Returns null if all blocks
+     * Acquires a block buffer, which must be passed to {@link #put} or {@link #releaseBlock}. Returns null if all blocks
      * are being filled or direct memory is exhausted.
      */
     @Nullable
-    public ByteBuf take() {
-        if (budget.take(held)) {
+    public ByteBuf acquireBlock() {
+        if (budget.tryAcquire(held)) {
             held++;
             return allocate();
         }
@@ -97,7 +97,7 @@ public final class BlockCache {
             return allocator.directBuffer(BLOCK_BYTES, BLOCK_BYTES);
         } catch (OutOfMemoryError e) {
             LOG.debug("Failed to allocate a cache block", e);
-            budget.giveBack(held);
+            budget.release(held);
             held--;
             return null;
         }
@@ -105,14 +105,14 @@ public final class BlockCache {
 
     /** Caches a block, replacing any previous entry. */
     void put(long key, Block block) {
-        Block former = blocks.put(key, block);
-        if (former != null) {
-            giveBack(former.bytes);
+        Block previous = blocks.put(key, block);
+        if (previous != null) {
+            releaseBlock(previous.bytes);
         }
     }
 
-    public void giveBack(ByteBuf block) {
-        budget.giveBack(held);
+    public void releaseBlock(ByteBuf block) {
+        budget.release(held);
         held--;
         block.release();
     }
@@ -122,20 +122,20 @@ public final class BlockCache {
      * tick.
      */
     void tick() {
-        int asked = budget.refusals();
-        int surplus = asked == refusals ? 0 : held - budget.fairShare();
-        refusals = asked;
-        for (int left = (surplus + PART_GIVEN_BACK - 1) / PART_GIVEN_BACK; left > 0; left--) {
+        int denialCount = budget.denials();
+        int surplus = denialCount == lastDenialCount ? 0 : held - budget.fairShare();
+        lastDenialCount = denialCount;
+        for (int left = (surplus + RELEASE_DIVISOR - 1) / RELEASE_DIVISOR; left > 0; left--) {
             ByteBuf eldest = removeEldest();
             if (eldest == null) {
                 return;
             }
-            giveBack(eldest);
+            releaseBlock(eldest);
         }
     }
 
     void release() {
-        blocks.values().forEach(block -> giveBack(block.bytes));
+        blocks.values().forEach(block -> releaseBlock(block.bytes));
         blocks.clear();
     }
 

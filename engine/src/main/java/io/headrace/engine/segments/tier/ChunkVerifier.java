@@ -6,8 +6,8 @@ import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
 import io.headrace.engine.segments.ChunkDamage;
 import io.headrace.engine.segments.DamagedRange;
-import io.headrace.engine.segments.Extents;
-import io.headrace.engine.segments.OwnCommand;
+import io.headrace.engine.segments.ExtentList;
+import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.Segment;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
@@ -31,11 +31,11 @@ final class ChunkVerifier {
             long segment, long offset, Chunk chunk, ReadWindow window, ReplyTo<? super SegmentReply> replyTo) {}
 
     private final SegmentsState state;
-    private final ChunkAccess access;
+    private final ChunkStorageAdapter access;
     private final ByteBufAllocator allocator;
     private final List<Step> inFlight = new ArrayList<>();
 
-    ChunkVerifier(SegmentsState state, ChunkAccess access, ByteBufAllocator allocator) {
+    ChunkVerifier(SegmentsState state, ChunkStorageAdapter access, ByteBufAllocator allocator) {
         this.state = state;
         this.access = access;
         this.allocator = allocator;
@@ -47,11 +47,11 @@ final class ChunkVerifier {
             Turn<SegmentCommand, SegmentReply> turn) {
         long id = command.segmentId();
         if (id == 0) {
-            start(state.changed().last(), replyTo, turn);
+            start(state.dirtySegments().lastSequence(), replyTo, turn);
             return;
         }
         Segment segment = state.find(id);
-        Extents extents = segment == null ? null : segment.extents();
+        ExtentList extents = segment == null ? null : segment.extents();
         if (segment != null && extents != null && command.offset() < segment.length()) {
             long from = Math.max(command.offset(), segment.startOffset());
             for (int piece = extents.indexOf(from); piece < extents.count(); piece++) {
@@ -66,14 +66,15 @@ final class ChunkVerifier {
 
     /** Writes dirty segments first, because verification enumerates segments by their rows. */
     private void start(long changes, ReplyTo<? super SegmentReply> replyTo, Turn<SegmentCommand, SegmentReply> turn) {
-        if (state.changed().write(changes)) {
+        if (state.dirtySegments().write(changes)) {
             turn.replyConfirmed(replyTo, new SegmentReply.Verified(state.rows().nextId(0), 0, 0, 0, 0));
         } else {
-            turn.executeLater(new OwnCommand.StorageTask(later -> start(changes, replyTo, later)), replyTo);
+            turn.executeLater(new InternalSegmentCommand.StorageTask(later -> start(changes, replyTo, later)), replyTo);
         }
     }
 
-    private Step step(Segment segment, Extents extents, int piece, long offset, ReplyTo<? super SegmentReply> replyTo) {
+    private Step step(
+            Segment segment, ExtentList extents, int piece, long offset, ReplyTo<? super SegmentReply> replyTo) {
         Chunk chunk =
                 Objects.requireNonNull(state.chunks().find(extents.chunk(piece)), "piece references an unknown chunk");
         int from = extents.chunkOffset(piece) + (int) (offset - extents.offset(piece));
@@ -87,16 +88,16 @@ final class ChunkVerifier {
             return;
         }
         int length = step.window.to() - step.window.from();
-        ByteBuf into = allocator.directBuffer(length, length);
+        ByteBuf buffer = allocator.directBuffer(length, length);
         inFlight.add(step);
         access.read(
                 step.chunk,
                 step.window.from(),
-                into,
+                buffer,
                 (bytes, turn) -> {
                     bytes.release();
                     inFlight.remove(step);
-                    state.damage().verified(step.segment, step.offset, step.offset + length, turn);
+                    state.damage().markVerified(step.segment, step.offset, step.offset + length, turn);
                     boolean checked = state.chunks().hasChecksums(step.chunk.number());
                     turn.reply(
                             step.replyTo,
@@ -112,7 +113,7 @@ final class ChunkVerifier {
                     ChunkDamage damage =
                             step.window.shrink(failure) ? null : step.window.confirm(failure, access.name(step.chunk));
                     turn.executeLater(
-                            new OwnCommand.StorageTask(
+                            new InternalSegmentCommand.StorageTask(
                                     damage == null ? later -> read(step) : later -> report(step, damage, later)),
                             step.replyTo);
                 });
@@ -120,7 +121,7 @@ final class ChunkVerifier {
 
     private void report(Step step, ChunkDamage damage, Turn<SegmentCommand, SegmentReply> turn) {
         Segment segment = state.find(step.segment);
-        Extents extents = segment == null ? null : segment.extents();
+        ExtentList extents = segment == null ? null : segment.extents();
         long bytes = 0;
         // A truncation or join may have deleted the chunk during the read, in which case the caller retries this
         // position.
@@ -134,7 +135,7 @@ final class ChunkVerifier {
         turn.replyConfirmed(step.replyTo, new SegmentReply.Verified(step.segment, step.offset + bytes, 0, 0, bytes));
     }
 
-    void lost(String reason) {
+    void onPartitionLost(String reason) {
         inFlight.forEach(step -> step.replyTo.lost(reason));
         inFlight.clear();
     }

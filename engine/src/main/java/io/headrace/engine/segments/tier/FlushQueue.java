@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
-import io.headrace.engine.segments.tier.Pipeline.Moment;
-import io.headrace.engine.segments.tier.Pipeline.Step;
+import io.headrace.engine.segments.tier.FlushPipeline.Step;
+import io.headrace.engine.segments.tier.FlushPipeline.Timestamp;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -20,40 +20,40 @@ import org.jspecify.annotations.Nullable;
  */
 final class FlushQueue {
     /** Base log retention for unflushed data, as a multiple of {@link TierOptions#flushBytes}. */
-    private static final int KEPT_FLUSHES = 16;
+    private static final int RETENTION_FACTOR = 16;
 
     /** Number of queued segments that extend the log retention by another {@link TierOptions#flushBytes}. */
-    private static final int WAITING_FOR_FLUSH = 4;
+    private static final int SEGMENTS_PER_RETENTION_STEP = 4;
 
     private final TierOptions options;
 
     /** Queued segments, oldest data first. */
-    private final NavigableSet<Pipeline> aging = oldestFirst();
+    private final NavigableSet<FlushPipeline> regular = oldestFirst();
 
-    /** Queued segments whose flush is delayed, oldest data first. See {@link Pipeline#late}. */
-    private final NavigableSet<Pipeline> late = oldestFirst();
+    /** Queued segments whose flush is delayed, oldest data first. See {@link FlushPipeline#delayed}. */
+    private final NavigableSet<FlushPipeline> delayed = oldestFirst();
 
     /** Segments to flush early, for example because of their size. May contain stale entries. */
-    private final Deque<Pipeline> early = new ArrayDeque<>();
+    private final Deque<FlushPipeline> expedited = new ArrayDeque<>();
 
     FlushQueue(TierOptions options) {
         this.options = options;
     }
 
-    private static NavigableSet<Pipeline> oldestFirst() {
-        return new TreeSet<>(Comparator.<Pipeline>comparingLong(pipeline -> pipeline.oldestFrame)
+    private static NavigableSet<FlushPipeline> oldestFirst() {
+        return new TreeSet<>(Comparator.<FlushPipeline>comparingLong(pipeline -> pipeline.oldestFrame)
                 .thenComparingLong(pipeline -> pipeline.segment.id()));
     }
 
-    void add(Pipeline pipeline) {
+    void add(FlushPipeline pipeline) {
         pipeline.step = Step.QUEUED;
         pipeline.oldestFrame = pipeline.findOldestFrame();
-        (pipeline.late ? late : aging).add(pipeline);
+        (pipeline.delayed ? delayed : regular).add(pipeline);
     }
 
-    void remove(Pipeline pipeline) {
-        pipeline.step = Step.RESTING;
-        (pipeline.late ? late : aging).remove(pipeline);
+    void remove(FlushPipeline pipeline) {
+        pipeline.step = Step.IDLE;
+        (pipeline.delayed ? delayed : regular).remove(pipeline);
     }
 
     /**
@@ -61,43 +61,43 @@ final class FlushQueue {
      *
      * @param reclaimBelow the frame below which the log needs to reclaim space
      */
-    boolean mayStay(Pipeline pipeline, long reclaimBelow) {
-        return options.staysInLog() && pipeline.oldestFrame >= reclaimBelow;
+    boolean canStayInLog(FlushPipeline pipeline, long reclaimBelow) {
+        return options.retainInLog() && pipeline.oldestFrame >= reclaimBelow;
     }
 
     /** Schedules an early flush if the segment has reached the size threshold. */
-    void grown(Pipeline pipeline, long reclaimBelow) {
-        boolean mayNewStay = options.staysInLog() && reclaimBelow == 0;
-        long bytes = mayStay(pipeline, reclaimBelow) ? pipeline.newBytes() : pipeline.segment.logBytes();
-        if (!mayNewStay && bytes >= options.flushBytes() && !pipeline.late) {
-            goOn(pipeline);
+    void expediteIfLarge(FlushPipeline pipeline, long reclaimBelow) {
+        boolean keepNewData = options.retainInLog() && reclaimBelow == 0;
+        long bytes = canStayInLog(pipeline, reclaimBelow) ? pipeline.newBytes() : pipeline.segment.logBytes();
+        if (!keepNewData && bytes >= options.flushBytes() && !pipeline.delayed) {
+            expedite(pipeline);
         }
     }
 
     /** Adds a segment to the end of the early flush queue. */
-    void goOn(Pipeline pipeline) {
-        if (!pipeline.early) {
-            pipeline.early = true;
-            early.add(pipeline);
+    void expedite(FlushPipeline pipeline) {
+        if (!pipeline.expedited) {
+            pipeline.expedited = true;
+            expedited.add(pipeline);
         }
     }
 
     /**
      * Removes and returns the next segment to flush, or returns null if none is due.
      *
-     * @param isPressed whether to flush data regardless of age
+     * @param isBacklogHigh whether to flush data regardless of age
      * @param reclaimBelow the frame below which all data is due
      */
     @Nullable
-    Pipeline next(Moment now, boolean isPressed, long reclaimBelow) {
-        Pipeline due = due(aging, now, isPressed, reclaimBelow, options.flushMillis());
-        while (due == null && !early.isEmpty()) {
-            Pipeline candidate = early.remove();
-            candidate.early = false;
+    FlushPipeline next(Timestamp now, boolean isBacklogHigh, long reclaimBelow) {
+        FlushPipeline due = peekDue(regular, now, isBacklogHigh, reclaimBelow, options.flushMillis());
+        while (due == null && !expedited.isEmpty()) {
+            FlushPipeline candidate = expedited.remove();
+            candidate.expedited = false;
             due = candidate.step == Step.QUEUED ? candidate : null;
         }
         if (due == null) {
-            due = due(late, now, isPressed, reclaimBelow, options.lateMillis());
+            due = peekDue(delayed, now, isBacklogHigh, reclaimBelow, options.delayedFlushMillis());
         }
         if (due != null) {
             remove(due);
@@ -105,9 +105,9 @@ final class FlushQueue {
         return due;
     }
 
-    private @Nullable Pipeline due(
-            NavigableSet<Pipeline> queue, Moment now, boolean isPressed, long reclaimBelow, long millis) {
-        Pipeline oldest = first(queue);
+    private @Nullable FlushPipeline peekDue(
+            NavigableSet<FlushPipeline> queue, Timestamp now, boolean isBacklogHigh, long reclaimBelow, long millis) {
+        FlushPipeline oldest = first(queue);
         while (oldest != null && oldest.oldestFrame < oldest.findOldestFrame()) {
             // The segment's oldest data was truncated, so its queue position is stale.
             queue.remove(oldest);
@@ -116,28 +116,30 @@ final class FlushQueue {
             oldest = queue.first();
         }
         boolean isDue = oldest != null
-                && (isPressed
+                && (isBacklogHigh
                         || oldest.oldestFrame < reclaimBelow
-                        || (!options.staysInLog() && isOld(oldest.since, now, millis, queue.size())));
+                        || (!options.retainInLog() && isOld(oldest.pendingSince, now, millis, queue.size())));
         return isDue ? oldest : null;
     }
 
-    private boolean isOld(Moment since, Moment now, long millis, int waiting) {
-        return since.millis() + millis <= now.millis() || since.bytes() + keptBytes(waiting) <= now.bytes();
+    private boolean isOld(Timestamp since, Timestamp now, long millis, int waiting) {
+        return since.millis() + millis <= now.millis() || since.bytes() + retentionBytes(waiting) <= now.bytes();
     }
 
-    private long keptBytes(int waiting) {
-        return options.flushBytes() * (KEPT_FLUSHES + (long) waiting / WAITING_FOR_FLUSH);
+    private long retentionBytes(int waiting) {
+        return options.flushBytes() * (RETENTION_FACTOR + (long) waiting / SEGMENTS_PER_RETENTION_STEP);
     }
 
     /** Returns the arrival time of the oldest queued data, or {@code now} if the queue is empty. */
-    long oldest(long now) {
-        Pipeline first = first(aging);
-        Pipeline firstLate = first(late);
-        return Math.min(first == null ? now : first.since.millis(), firstLate == null ? now : firstLate.since.millis());
+    long oldestMillis(long now) {
+        FlushPipeline first = first(regular);
+        FlushPipeline firstDelayed = first(delayed);
+        return Math.min(
+                first == null ? now : first.pendingSince.millis(),
+                firstDelayed == null ? now : firstDelayed.pendingSince.millis());
     }
 
-    private static @Nullable Pipeline first(NavigableSet<Pipeline> queue) {
+    private static @Nullable FlushPipeline first(NavigableSet<FlushPipeline> queue) {
         return queue.isEmpty() ? null : queue.first();
     }
 }

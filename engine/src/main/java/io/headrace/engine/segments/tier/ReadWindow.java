@@ -12,18 +12,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadWindow {
     private final Chunk chunk;
-    private final int wanted;
+    private final int targetOffset;
     private int from;
     private int to;
 
     /** Logged chunk length when the read started. A failure does not apply to data appended later. */
     private final int length;
 
-    private boolean suspected;
+    private boolean failedBefore;
 
-    ReadWindow(Chunk chunk, int wanted, int from, long to) {
+    ReadWindow(Chunk chunk, int targetOffset, int from, long to) {
         this.chunk = chunk;
-        this.wanted = wanted;
+        this.targetOffset = targetOffset;
         this.from = from;
         this.length = chunk.length();
         this.to = (int) Math.min(to, length);
@@ -45,12 +45,12 @@ final class ReadWindow {
     /** Shrinks the window to exclude a reported damaged range. Returns false if that range includes the target byte. */
     boolean shrink(StorageException failure) {
         int size = to - from;
-        if (failure.damagedFrom() > wanted) {
+        if (failure.damagedFrom() > targetOffset) {
             to = (int) Math.min(to, failure.damagedFrom());
-        } else if (failure.damagedFrom() >= 0 && failure.damagedTo() <= wanted) {
+        } else if (failure.damagedFrom() >= 0 && failure.damagedTo() <= targetOffset) {
             from = (int) Math.max(from, failure.damagedTo());
         } else if (failure.damagedFrom() < 0 && failure.kind() != StorageException.Kind.NOT_FOUND) {
-            limit((wanted / BlockCache.BLOCK_BYTES + 1) * BlockCache.BLOCK_BYTES);
+            limit((targetOffset / BlockCache.BLOCK_BYTES + 1) * BlockCache.BLOCK_BYTES);
         }
         return to - from < size;
     }
@@ -61,8 +61,8 @@ final class ReadWindow {
      */
     @Nullable
     ChunkDamage confirm(StorageException failure, String name) {
-        if (!suspected) {
-            suspected = true;
+        if (!failedBefore) {
+            failedBefore = true;
             return null;
         }
         if (failure.damagedFrom() >= 0) {

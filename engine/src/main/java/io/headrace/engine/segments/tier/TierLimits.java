@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
-import io.headrace.engine.segments.Extents;
+import io.headrace.engine.segments.ExtentList;
 
 /**
  * Size and concurrency limits for a partition's use of long-term storage.
@@ -9,11 +9,11 @@ import io.headrace.engine.segments.Extents;
  * @param batchBytes the maximum size of one write, unless a single extent is larger
  * @param bytesInFlight the total in-flight bytes above which no flush is started
  * @param rolloverBytes the chunk size, unless a segment requests its own (minimum 1 MiB); at most
- *     {@link Extents#MAX_CHUNK_BYTES}
+ *     {@link ExtentList#MAX_CHUNK_BYTES}
  * @param inFlight the maximum number of concurrent flushes, at least 1
  * @param openChunks the maximum number of chunks open for writing, at least 1
  * @param idleMillis the time without writes after which a chunk is sealed
- * @param joinedChunks the number of consecutive small chunks that triggers a join, at least 2
+ * @param minChunksPerJoin the number of consecutive small chunks that triggers a join, at least 2
  */
 public record TierLimits(
         int batchBytes,
@@ -22,11 +22,11 @@ public record TierLimits(
         int inFlight,
         int openChunks,
         long idleMillis,
-        int joinedChunks) {
+        int minChunksPerJoin) {
 
     public static final TierLimits DEFAULT = new TierLimits(16 << 20, 48L << 20, 128 << 20, 8, 64, 60_000, 8);
 
-    private static final int JOINED_AT_ONCE = 8;
+    private static final int MAX_JOIN_FACTOR = 8;
 
     public TierLimits {
         if (batchBytes < 1 || bytesInFlight < 1 || idleMillis < 0) {
@@ -34,11 +34,11 @@ public record TierLimits(
                     "batchBytes and bytesInFlight must be positive and idleMillis non-negative, got " + batchBytes
                             + ", " + bytesInFlight + " and " + idleMillis);
         }
-        if (joinedChunks < 2) {
-            throw new IllegalArgumentException("minChunksPerJoin must be at least 2, got " + joinedChunks);
+        if (minChunksPerJoin < 2) {
+            throw new IllegalArgumentException("minChunksPerJoin must be at least 2, got " + minChunksPerJoin);
         }
-        if (rolloverBytes < 1 || rolloverBytes > Extents.MAX_CHUNK_BYTES || inFlight < 1 || openChunks < 1) {
-            throw new IllegalArgumentException("rolloverBytes must be between 1 and " + Extents.MAX_CHUNK_BYTES
+        if (rolloverBytes < 1 || rolloverBytes > ExtentList.MAX_CHUNK_BYTES || inFlight < 1 || openChunks < 1) {
+            throw new IllegalArgumentException("rolloverBytes must be between 1 and " + ExtentList.MAX_CHUNK_BYTES
                     + ", and inFlight and openChunks must be positive, got " + rolloverBytes + ", " + inFlight + " and "
                     + openChunks);
         }
@@ -46,11 +46,12 @@ public record TierLimits(
 
     /** Returns a copy with the given open chunk limit. */
     public TierLimits withOpenChunks(int openChunks) {
-        return new TierLimits(batchBytes, bytesInFlight, rolloverBytes, inFlight, openChunks, idleMillis, joinedChunks);
+        return new TierLimits(
+                batchBytes, bytesInFlight, rolloverBytes, inFlight, openChunks, idleMillis, minChunksPerJoin);
     }
 
     /** Returns the maximum number of source chunks in one join. */
-    int joinedChunksAtMost() {
-        return JOINED_AT_ONCE * joinedChunks;
+    int maxChunksPerJoin() {
+        return MAX_JOIN_FACTOR * minChunksPerJoin;
     }
 }

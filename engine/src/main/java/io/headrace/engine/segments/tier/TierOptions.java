@@ -6,7 +6,7 @@ import io.headrace.engine.partition.Turn;
 /**
  * Controls when a partition flushes data to long-term storage.
  *
- * @param staysInLog whether data stays in the log until the space is needed ({@link Turn#reclaimBelow}). Used when the
+ * @param retainInLog whether data stays in the log until the space is needed ({@link Turn#reclaimBelow}). Used when the
  *     log and the storage share a disk, since much data is deleted before then. In this mode, age is ignored and size
  *     applies only when the log is nearly full
  * @param flushBytes the unflushed size at which a segment is flushed
@@ -15,9 +15,10 @@ import io.headrace.engine.partition.Turn;
  * @param pressureBytes the total unflushed size, including 256 bytes per piece, at which data is flushed regardless of
  *     age
  */
-public record TierOptions(boolean staysInLog, int flushBytes, long flushMillis, long pressureBytes, TierLimits limits) {
+public record TierOptions(
+        boolean retainInLog, int flushBytes, long flushMillis, long pressureBytes, TierLimits limits) {
     /** Flush delay multiplier for transaction and transient segments, most of which are merged or deleted first. */
-    private static final int LATE_FACTOR = 12;
+    private static final int DELAY_FACTOR = 12;
 
     /** Creates options that flush promptly, for storage that does not share a disk with the log. */
     public TierOptions(int flushBytes, long flushMillis, long pressureBytes, TierLimits limits) {
@@ -33,7 +34,7 @@ public record TierOptions(boolean staysInLog, int flushBytes, long flushMillis, 
     }
 
     /** Returns the flush delay for transaction and transient segments, which applies regardless of their size. */
-    long lateMillis() {
-        return LATE_FACTOR * flushMillis;
+    long delayedFlushMillis() {
+        return DELAY_FACTOR * flushMillis;
     }
 }

@@ -8,7 +8,7 @@ import java.util.List;
  * The tiering status of a partition.
  *
  * @param logBytes the number of unflushed bytes
- * @param countedBytes the unflushed bytes plus 256 per piece, so that a limit on this value also bounds the piece count
+ * @param backlogBytes the unflushed bytes plus 256 per piece, so that a limit on this value also bounds the piece count
  * @param waitingMillis the age of the oldest unflushed data tracked by this owner
  * @param chunks the number of chunks, including those pending deletion
  * @param hits the number of chunk reads that this owner served from the cache
@@ -19,7 +19,7 @@ import java.util.List;
 public record TierStatus(
         State state,
         long logBytes,
-        long countedBytes,
+        long backlogBytes,
         long waitingMillis,
         int chunks,
         long hits,

@@ -3,7 +3,8 @@ package io.headrace.engine.streams.api;
 
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.calls.CallStamp;
-import io.headrace.engine.segments.Load;
+import io.headrace.engine.codec.WireName;
+import io.headrace.engine.segments.SegmentLoad;
 import io.headrace.engine.segments.SegmentReply;
 import java.util.Optional;
 import java.util.UUID;
@@ -49,12 +50,12 @@ public sealed interface InternalCommand extends StreamCommand.Internal {
     }
 
     /** Reports a segment's load. The reply is always {@link StreamReply.Accepted}. */
-    record ReportLoad(StreamName stream, long segmentId, Load load) implements InternalCommand {
+    record ReportLoad(StreamName stream, long segmentId, SegmentLoad load) implements InternalCommand {
 
         /**
          * Creates a load report for the segment's stream, or returns empty if the segment does not belong to a stream.
          */
-        public static Optional<ReportLoad> of(String segment, Load load) {
+        public static Optional<ReportLoad> of(String segment, SegmentLoad load) {
             return SegmentName.parse(segment)
                     .map(name -> new ReportLoad(new StreamName(name.scope(), name.stream()), name.id(), load));
         }
@@ -68,7 +69,8 @@ public sealed interface InternalCommand extends StreamCommand.Internal {
     /**
      * Wraps a command sent by a workflow. A stale call receives {@link StreamReply.Outdated}; see {@link CallStamp}.
      */
-    record Called(CallStamp stamp, StreamCommand command) implements InternalCommand {
+    @WireName("Called")
+    record WorkflowCall(CallStamp stamp, StreamCommand command) implements InternalCommand {
         @Override
         public String scope() {
             return command.scope();

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams.api;
 
+import io.headrace.engine.codec.WireName;
 import java.util.List;
 
 /** A change at the source that is applied to a mirrored stream. All steps are idempotent. */
@@ -43,7 +44,8 @@ public sealed interface MirrorStep {
      * Records the bounds and position of the latest copied watermark. After the release, new watermarks continue from
      * it.
      */
-    record Note(long lower, long upper, StreamCut position) implements MirrorStep {}
+    @WireName("Note")
+    record RecordWatermark(long lower, long upper, StreamCut position) implements MirrorStep {}
 
     record Seal() implements MirrorStep {}
 

@@ -37,7 +37,7 @@ public record ReaderGroupConfiguration(
     }
 
     /** Creates a configuration that reads the given streams in full, with the client's default settings. */
-    public static ReaderGroupConfiguration over(UUID id, int retentionType, StreamName... streams) {
+    public static ReaderGroupConfiguration forStreams(UUID id, int retentionType, StreamName... streams) {
         Map<StreamName, StreamCut> cuts = new TreeMap<>();
         for (StreamName stream : streams) {
             cuts.put(stream, StreamCut.UNBOUNDED);

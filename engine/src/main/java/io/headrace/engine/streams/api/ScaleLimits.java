@@ -1,19 +1,24 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams.api;
 
-import io.headrace.engine.segments.Load;
+import io.headrace.engine.codec.WireName;
 import io.headrace.engine.segments.LoadOptions;
+import io.headrace.engine.segments.SegmentLoad;
 
 /**
  * The auto-scaling thresholds. Rates are compared with the target rate of the stream's policy.
  *
- * @param measured the rate windows; a rate is used only once the segment has been measured for longer than its window
+ * @param windows the rate windows; a rate is used only once the segment has been measured for longer than its window
  * @param coolDownMillis how long a segment must be measured before it can scale, so that one change takes effect before
  *     the next
  * @param coldMillis the TTL of a cold marker for low load; the marker is not logged again during that time
- * @param validMillis the maximum age of a usable load report
+ * @param maxReportAgeMillis the maximum age of a usable load report
  */
-public record ScaleLimits(LoadOptions measured, long coolDownMillis, long coldMillis, long validMillis) {
+public record ScaleLimits(
+        @WireName("measured") LoadOptions windows,
+        long coolDownMillis,
+        long coldMillis,
+        @WireName("validMillis") long maxReportAgeMillis) {
 
     /** The multiple of the target rate that, over the short window, indicates a burst and triggers a split. */
     public static final double SHORT_FACTOR = 5;
@@ -40,13 +45,13 @@ public record ScaleLimits(LoadOptions measured, long coolDownMillis, long coldMi
 
     /** Returns the default limits with all durations divided by {@code pace}, like {@link LoadOptions#atPace}. */
     public static ScaleLimits atPace(int pace) {
-        LoadOptions measured = LoadOptions.atPace(pace);
-        long tenMinutes = measured.longMillis();
-        return new ScaleLimits(measured, tenMinutes, tenMinutes, tenMinutes);
+        LoadOptions windows = LoadOptions.atPace(pace);
+        long tenMinutes = windows.longMillis();
+        return new ScaleLimits(windows, tenMinutes, tenMinutes, tenMinutes);
     }
 
     /** Returns the remaining cooldown in milliseconds, or 0 if the segment may be scaled. */
-    public long coolDownLeft(Load load) {
+    public long remainingCoolDownMillis(SegmentLoad load) {
         return load.silent() ? 0 : Math.max(0, coolDownMillis - load.ageMillis());
     }
 }

@@ -52,7 +52,7 @@ public sealed interface StreamCommand {
      * Lists this partition's scopes in name order. Reply: {@link StreamReply.NamePage}.
      *
      * @param token the continuation token from the previous page, or empty for the first page
-     * @param limit the page size, 1 to {@link #MAX_PAGE}
+     * @param limit the page size, 1 to {@link #MAX_PAGE_SIZE}
      */
     record ListScopes(String token, int limit) implements StreamCommand {
         /** Returns an empty string: the caller queries every partition and merges the pages. */
@@ -63,7 +63,7 @@ public sealed interface StreamCommand {
     }
 
     /** Maximum number of names per page. */
-    int MAX_PAGE = 1_000;
+    int MAX_PAGE_SIZE = 1_000;
 
     // ----------------------------------------------------------------------------------------------- streams
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams.api;
 
+import io.headrace.engine.codec.WireName;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -183,7 +184,7 @@ public sealed interface StreamReply {
             int epoch,
             boolean busy,
             List<SegmentScaling> segments,
-            List<Verdict> verdicts)
+            List<ScalingVerdict> verdicts)
             implements StreamReply {}
 
     /**
@@ -197,7 +198,7 @@ public sealed interface StreamReply {
     record SegmentScaling(
             SegmentRange segment,
             long coldUntilMillis,
-            @Nullable Verdict latest,
+            @Nullable ScalingVerdict latest,
             Decision next) {}
 
     // ------------------------------------------------------------------------------------------ transactions
@@ -257,16 +258,16 @@ public sealed interface StreamReply {
     /**
      * A transaction in progress.
      *
-     * @param untilMillis the lease expiry time, or 0 if the transaction is prepared or no longer open
-     * @param lastMillis the latest possible expiry time; does not apply to prepared transactions
+     * @param leaseExpiryMillis the lease expiry time, or 0 if the transaction is prepared or no longer open
+     * @param deadlineMillis the latest possible expiry time; does not apply to prepared transactions
      * @param preparation null unless the transaction is prepared
      */
     record OpenTransaction(
             UUID id,
             TransactionState state,
             long createdMillis,
-            long untilMillis,
-            long lastMillis,
+            @WireName("untilMillis") long leaseExpiryMillis,
+            @WireName("lastMillis") long deadlineMillis,
             @Nullable Preparation preparation) {}
 
     /**
@@ -280,9 +281,9 @@ public sealed interface StreamReply {
     /**
      * The reply to {@link StreamCommand.AbortTransactions}.
      *
-     * @param left the number of prepared transactions that the owner still has
+     * @param remaining the number of prepared transactions that the owner still has
      */
-    record TransactionsAborted(int left) implements StreamReply {}
+    record TransactionsAborted(@WireName("left") int remaining) implements StreamReply {}
 
     // -------------------------------------------------------------------------------------------- watermarks
 

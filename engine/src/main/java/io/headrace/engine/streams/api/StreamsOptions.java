@@ -108,7 +108,7 @@ public record StreamsOptions(
      * Returns whether a scope belongs to this partition. Slots are distributed evenly, and requests are routed by the
      * same rule.
      */
-    public boolean has(String scope) {
+    public boolean ownsScope(String scope) {
         return Slots.ofScope(scope) * partitions / Slots.COUNT == partition;
     }
 }

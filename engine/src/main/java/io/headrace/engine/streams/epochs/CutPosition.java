@@ -27,7 +27,7 @@ public record CutPosition(long segment, long offset) implements Comparable<CutPo
         KeySpace<CutPosition> space = new KeySpace<>(UNKNOWN);
         for (CutPosition position : positions) {
             SegmentRange segment = graph.segment(position.segment());
-            space.paint(segment.low(), segment.high(), position);
+            space.assign(segment.low(), segment.high(), position);
         }
         return space;
     }

@@ -32,8 +32,8 @@ public final class EpochGraph {
         List<SegmentRange> shared = new ArrayList<>(epoch.segments().size());
         Set<Long> ids = new HashSet<>();
         for (SegmentRange segment : epoch.segments()) {
-            SegmentRange known = segments.putIfAbsent(segment.id(), segment);
-            shared.add(known == null ? segment : known);
+            SegmentRange existing = segments.putIfAbsent(segment.id(), segment);
+            shared.add(existing == null ? segment : existing);
             ids.add(segment.id());
             highestNumber = Math.max(highestNumber, SegmentName.numberOf(segment.id()));
         }

@@ -20,14 +20,15 @@ public final class LowerBound {
         KeySpace<CutPosition> lowest = null;
         for (StreamCut cut : cuts) {
             KeySpace<CutPosition> positions = CutPosition.all(graph, cut);
-            lowest = lowest == null ? positions : lowest.with(positions, LowerBound::lower);
+            lowest = lowest == null ? positions : lowest.combine(positions, LowerBound::lower);
         }
         if (lowest == null) {
             return null;
         }
         // Treat keys that a cut does not cover as entirely unread.
         KeySpace<CutPosition> beginning = CutPosition.all(graph, StreamCuts.beginning(graph));
-        lowest = lowest.with(beginning, (position, first) -> position.equals(CutPosition.UNKNOWN) ? first : position);
+        lowest =
+                lowest.combine(beginning, (position, first) -> position.equals(CutPosition.UNKNOWN) ? first : position);
         Map<Long, Long> offsets = new TreeMap<>();
         for (CutPosition position : lowest.values(0, 1)) {
             offsets.merge(position.segment(), position.offset(), Math::min);

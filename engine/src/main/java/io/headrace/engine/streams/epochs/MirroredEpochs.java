@@ -38,34 +38,34 @@ public final class MirroredEpochs {
     /**
      * Builds the next epoch.
      *
-     * @param former the preceding epoch, or null for epoch 0
+     * @param previous the preceding epoch, or null for epoch 0
      */
-    public static Epoch next(@Nullable Epoch former, Advance step) {
-        int number = former == null ? 0 : former.number() + 1;
+    public static Epoch next(@Nullable Epoch previous, Advance step) {
+        int number = previous == null ? 0 : previous.number() + 1;
         if (step.epoch() != number) {
             throw new IllegalArgumentException("expected epoch " + number + ", got " + step.epoch());
         }
-        List<SegmentRange> segments = aligned(former == null ? KEY_SPACE : former.segments(), step);
+        List<SegmentRange> segments = aligned(previous == null ? KEY_SPACE : previous.segments(), step);
         Set<Long> ids = new HashSet<>();
         for (SegmentRange segment : segments) {
-            boolean isOld = former != null && former.contains(segment.id());
+            boolean isOld = previous != null && previous.contains(segment.id());
             if (!ids.add(segment.id()) || (!isOld && EpochGraph.createdIn(segment.id()) != number)) {
                 throw new IllegalArgumentException("invalid segment " + segment.id() + " in epoch " + number
                         + ": segments must be unique and either new or part of the previous epoch");
             }
         }
         long created =
-                former == null ? step.createdMillis() : Math.max(step.createdMillis(), former.createdMillis() + 1);
+                previous == null ? step.createdMillis() : Math.max(step.createdMillis(), previous.createdMillis() + 1);
         return new Epoch(number, number, created, segments);
     }
 
     /** Returns the segments sorted by key, with adjacent bounds aligned to remove the source's rounding errors. */
-    private static List<SegmentRange> aligned(List<SegmentRange> former, Advance step) {
+    private static List<SegmentRange> aligned(List<SegmentRange> previous, Advance step) {
         if (step.segments().isEmpty() || step.segments().size() > ScalingPolicy.MAX_SEGMENTS) {
             throw new IllegalArgumentException("epoch must have 1 to " + ScalingPolicy.MAX_SEGMENTS + " segments, got "
                     + step.segments().size());
         }
-        List<SegmentRange> bounds = Transition.aligned(former, step.segments());
+        List<SegmentRange> bounds = Transition.aligned(previous, step.segments());
         List<SegmentRange> segments = new ArrayList<>(bounds.size());
         for (int i = 0; i < bounds.size(); i++) {
             segments.add(new SegmentRange(

@@ -56,20 +56,20 @@ public final class StreamCuts {
         if (cut.isUnbounded() || !isKnown(graph, cut)) {
             return false;
         }
-        List<SegmentRange> present = new ArrayList<>();
+        List<SegmentRange> reached = new ArrayList<>();
         List<SegmentRange> future = new ArrayList<>();
-        cut.offsets().forEach((id, offset) -> (offset < 0 ? future : present).add(graph.segment(id)));
+        cut.offsets().forEach((id, offset) -> (offset < 0 ? future : reached).add(graph.segment(id)));
         for (SegmentRange later : future) {
-            for (SegmentRange segment : present) {
+            for (SegmentRange segment : reached) {
                 if (segment.overlaps(later) && later.id() <= segment.id()) {
                     return false;
                 }
             }
         }
-        present.sort(Comparator.comparingDouble(SegmentRange::low));
+        reached.sort(Comparator.comparingDouble(SegmentRange::low));
         List<SegmentRange> gaps = new ArrayList<>();
         double covered = 0;
-        for (SegmentRange segment : present) {
+        for (SegmentRange segment : reached) {
             if (segment.low() < covered) {
                 return false;
             }
@@ -86,12 +86,12 @@ public final class StreamCuts {
                 return false;
             }
         }
-        return gaps.isEmpty() || gapsAreRead(graph, cut, present, gaps);
+        return gaps.isEmpty() || gapsAreRead(graph, cut, reached, gaps);
     }
 
     /** Returns whether all predecessors of the unreached segments in the gaps could have been fully read. */
     private static boolean gapsAreRead(
-            EpochGraph graph, StreamCut cut, List<SegmentRange> present, List<SegmentRange> gaps) {
+            EpochGraph graph, StreamCut cut, List<SegmentRange> reached, List<SegmentRange> gaps) {
         int oldest = cut.offsets().keySet().stream()
                 .mapToInt(EpochGraph::createdIn)
                 .min()
@@ -109,7 +109,7 @@ public final class StreamCuts {
                 continue;
             }
             boolean precedesOne = false;
-            for (SegmentRange other : present) {
+            for (SegmentRange other : reached) {
                 if (other.overlaps(segment)) {
                     if (segment.id() >= other.id()) {
                         return false;
@@ -133,7 +133,7 @@ public final class StreamCuts {
      */
     public static Order compare(EpochGraph graph, StreamCut one, StreamCut two) {
         List<Integer> orders = CutPosition.all(graph, one)
-                .with(CutPosition.all(graph, two), StreamCuts::compare)
+                .combine(CutPosition.all(graph, two), StreamCuts::compare)
                 .values(0, 1);
         boolean greater = orders.stream().anyMatch(order -> order > 0);
         boolean smaller = orders.stream().anyMatch(order -> order < 0);

@@ -22,7 +22,7 @@ import java.util.TreeSet;
  */
 public record Transition(int epoch, List<Long> sealed, List<SegmentRange> created) {
     /** Tolerance for floating-point rounding: range bounds closer than this are considered equal. */
-    private static final double ROUNDING = 1e-9;
+    private static final double ROUNDING_TOLERANCE = 1e-9;
 
     /** The result of validating a scale request. */
     public enum Fault {
@@ -53,9 +53,9 @@ public record Transition(int epoch, List<Long> sealed, List<SegmentRange> create
         if (bounds.contains(bound)) {
             return bound;
         }
-        Double known = bounds.ceiling(bound - ROUNDING);
-        if (known != null && known <= bound + ROUNDING) {
-            return known;
+        Double candidate = bounds.ceiling(bound - ROUNDING_TOLERANCE);
+        if (candidate != null && candidate <= bound + ROUNDING_TOLERANCE) {
+            return candidate;
         }
         bounds.add(bound);
         return bound;
@@ -124,8 +124,8 @@ public record Transition(int epoch, List<Long> sealed, List<SegmentRange> create
     }
 
     /** Returns whether this transition matches the given scale request. */
-    public boolean answers(Set<Long> wantedSealed, List<SegmentRange> ranges) {
-        if (!new HashSet<>(sealed).equals(wantedSealed) || ranges.size() != created.size()) {
+    public boolean matches(Set<Long> requestedSealed, List<SegmentRange> ranges) {
+        if (!new HashSet<>(sealed).equals(requestedSealed) || ranges.size() != created.size()) {
             return false;
         }
         for (int i = 0; i < ranges.size(); i++) {
@@ -139,9 +139,9 @@ public record Transition(int epoch, List<Long> sealed, List<SegmentRange> create
 
     /** Returns the epoch that results from this transition. */
     public Epoch apply(Epoch from, long nowMillis) {
-        Set<Long> gone = new HashSet<>(sealed);
+        Set<Long> removed = new HashSet<>(sealed);
         List<SegmentRange> segments = new ArrayList<>(created);
-        from.segments().stream().filter(s -> !gone.contains(s.id())).forEach(segments::add);
+        from.segments().stream().filter(s -> !removed.contains(s.id())).forEach(segments::add);
         int next = from.number() + 1;
         return new Epoch(next, next, Math.max(nowMillis, from.createdMillis() + 1), segments);
     }

@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * epoch, which follow all dropped segments.
  */
 public final class UpperBound {
-    private static final Long NOTHING = -1L;
+    private static final Long NO_SEGMENT = -1L;
 
     private UpperBound() {}
 
@@ -33,7 +33,7 @@ public final class UpperBound {
                 }
             });
         }
-        KeySpace<Long> latest = paint(graph, offsets);
+        KeySpace<Long> latest = latestSegments(graph, offsets);
         offsets.keySet().removeIf(id -> {
             SegmentRange segment = graph.segment(id);
             return latest.values(segment.low(), segment.high()).stream().anyMatch(other -> !other.equals(id));
@@ -41,7 +41,7 @@ public final class UpperBound {
         Epoch newest = graph.epoch(offsets.isEmpty() ? 0 : EpochGraph.createdIn(offsets.lastKey()));
         boolean more = true;
         while (more) {
-            more = fill(newest, graph, offsets);
+            more = fillGaps(newest, graph, offsets);
         }
         return new StreamCut(offsets);
     }
@@ -50,12 +50,12 @@ public final class UpperBound {
      * Fills gaps with segments from an epoch, and returns false if there were no gaps. Overlapped segments are removed,
      * which may create new gaps.
      */
-    private static boolean fill(Epoch epoch, EpochGraph graph, NavigableMap<Long, Long> offsets) {
-        KeySpace<Long> covered = paint(graph, offsets);
+    private static boolean fillGaps(Epoch epoch, EpochGraph graph, NavigableMap<Long, Long> offsets) {
+        KeySpace<Long> covered = latestSegments(graph, offsets);
         boolean filled = false;
         for (SegmentRange segment : epoch.segments()) {
             var inside = covered.values(segment.low(), segment.high());
-            if (inside.contains(NOTHING)) {
+            if (inside.contains(NO_SEGMENT)) {
                 inside.forEach(offsets::remove);
                 offsets.put(segment.id(), 0L);
                 filled = true;
@@ -65,11 +65,11 @@ public final class UpperBound {
     }
 
     /** Returns the latest segment for each routing key. */
-    private static KeySpace<Long> paint(EpochGraph graph, NavigableMap<Long, Long> offsets) {
-        KeySpace<Long> space = new KeySpace<>(NOTHING);
+    private static KeySpace<Long> latestSegments(EpochGraph graph, NavigableMap<Long, Long> offsets) {
+        KeySpace<Long> space = new KeySpace<>(NO_SEGMENT);
         for (long id : offsets.keySet()) {
             SegmentRange segment = graph.segment(id);
-            space.paint(segment.low(), segment.high(), id);
+            space.assign(segment.low(), segment.high(), id);
         }
         return space;
     }

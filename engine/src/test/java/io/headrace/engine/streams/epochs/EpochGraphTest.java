@@ -23,7 +23,7 @@ class EpochGraphTest {
     }
 
     @Test
-    void epochs() {
+    void buildsEpochsFromTransitions() {
         assertThat(names(graph.epoch(1).segments())).containsExactly("2@1", "3@1", "1@0");
         assertThat(names(graph.epoch(2).segments())).containsExactly("4@2", "5@2");
         assertThat(graph.epoch(2).createdMillis()).isGreaterThan(graph.epoch(1).createdMillis());
@@ -32,7 +32,7 @@ class EpochGraphTest {
     }
 
     @Test
-    void successorsAndPredecessors() {
+    void findsSuccessorsAndPredecessors() {
         assertThat(names(graph.successors(id(0, 0)))).containsExactly("2@1", "3@1");
         assertThat(names(graph.successors(id(2, 1)))).containsExactly("4@2");
         assertThat(names(graph.successors(id(1, 0)))).containsExactly("4@2", "5@2");
@@ -42,7 +42,7 @@ class EpochGraphTest {
     }
 
     @Test
-    void rollingCommitInHistory() {
+    void linksSegmentsAcrossRollingCommit() {
         roll(graph);
         assertThat(names(graph.successors(id(4, 2)))).containsExactly("0@3", "1@3");
         assertThat(names(graph.predecessors(graph.segment(id(1, 3))))).containsExactly("4@2", "5@2");
@@ -53,7 +53,7 @@ class EpochGraphTest {
     }
 
     @Test
-    void segmentsBetween() {
+    void findsSegmentsBetweenCuts() {
         StreamCut epoch0 = StreamCuts.cutOf(graph.epoch(0), 0);
         StreamCut epoch1 = StreamCuts.cutOf(graph.epoch(1), 0);
         StreamCut epoch2 = StreamCuts.cutOf(graph.epoch(2), 0);
@@ -67,7 +67,7 @@ class EpochGraphTest {
 
     /** 4@2 is not reached because 1@0 is still being read; 2@1 is fully read. */
     @Test
-    void segmentsBetweenCutsWithSegmentsThatAreNotReached() {
+    void handlesCutsWithUnreachedSegments() {
         StreamCut waiting = cut(id(3, 1), 1, id(1, 0), 1, id(4, 2), -1);
         StreamCut later = cut(id(1, 0), 5, id(4, 2), -1);
         StreamCut epoch2 = StreamCuts.cutOf(graph.epoch(2), 0);
@@ -86,14 +86,14 @@ class EpochGraphTest {
 
     /** 1@0 is fully read, 5@2 is being read, and 4@2 waits for 3@1. Checkpoints omit waiting segments. */
     @Test
-    void whatWasReadIsNotBetweenCutsThatSayNothingAboutSomeKeys() {
+    void omitsFullyReadSegmentsForPartialCut() {
         StreamCut checkpoint = cut(id(3, 1), 1, id(5, 2), 1);
         assertThat(names(StreamCuts.segmentsBetween(graph, checkpoint, StreamCuts.cutOf(graph.epoch(2), 0))))
                 .containsExactly("2@1", "3@1", "4@2", "5@2");
     }
 
     @Test
-    void validCuts() {
+    void validatesCuts() {
         assertThat(valid(id(0, 0), 0, id(1, 0), 0)).isTrue();
         assertThat(valid(id(2, 1), 0, id(3, 1), 9, id(1, 0), 1)).isTrue();
         assertThat(valid(id(4, 2), 0, id(5, 2), 0)).isTrue();
@@ -117,7 +117,7 @@ class EpochGraphTest {
     }
 
     @Test
-    void compareCuts() {
+    void comparesCuts() {
         StreamCut mixed = cut(id(0, 0), 10, id(1, 0), 10);
         assertThat(compare(mixed, mixed)).isEqualTo(Order.EQUAL_OR_AFTER);
         assertThat(compare(cut(id(0, 0), 10, id(1, 0), 11), mixed)).isEqualTo(Order.EQUAL_OR_AFTER);
@@ -132,7 +132,7 @@ class EpochGraphTest {
     }
 
     @Test
-    void spanAndSize() {
+    void computesSpanAndSize() {
         assertThat(StreamCuts.span(graph, cut(id(0, 0), 0, id(1, 0), 0))).isEqualTo(new StreamCuts.Span(0, 0));
         assertThat(StreamCuts.span(graph, cut(id(2, 1), 0, id(3, 1), 0, id(1, 0), 0)))
                 .isEqualTo(new StreamCuts.Span(1, 1));
@@ -147,7 +147,7 @@ class EpochGraphTest {
     }
 
     @Test
-    void wishesToScale() {
+    void validatesScaleRequests() {
         Epoch epoch = graph.epoch(1);
         assertThat(Transition.validate(epoch, Set.of(id(2, 1)), ranges(0, 0.1, 0.1, 0.25), 2))
                 .isEqualTo(Transition.Fault.NONE);

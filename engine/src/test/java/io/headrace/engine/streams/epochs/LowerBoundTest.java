@@ -18,25 +18,25 @@ class LowerBoundTest {
 
     private StreamCut bound(StreamCut... cuts) {
         StreamCut bound = LowerBound.of(graph, List.of(cuts));
-        List<StreamCut> turned = new ArrayList<>(List.of(cuts));
-        Collections.reverse(turned);
-        assertThat(LowerBound.of(graph, turned)).isEqualTo(bound);
+        List<StreamCut> reversed = new ArrayList<>(List.of(cuts));
+        Collections.reverse(reversed);
+        assertThat(LowerBound.of(graph, reversed)).isEqualTo(bound);
         return bound == null ? StreamCut.UNBOUNDED : bound;
     }
 
     @Test
-    void ofNone() {
+    void returnsNullWithoutCuts() {
         assertThat(LowerBound.of(graph, List.of())).isNull();
     }
 
     @Test
-    void theSmallerOffset() {
+    void selectsSmallerOffset() {
         assertThat(bound(cut(id(0, 0), 5, id(1, 0), 7), cut(id(0, 0), 4, id(1, 0), 9)))
                 .isEqualTo(cut(id(0, 0), 4, id(1, 0), 7));
     }
 
     @Test
-    void theEarlierSegment() {
+    void selectsEarlierSegment() {
         StreamCut epoch0 = cut(id(0, 0), 5, id(1, 0), 7);
         StreamCut epoch1 = cut(id(2, 1), 1, id(3, 1), 2, id(1, 0), 3);
         StreamCut epoch2 = cut(id(4, 2), 1, id(5, 2), 2);
@@ -46,7 +46,7 @@ class LowerBoundTest {
     }
 
     @Test
-    void segmentsThatAreNotReached() {
+    void handlesUnreachedSegments() {
         // 4@2 = [0, .6) and 5@2 = [.6, 1) follow 2@1, 3@1 and 1@0 = [.5, 1).
         StreamCut waiting = cut(id(1, 0), 3, id(4, 2), -1);
         assertThat(bound(waiting, cut(id(4, 2), 1, id(5, 2), 2))).isEqualTo(waiting);
@@ -59,11 +59,11 @@ class LowerBoundTest {
     }
 
     @Test
-    void whatACutLeavesOpenIsNotRead() {
+    void treatsUncoveredKeysAsUnread() {
         // The cut contains neither 3@1 nor any of its successors.
-        StreamCut open = cut(id(1, 0), 7, id(2, 1), -1);
-        assertThat(StreamCuts.isValid(graph, open)).isTrue();
-        StreamCut bound = bound(open, cut(id(2, 1), 1, id(3, 1), 2, id(1, 0), 9));
+        StreamCut partial = cut(id(1, 0), 7, id(2, 1), -1);
+        assertThat(StreamCuts.isValid(graph, partial)).isTrue();
+        StreamCut bound = bound(partial, cut(id(2, 1), 1, id(3, 1), 2, id(1, 0), 9));
         assertThat(StreamCuts.compare(graph, bound, cut(id(0, 0), 0, id(1, 0), 7)))
                 .isEqualTo(Order.EQUAL_OR_AFTER);
         assertThat(StreamCuts.compare(graph, cut(id(2, 1), 0, id(3, 1), 0, id(1, 0), 7), bound))
@@ -73,9 +73,9 @@ class LowerBoundTest {
 
     /** The bound is a valid cut that equals the earliest input position for every key. */
     @Test
-    void ofAnyReaders() {
+    void boundsRandomReaderPositions() {
         for (int seed = 0; seed < 2_000; seed++) {
-            Histories histories = new Histories(seed);
+            RandomStreamHistory histories = new RandomStreamHistory(seed);
             List<StreamCut> cuts = new ArrayList<>();
             for (int i = 1 + seed % 4; i >= 0; i--) {
                 cuts.add(histories.readUpTo(seed % 40));
@@ -96,10 +96,10 @@ class LowerBoundTest {
             }
             for (double point : histories.points()) {
                 Map.Entry<Long, Long> lowest = cuts.stream()
-                        .map(cut -> histories.at(cut, point))
+                        .map(cut -> histories.entryAt(cut, point))
                         .min(Map.Entry.<Long, Long>comparingByKey().thenComparing(Map.Entry.comparingByValue()))
                         .orElseThrow();
-                assertThat(histories.at(bound, point)).as("seed %d", seed).isEqualTo(lowest);
+                assertThat(histories.entryAt(bound, point)).as("seed %d", seed).isEqualTo(lowest);
             }
         }
     }

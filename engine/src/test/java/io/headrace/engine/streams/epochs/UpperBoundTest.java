@@ -18,20 +18,20 @@ class UpperBoundTest {
 
     private StreamCut bound(StreamCut... positions) {
         StreamCut bound = UpperBound.of(graph, List.of(positions));
-        List<StreamCut> turned = new ArrayList<>(List.of(positions));
-        Collections.reverse(turned);
-        assertThat(UpperBound.of(graph, turned)).isEqualTo(bound);
+        List<StreamCut> reversed = new ArrayList<>(List.of(positions));
+        Collections.reverse(reversed);
+        assertThat(UpperBound.of(graph, reversed)).isEqualTo(bound);
         return bound;
     }
 
     @Test
-    void theLargerOffset() {
+    void selectsLargerOffset() {
         assertThat(bound(cut(id(0, 0), 5, id(1, 0), 7), cut(id(0, 0), 4, id(1, 0), 9)))
                 .isEqualTo(cut(id(0, 0), 5, id(1, 0), 9));
     }
 
     @Test
-    void whatNobodyWroteTo() {
+    void usesZeroOffsetForUnwrittenSegments() {
         assertThat(bound()).isEqualTo(cut(id(0, 0), 0, id(1, 0), 0));
         assertThat(bound(StreamCut.UNBOUNDED)).isEqualTo(cut(id(0, 0), 0, id(1, 0), 0));
         assertThat(bound(cut(id(0, 0), -1, id(1, 0), 7))).isEqualTo(cut(id(0, 0), 0, id(1, 0), 7));
@@ -39,12 +39,12 @@ class UpperBoundTest {
     }
 
     @Test
-    void unknownSegmentsArePassedOver() {
+    void ignoresUnknownSegments() {
         assertThat(bound(cut(id(0, 0), 5, id(77, 0), 7))).isEqualTo(cut(id(0, 0), 5, id(1, 0), 0));
     }
 
     @Test
-    void theLaterSegment() {
+    void selectsLaterSegment() {
         StreamCut epoch0 = cut(id(0, 0), 5, id(1, 0), 7);
         assertThat(bound(epoch0, cut(id(2, 1), 1, id(3, 1), 2))).isEqualTo(cut(id(2, 1), 1, id(3, 1), 2, id(1, 0), 7));
         assertThat(bound(epoch0, cut(id(2, 1), 1))).isEqualTo(cut(id(2, 1), 1, id(3, 1), 0, id(1, 0), 7));
@@ -53,7 +53,7 @@ class UpperBoundTest {
 
     /** 4@2 = [0, .6) overlaps 1@0 = [.5, 1), so 5@2 must fill the gap left by dropping 1@0. */
     @Test
-    void whatIsLeftOutLeavesGaps() {
+    void fillsGapsLeftByDroppedSegments() {
         assertThat(bound(cut(id(1, 0), 7), cut(id(4, 2), 1))).isEqualTo(cut(id(4, 2), 1, id(5, 2), 0));
         EpochGraphTest.roll(graph);
         assertThat(bound(cut(id(4, 2), 1, id(5, 2), 9), cut(id(1, 3), 4))).isEqualTo(cut(id(0, 3), 0, id(1, 3), 4));
@@ -61,20 +61,20 @@ class UpperBoundTest {
 
     /** The bound covers each key exactly once, precedes no input position, and is independent of the input order. */
     @Test
-    void ofAnyWriters() {
+    void boundsRandomWriterPositions() {
         for (int seed = 0; seed < 2_000; seed++) {
-            Histories histories = new Histories(seed);
+            RandomStreamHistory histories = new RandomStreamHistory(seed);
             List<StreamCut> positions = new ArrayList<>();
             for (int i = seed % 5; i >= 0; i--) {
-                positions.add(histories.written());
+                positions.add(histories.writerPosition());
             }
             StreamCut bound = UpperBound.of(histories.graph(), positions);
             for (double point : histories.points()) {
-                List<Long> there = covering(histories.graph(), bound, point);
-                assertThat(there)
+                List<Long> segments = covering(histories.graph(), bound, point);
+                assertThat(segments)
                         .as("seed %d: bound %s for positions %s", seed, bound, positions)
                         .hasSize(1);
-                long segment = there.get(0);
+                long segment = segments.get(0);
                 long offset = bound.offsets().getOrDefault(segment, -1L);
                 for (StreamCut position : positions) {
                     for (long other : covering(histories.graph(), position, point)) {
@@ -85,9 +85,9 @@ class UpperBoundTest {
                     }
                 }
             }
-            List<StreamCut> mixed = new ArrayList<>(positions);
-            Collections.shuffle(mixed, new Random(seed));
-            assertThat(UpperBound.of(histories.graph(), mixed)).isEqualTo(bound);
+            List<StreamCut> shuffled = new ArrayList<>(positions);
+            Collections.shuffle(shuffled, new Random(seed));
+            assertThat(UpperBound.of(histories.graph(), shuffled)).isEqualTo(bound);
             assertThat(UpperBound.of(histories.graph(), List.of(bound))).isEqualTo(bound);
         }
     }

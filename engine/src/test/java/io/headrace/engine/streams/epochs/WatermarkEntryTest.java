@@ -30,7 +30,7 @@ class WatermarkEntryTest {
     }
 
     @Test
-    void anEntry() {
+    void encodesSingleSegment() {
         assertEntry(new Watermark(1_000, 1_000, cut(0, 40)), graph(new SegmentRange(0, 0, 1)), """
                 00000000 00000041
                 000001 00 00000039 00000000000003e8 00000000000003e8 01
@@ -39,7 +39,7 @@ class WatermarkEntryTest {
     }
 
     @Test
-    void anEntryOfSegmentsOfTwoEpochs() {
+    void encodesSegmentsFromTwoEpochs() {
         EpochGraph graph = EpochExamples.example();
         assertEntry(new Watermark(-1, Long.MAX_VALUE, cut(id(2, 1), 7, id(3, 1), 0, id(1, 0), 258)), graph, """
                 00000000 00000091
@@ -51,7 +51,7 @@ class WatermarkEntryTest {
     }
 
     @Test
-    void countsOfAnyLength() {
+    void encodesCompactCountsOfEveryWidth() {
         for (int count : new int[] {127, 128, 10_000, 16_383, 16_384}) {
             List<SegmentRange> segments = new ArrayList<>();
             TreeMap<Long, Long> offsets = new TreeMap<>();

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LinearizabilityChecker<S, I, O> {
     /** Maximum number of configurations explored per part before the check aborts. */
-    private static final int MAX_TRIED = 3_000_000;
+    private static final int MAX_CONFIGURATIONS = 3_000_000;
 
     private final SequentialModel<S, I, O> model;
 
@@ -38,9 +38,9 @@ public final class LinearizabilityChecker<S, I, O> {
         history.forEach(operation -> parts.computeIfAbsent(operation.part(), part -> new ArrayList<>())
                 .add(operation));
         for (Map.Entry<String, List<Operation<I, O>>> part : parts.entrySet()) {
-            String mistake = new Search(part.getValue()).run();
-            if (mistake != null) {
-                return part.getKey() + ": " + mistake;
+            String violation = new Search(part.getValue()).run();
+            if (violation != null) {
+                return part.getKey() + ": " + violation;
             }
         }
         return null;
@@ -50,10 +50,10 @@ public final class LinearizabilityChecker<S, I, O> {
     private static final class Event<I, O> {
         final Operation<I, O> operation;
         final int number;
-        final long moment;
+        final long time;
 
         /** The matching response for an invocation, or null if this event is a response. */
-        final @Nullable Event<I, O> answer;
+        final @Nullable Event<I, O> response;
 
         @Nullable
         Event<I, O> before;
@@ -61,14 +61,14 @@ public final class LinearizabilityChecker<S, I, O> {
         @Nullable
         Event<I, O> after;
 
-        Event(Operation<I, O> operation, int number, long moment, @Nullable Event<I, O> answer) {
+        Event(Operation<I, O> operation, int number, long time, @Nullable Event<I, O> response) {
             this.operation = operation;
             this.number = number;
-            this.moment = moment;
-            this.answer = answer;
+            this.time = time;
+            this.response = response;
         }
 
-        void takeOut() {
+        void unlink() {
             if (before != null) {
                 before.after = after;
             }
@@ -77,7 +77,7 @@ public final class LinearizabilityChecker<S, I, O> {
             }
         }
 
-        void putBack() {
+        void relink() {
             if (before != null) {
                 before.after = this;
             }
@@ -87,18 +87,18 @@ public final class LinearizabilityChecker<S, I, O> {
         }
     }
 
-    private record Placed<S, I, O>(Event<I, O> call, S stateBefore) {}
+    private record LinearizedCall<S, I, O>(Event<I, O> call, S stateBefore) {}
 
-    private record Tried<S>(BitSet placed, S state) {}
+    private record Configuration<S>(BitSet linearized, S state) {}
 
     private final class Search {
         private final List<Operation<I, O>> operations;
         private final Event<I, O> head;
-        private final Deque<Placed<S, I, O>> order = new ArrayDeque<>();
-        private final BitSet placed = new BitSet();
-        private final Set<Tried<S>> tried = new HashSet<>();
+        private final Deque<LinearizedCall<S, I, O>> order = new ArrayDeque<>();
+        private final BitSet linearized = new BitSet();
+        private final Set<Configuration<S>> visited = new HashSet<>();
         private S state = model.initial();
-        private int left;
+        private int remaining;
         private List<Operation<I, O>> best = List.of();
 
         Search(List<Operation<I, O>> operations) {
@@ -106,12 +106,12 @@ public final class LinearizabilityChecker<S, I, O> {
             List<Event<I, O>> events = new ArrayList<>();
             for (Operation<I, O> operation : operations) {
                 int number = events.size() / 2;
-                Event<I, O> answer = new Event<>(operation, number, operation.returned(), null);
-                events.add(new Event<>(operation, number, operation.invoked(), answer));
-                events.add(answer);
-                left += operation.isAnswered() ? 1 : 0;
+                Event<I, O> response = new Event<>(operation, number, operation.returned(), null);
+                events.add(new Event<>(operation, number, operation.invoked(), response));
+                events.add(response);
+                remaining += operation.isCompleted() ? 1 : 0;
             }
-            events.sort(Comparator.comparingLong(event -> event.moment));
+            events.sort(Comparator.comparingLong(event -> event.time));
             head = new Event<>(operations.get(0), -1, Long.MIN_VALUE, null);
             Event<I, O> last = head;
             for (Event<I, O> event : events) {
@@ -123,26 +123,26 @@ public final class LinearizabilityChecker<S, I, O> {
 
         @Nullable
         String run() {
-            Event<I, O> at = head.after;
+            Event<I, O> cursor = head.after;
             // Try completed calls first, since incomplete ones usually need not be linearized at all.
-            boolean answered = true;
-            while (left > 0) {
-                if (at != null && at.answer != null) {
-                    if (at.operation.isAnswered() == answered && place(at)) {
-                        at = head.after;
-                        answered = true;
+            boolean completed = true;
+            while (remaining > 0) {
+                if (cursor != null && cursor.response != null) {
+                    if (cursor.operation.isCompleted() == completed && tryLinearize(cursor)) {
+                        cursor = head.after;
+                        completed = true;
                     } else {
-                        at = at.after;
+                        cursor = cursor.after;
                     }
-                } else if (answered) {
-                    at = head.after;
-                    answered = false;
+                } else if (completed) {
+                    cursor = head.after;
+                    completed = false;
                 } else if (order.isEmpty()) {
-                    return explanation();
+                    return describeViolation();
                 } else {
                     Event<I, O> undone = undo();
-                    at = undone.after;
-                    answered = undone.operation.isAnswered();
+                    cursor = undone.after;
+                    completed = undone.operation.isCompleted();
                 }
             }
             return null;
@@ -152,24 +152,24 @@ public final class LinearizabilityChecker<S, I, O> {
          * Linearizes a call at the current point. Returns false if the model rejects it or the result was already
          * explored.
          */
-        private boolean place(Event<I, O> call) {
+        private boolean tryLinearize(Event<I, O> call) {
             S next = model.next(state, call.operation.input(), call.operation.output());
             if (next == null) {
                 return false;
             }
-            placed.set(call.number);
-            if (!tried.add(new Tried<>((BitSet) placed.clone(), next))) {
-                placed.clear(call.number);
+            linearized.set(call.number);
+            if (!visited.add(new Configuration<>((BitSet) linearized.clone(), next))) {
+                linearized.clear(call.number);
                 return false;
             }
-            if (tried.size() > MAX_TRIED) {
+            if (visited.size() > MAX_CONFIGURATIONS) {
                 throw new IllegalStateException(
                         "search space is too large for a history of " + operations.size() + " calls");
             }
-            order.push(new Placed<>(call, state));
+            order.push(new LinearizedCall<>(call, state));
             state = next;
-            left -= call.operation.isAnswered() ? 1 : 0;
-            takeOut(call);
+            remaining -= call.operation.isCompleted() ? 1 : 0;
+            unlink(call);
             if (order.size() > best.size()) {
                 best = new ArrayList<>();
                 order.descendingIterator().forEachRemaining(done -> best.add(done.call.operation));
@@ -178,26 +178,26 @@ public final class LinearizabilityChecker<S, I, O> {
         }
 
         private Event<I, O> undo() {
-            Placed<S, I, O> last = order.pop();
+            LinearizedCall<S, I, O> last = order.pop();
             Event<I, O> call = last.call;
             state = last.stateBefore;
-            placed.clear(call.number);
-            left += call.operation.isAnswered() ? 1 : 0;
-            if (call.answer != null) {
-                call.answer.putBack();
+            linearized.clear(call.number);
+            remaining += call.operation.isCompleted() ? 1 : 0;
+            if (call.response != null) {
+                call.response.relink();
             }
-            call.putBack();
+            call.relink();
             return call;
         }
 
-        private void takeOut(Event<I, O> call) {
-            call.takeOut();
-            if (call.answer != null) {
-                call.answer.takeOut();
+        private void unlink(Event<I, O> call) {
+            call.unlink();
+            if (call.response != null) {
+                call.response.unlink();
             }
         }
 
-        private String explanation() {
+        private String describeViolation() {
             StringBuilder text = new StringBuilder("history is not linearizable. Longest linearizable prefix:");
             best.forEach(operation -> text.append("\n  ").append(operation));
             text.append("\nRemaining calls:");

@@ -26,7 +26,7 @@ public record Operation<I, O>(
         }
     }
 
-    boolean isAnswered() {
+    boolean isCompleted() {
         return returned != NEVER;
     }
 }

@@ -61,9 +61,9 @@ public abstract class LogStoreContract {
     }
 
     /** Waits for the result and rethrows any callback failure. */
-    protected <T> T await(CompletableFuture<T> answer) {
+    protected <T> T await(CompletableFuture<T> result) {
         try {
-            return answer.get(60, TimeUnit.SECONDS);
+            return result.get(60, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RuntimeException failure) {
                 throw failure;
@@ -75,7 +75,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void aNewLogIsEmpty() {
+    void createsEmptyLog() {
         PartitionLog log = open();
         assertThat(log.epoch()).isPositive();
         assertThat(log.firstFrame()).isEqualTo(1);
@@ -84,7 +84,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void whatIsAppendedIsReadBack() {
+    void readsBackAppendedFrames() {
         PartitionLog log = open();
         for (long frame = 1; frame <= 10; frame++) {
             append(log, frame);
@@ -95,7 +95,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void framesSurviveReopeningAndEpochsRise() {
+    void keepsFramesAndIncreasesEpochOnReopen() {
         long epoch = 0;
         for (int owner = 0; owner < 4; owner++) {
             PartitionLog log = open();
@@ -113,7 +113,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void openingOftenWithoutAppendingKeepsTheFrames() {
+    void keepsFramesWhenReopenedWithoutAppends() {
         append(open(), 1);
         for (int i = 0; i < 3; i++) {
             assertThat(open().nextFrame()).isEqualTo(2);
@@ -124,15 +124,15 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void aFormerOwnerIsFenced() {
-        PartitionLog former = open();
-        append(former, 1);
-        append(former, 2);
+    void fencesPreviousOwner() {
+        PartitionLog previous = open();
+        append(previous, 1);
+        append(previous, 2);
         PartitionLog owner = open();
         assertThat(owner.nextFrame()).isEqualTo(3);
 
-        assertFails(LogException.Kind.FENCED, () -> await(appending(former, 3, bytes(99))));
-        assertFails(LogException.Kind.FENCED, () -> await(appending(former, 4, bytes(99))));
+        assertFails(LogException.Kind.FENCED, () -> await(appendAsync(previous, 3, bytes(99))));
+        assertFails(LogException.Kind.FENCED, () -> await(appendAsync(previous, 4, bytes(99))));
         append(owner, 3);
 
         PartitionLog next = open();
@@ -141,26 +141,26 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void framesInFlightAtATakeOverAreEitherRefusedOrKept() {
-        PartitionLog former = open();
-        List<CompletableFuture<Done>> answers = new ArrayList<>();
+    void rejectsOrKeepsInFlightFramesOnFailover() {
+        PartitionLog previous = open();
+        List<CompletableFuture<Done>> results = new ArrayList<>();
         for (long frame = 1; frame <= 50; frame++) {
-            answers.add(appending(former, frame, bytes(frame)));
+            results.add(appendAsync(previous, frame, bytes(frame)));
         }
-        CompletableFuture<PartitionLog> opening = opening(store());
+        CompletableFuture<PartitionLog> opening = openAsync(store());
         for (long frame = 51; frame <= 100; frame++) {
-            answers.add(appending(former, frame, bytes(frame)));
+            results.add(appendAsync(previous, frame, bytes(frame)));
         }
         PartitionLog owner = await(opening);
 
         int acknowledged = 0;
-        boolean refused = false;
-        for (CompletableFuture<Done> answer : answers) {
-            boolean done = isDone(answer);
-            assertThat(done && refused)
+        boolean rejected = false;
+        for (CompletableFuture<Done> result : results) {
+            boolean done = awaitAcknowledged(result);
+            assertThat(done && rejected)
                     .as("frame acknowledged after an earlier frame was rejected")
                     .isFalse();
-            refused |= !done;
+            rejected |= !done;
             acknowledged += done ? 1 : 0;
         }
         assertThat(owner.nextFrame()).isGreaterThan(acknowledged);
@@ -168,16 +168,16 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void aLogRollsOverWithFramesInFlight() {
+    void rollsOverWithFramesInFlight() {
         PartitionLog log = open(store(10 * FRAME_BYTES));
-        List<CompletableFuture<Done>> answers = new ArrayList<>();
+        List<CompletableFuture<Done>> results = new ArrayList<>();
         for (long frame = 1; frame <= ROLLING_FRAMES; frame++) {
-            answers.add(appending(log, frame, bytes(frame)));
+            results.add(appendAsync(log, frame, bytes(frame)));
             if (frame % 20 == 0) {
-                answers.forEach(this::await);
+                results.forEach(this::await);
             }
         }
-        answers.forEach(this::await);
+        results.forEach(this::await);
         assertThatFramesAre(log, 1, ROLLING_FRAMES);
         PartitionLog next = open();
         assertThat(next.nextFrame()).isEqualTo(ROLLING_FRAMES + 1);
@@ -185,42 +185,42 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void readsAreBoundedByBytesButGiveAtLeastOneFrame() {
+    void limitsReadSizeButReturnsAtLeastOneFrame() {
         PartitionLog log = open();
         for (long frame = 1; frame <= 20; frame++) {
             append(log, frame);
         }
-        assertThat(take(log, 1, 5 * FRAME_BYTES)).hasSizeBetween(1, 5);
-        assertThat(take(log, 3, 1)).hasSize(1);
-        assertThat(take(log, 20, 1 << 20)).hasSize(1);
+        assertThat(readBatch(log, 1, 5 * FRAME_BYTES)).hasSizeBetween(1, 5);
+        assertThat(readBatch(log, 3, 1)).hasSize(1);
+        assertThat(readBatch(log, 20, 1 << 20)).hasSize(1);
     }
 
     @Test
-    void theLargestFrameFits() {
+    void acceptsMaximumSizeFrame() {
         byte[] largest = new byte[Frame.MAX_BYTES];
         new Random(1).nextBytes(largest);
         PartitionLog log = open();
-        await(appending(log, 1, largest));
-        assertThat(take(log, 1, 1)).containsExactly(largest);
-        assertThat(take(open(), 1, 1)).containsExactly(largest);
+        await(appendAsync(log, 1, largest));
+        assertThat(readBatch(log, 1, 1)).containsExactly(largest);
+        assertThat(readBatch(open(), 1, 1)).containsExactly(largest);
     }
 
     /** Override for stores that treat invalid calls as a test failure. */
     @Test
-    protected void callsThatNoOwnerMayMakeAreRefused() {
+    protected void rejectsInvalidCalls() {
         PartitionLog log = open(store(10 * FRAME_BYTES));
-        assertThatThrownBy(() -> await(appending(log, 2, bytes(2)))).isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> await(appending(log, 1, new byte[Frame.MAX_BYTES + 1])))
+        assertThatThrownBy(() -> await(appendAsync(log, 2, bytes(2)))).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> await(appendAsync(log, 1, new byte[Frame.MAX_BYTES + 1])))
                 .isInstanceOf(IllegalArgumentException.class);
         append(log, 1);
         append(log, 2);
         truncate(log, 2);
-        assertThatThrownBy(() -> take(log, 1, 1)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> readBatch(log, 1, 1)).isInstanceOf(IllegalArgumentException.class);
         assertThatFramesAre(log, 2, 2);
     }
 
     @Test
-    void truncationHidesFramesForGood() {
+    void persistsTruncationAcrossOwners() {
         PartitionLog log = open(store(10 * FRAME_BYTES));
         for (long frame = 1; frame <= 100; frame++) {
             append(log, frame);
@@ -238,7 +238,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void aLogTruncatedAsAWholeGoesOnCounting() {
+    void continuesFrameNumbersAfterFullTruncation() {
         PartitionLog log = open(store(10 * FRAME_BYTES));
         for (long frame = 1; frame <= 30; frame++) {
             append(log, frame);
@@ -255,7 +255,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void aCheckpointIsSeenByTheNextOwner() {
+    void exposesPublishedCheckpointsToNextOwner() {
         PartitionLog log = open();
         append(log, 1);
         publish(log, new Checkpoint("here", 1));
@@ -265,17 +265,17 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void aFormerOwnerCanNeitherPublishNorTruncate() {
-        PartitionLog former = open(store(10 * FRAME_BYTES));
+    void rejectsPublishAndTruncateFromFencedOwner() {
+        PartitionLog previous = open(store(10 * FRAME_BYTES));
         for (long frame = 1; frame <= 30; frame++) {
-            append(former, frame);
+            append(previous, frame);
         }
-        publish(former, new Checkpoint("old", 10));
+        publish(previous, new Checkpoint("old", 10));
         PartitionLog another = open(store(10 * FRAME_BYTES));
         PartitionLog owner = open();
-        assertFails(LogException.Kind.FENCED, () -> publish(former, new Checkpoint("new", 20)));
+        assertFails(LogException.Kind.FENCED, () -> publish(previous, new Checkpoint("new", 20)));
         assertFails(LogException.Kind.FENCED, () -> truncate(another, 25));
-        assertThat(former.failure()).as("failure visible to an idle owner").isNotNull();
+        assertThat(previous.failure()).as("failure visible to an idle owner").isNotNull();
         assertThat(owner.failure()).isNull();
         PartitionLog next = open();
         assertThat(next.checkpoints()).containsExactly(new Checkpoint("old", 10));
@@ -284,23 +284,23 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void aClosedLogCallsNobodyBack() {
+    void invokesNoCallbacksAfterClose() {
         PartitionLog log = open();
         append(log, 1);
-        List<Object> answers = new ArrayList<>();
+        List<Object> results = new ArrayList<>();
         run(() -> {
             for (long frame = 2; frame <= 10; frame++) {
-                log.append(frame, buffer(bytes(frame)), Callback.of(answers::add, answers::add));
+                log.append(frame, buffer(bytes(frame)), Callback.of(results::add, results::add));
             }
-            log.publish(List.of(new Checkpoint("nowhere", 1)), Callback.of(answers::add, answers::add));
+            log.publish(List.of(new Checkpoint("nowhere", 1)), Callback.of(results::add, results::add));
             log.close();
         });
         open(); // allow time for the callbacks to fire
-        run(() -> assertThat(answers).isEmpty());
+        run(() -> assertThat(results).isEmpty());
     }
 
     @Test
-    void callbacksRunOnTheLoop() {
+    void runsCallbacksOnEventLoop() {
         CompletableFuture<Boolean> opened = new CompletableFuture<>();
         CompletableFuture<Boolean> appended = new CompletableFuture<>();
         loop().execute(() -> store().open(
@@ -322,7 +322,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void whoHasGivenUpDoesNotTakeTheLogFromItsOwner() {
+    void doesNotFenceOwnerWhenOpenIsCancelled() {
         PartitionLog owner = open();
         append(owner, 1);
         CompletableFuture<PartitionLog> late = call(callback -> store().open(partition, loop(), () -> false, callback));
@@ -333,7 +333,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void logsAreIndependent() {
+    void isolatesLogsOfDifferentPartitions() {
         PartitionLog one = open();
         PartitionLog other =
                 await(this.<PartitionLog>call(callback -> store().open(partition + "-other", loop(), callback)));
@@ -351,19 +351,19 @@ public abstract class LogStoreContract {
     }
 
     protected final PartitionLog open(LogStore store) {
-        return await(opening(store));
+        return await(openAsync(store));
     }
 
-    protected final CompletableFuture<PartitionLog> opening(LogStore store) {
+    protected final CompletableFuture<PartitionLog> openAsync(LogStore store) {
         return call(callback -> store.open(partition, loop(), callback));
     }
 
     /** Appends a frame with the bytes that {@link #assertThatFramesAre} expects. */
     protected final void append(PartitionLog log, long frame) {
-        await(appending(log, frame, bytes(frame)));
+        await(appendAsync(log, frame, bytes(frame)));
     }
 
-    protected final CompletableFuture<Done> appending(PartitionLog log, long frame, byte[] bytes) {
+    protected final CompletableFuture<Done> appendAsync(PartitionLog log, long frame, byte[] bytes) {
         return call(callback -> log.append(frame, buffer(bytes), callback));
     }
 
@@ -378,7 +378,7 @@ public abstract class LogStoreContract {
     protected final void assertThatFramesAre(PartitionLog log, long first, long last) {
         long frame = first;
         while (frame <= last) {
-            for (byte[] read : take(log, frame, 16 * FRAME_BYTES)) {
+            for (byte[] read : readBatch(log, frame, 16 * FRAME_BYTES)) {
                 assertThat(read).as("frame %s", frame).isEqualTo(bytes(frame));
                 frame++;
             }
@@ -387,7 +387,7 @@ public abstract class LogStoreContract {
     }
 
     /** Reads one batch. */
-    protected final List<byte[]> take(PartitionLog log, long frame, int maxBytes) {
+    protected final List<byte[]> readBatch(PartitionLog log, long frame, int maxBytes) {
         List<ByteBuf> frames = await(this.<List<ByteBuf>>call(callback -> log.read(frame, maxBytes, callback)));
         List<byte[]> bytes = new ArrayList<>();
         for (ByteBuf each : frames) {
@@ -406,15 +406,15 @@ public abstract class LogStoreContract {
 
     /** Runs a call on the event loop. An exception thrown by the call fails the returned future. */
     protected final <T> CompletableFuture<T> call(Consumer<Callback<T>> step) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
+        CompletableFuture<T> result = new CompletableFuture<>();
         loop().execute(() -> {
             try {
-                step.accept(Callback.of(answer::complete, answer::completeExceptionally));
+                step.accept(Callback.of(result::complete, result::completeExceptionally));
             } catch (RuntimeException | AssertionError e) {
-                answer.completeExceptionally(e);
+                result.completeExceptionally(e);
             }
         });
-        return answer;
+        return result;
     }
 
     protected static void assertFails(LogException.Kind kind, ThrowingCallable step) {
@@ -435,9 +435,9 @@ public abstract class LogStoreContract {
                 .writeBytes(bytes);
     }
 
-    private boolean isDone(CompletableFuture<Done> answer) {
+    private boolean awaitAcknowledged(CompletableFuture<Done> result) {
         try {
-            await(answer);
+            await(result);
             return true;
         } catch (LogException e) {
             assertThat(e.kind()).as(e.getMessage()).isEqualTo(LogException.Kind.FENCED);
@@ -446,11 +446,11 @@ public abstract class LogStoreContract {
     }
 
     private static final class ThreadLoop implements Loop {
-        private final ThreadLocal<Boolean> mine = ThreadLocal.withInitial(() -> false);
+        private final ThreadLocal<Boolean> isLoopThread = ThreadLocal.withInitial(() -> false);
         private final ExecutorService executor = Executors.newSingleThreadExecutor(task -> {
             Thread thread = new Thread(
                     () -> {
-                        mine.set(true);
+                        isLoopThread.set(true);
                         task.run();
                     },
                     "test-loop");
@@ -467,7 +467,7 @@ public abstract class LogStoreContract {
 
         @Override
         public boolean inLoop() {
-            return mine.get();
+            return isLoopThread.get();
         }
     }
 }

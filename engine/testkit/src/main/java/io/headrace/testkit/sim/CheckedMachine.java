@@ -19,43 +19,43 @@ import org.jspecify.annotations.Nullable;
 final class CheckedMachine<C, R> implements StateMachine<C, R> {
 
     /** Performs the checks that require access to the log. */
-    interface Judge {
+    interface Verifier {
         /** Called when an output that depends on {@code frame} leaves the partition. */
-        void released(long frame, String what);
+        void onReleased(long frame, String description);
 
         /** Returns whether this owner has been fenced, even if it has not detected that yet. */
-        boolean replaced();
+        boolean isFenced();
 
         /** Called with the recovered state when recovery completes. */
         void recovered(byte[] snapshot);
 
         /** Called when the partition returns a frame's bytes to the state machine. */
-        void given(long frame, ByteBuf bytes);
+        void onFrameRead(long frame, ByteBuf bytes);
 
-        void violated(String what);
+        void reportViolation(String description);
     }
 
     /** A reply receiver that verifies the reply when it leaves the partition. */
-    interface Judged {
+    interface VerifiedReceiver {
         /**
          * Called when the state machine produces the reply.
          *
          * @param frame the last frame that the reply depends on
          * @param replaced whether the reply requires confirmation and the owner was already fenced when it was produced
          */
-        void given(long frame, boolean replaced);
+        void onReplyProduced(long frame, boolean replaced);
     }
 
     private final StateMachine<C, R> machine;
-    private final Judge judge;
+    private final Verifier verifier;
     private long applied;
     private boolean fresh = true;
     private boolean recovered;
     private boolean lost;
 
-    CheckedMachine(StateMachine<C, R> machine, Judge judge) {
+    CheckedMachine(StateMachine<C, R> machine, Verifier verifier) {
         this.machine = machine;
-        this.judge = judge;
+        this.verifier = verifier;
     }
 
     @Override
@@ -98,10 +98,10 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
         fresh = false;
         byte[] bytes = ByteBufUtil.getBytes(in);
         machine.restore(in);
-        ByteBuf again = Unpooled.buffer();
-        machine.snapshot(again);
+        ByteBuf roundTrip = Unpooled.buffer();
+        machine.snapshot(roundTrip);
         require(
-                Arrays.equals(bytes, ByteBufUtil.getBytes(again)),
+                Arrays.equals(bytes, ByteBufUtil.getBytes(roundTrip)),
                 "wrote a snapshot that differs from the restored one");
     }
 
@@ -109,7 +109,7 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
     public void recovered(Turn<C, R> turn) {
         require(!recovered, "recovered twice");
         recovered = true;
-        judge.recovered(LogReplay.snapshot(machine));
+        verifier.recovered(LogReplay.snapshot(machine));
         machine.recovered(new CheckedTurn(turn));
     }
 
@@ -138,7 +138,7 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
 
     private void require(boolean condition, String violation) {
         if (!condition) {
-            judge.violated(violation);
+            verifier.reportViolation(violation);
         }
     }
 
@@ -149,25 +149,25 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
 
         @Override
         public void reply(ReplyTo<? super R> replyTo, R reply) {
-            note(replyTo, applied, false);
+            recordReply(replyTo, applied, false);
             super.reply(replyTo, reply);
         }
 
         @Override
         public void replyConfirmed(ReplyTo<? super R> replyTo, R reply) {
-            note(replyTo, applied, judge.replaced());
+            recordReply(replyTo, applied, verifier.isFenced());
             super.replyConfirmed(replyTo, reply);
         }
 
         @Override
         public void replyConfirmed(long frame, ReplyTo<? super R> replyTo, R reply) {
-            note(replyTo, frame, judge.replaced());
+            recordReply(replyTo, frame, verifier.isFenced());
             super.replyConfirmed(frame, replyTo, reply);
         }
 
         @Override
         public void replyAfter(long frame, ReplyTo<? super R> replyTo, R reply) {
-            note(replyTo, frame, false);
+            recordReply(replyTo, frame, false);
             super.replyAfter(frame, replyTo, reply);
         }
 
@@ -175,9 +175,9 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
          * The receiver must not be wrapped: the partition compares it by identity to detect a reply to the command's
          * sender.
          */
-        private void note(ReplyTo<? super R> replyTo, long frame, boolean replaced) {
-            if (replyTo instanceof Judged judged) {
-                judged.given(frame, replaced);
+        private void recordReply(ReplyTo<? super R> replyTo, long frame, boolean replaced) {
+            if (replyTo instanceof VerifiedReceiver receiver) {
+                receiver.onReplyProduced(frame, replaced);
             }
         }
 
@@ -185,7 +185,7 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
         public void afterCommit(Runnable output) {
             long frame = applied;
             super.afterCommit(() -> {
-                judge.released(frame, "output");
+                verifier.onReleased(frame, "output");
                 output.run();
             });
         }
@@ -194,7 +194,7 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
         public @Nullable ByteBuf frame(long frame) {
             ByteBuf bytes = super.frame(frame);
             if (bytes != null) {
-                judge.given(frame, bytes);
+                verifier.onFrameRead(frame, bytes);
             }
             return bytes;
         }

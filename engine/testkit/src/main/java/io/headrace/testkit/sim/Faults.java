@@ -13,12 +13,12 @@ import java.util.random.RandomGenerator;
  * @param survival probability that an append with an unknown outcome was stored
  * @param read probability that a log read fails
  * @param corruption probability that a log read reports corruption
- * @param damage probability that a checkpoint restore reports corruption
+ * @param checkpointCorruption probability that a checkpoint restore reports corruption
  * @param open probability that opening a log fails, before or after taking effect
  * @param metadata probability that a publish or truncate fails, before or after taking effect
  * @param save probability that saving a checkpoint or writing changed rows fails
  * @param load probability that a checkpoint restore fails
- * @param forget probability that a row is not in memory
+ * @param cacheMiss probability that a row is not in memory
  */
 public record Faults(
         long maxDelayMicros,
@@ -27,12 +27,12 @@ public record Faults(
         double survival,
         double read,
         double corruption,
-        double damage,
+        double checkpointCorruption,
         double open,
         double metadata,
         double save,
         double load,
-        double forget) {
+        double cacheMiss) {
 
     /** Fast storage that never fails. Appends in flight during a crash still survive only at random. */
     public static final Faults NONE = new Faults(300, 0, 0, 0.5, 0, 0, 0, 0, 0, 0, 0, 0.1);
@@ -49,26 +49,26 @@ public record Faults(
     public static Faults swarm(RandomGenerator random) {
         return new Faults(
                 1 + random.nextInt(2_000),
-                sometimes(random, 0.05),
-                sometimes(random, 0.02),
+                randomProbability(random, 0.05),
+                randomProbability(random, 0.02),
                 random.nextDouble(),
-                sometimes(random, 0.1),
+                randomProbability(random, 0.1),
                 0,
-                sometimes(random, 0.2),
-                sometimes(random, 0.3),
-                sometimes(random, 0.3),
-                sometimes(random, 0.3),
-                sometimes(random, 0.2),
-                sometimes(random, 1));
+                randomProbability(random, 0.2),
+                randomProbability(random, 0.3),
+                randomProbability(random, 0.3),
+                randomProbability(random, 0.3),
+                randomProbability(random, 0.2),
+                randomProbability(random, 1));
     }
 
-    private static double sometimes(RandomGenerator random, double atMost) {
-        return random.nextBoolean() ? 0 : random.nextDouble() * atMost;
+    private static double randomProbability(RandomGenerator random, double max) {
+        return random.nextBoolean() ? 0 : random.nextDouble() * max;
     }
 
     /** Returns a random latency for one operation, in microseconds. */
     long delay(RandomGenerator random) {
-        long usual = random.nextLong(maxDelayMicros + 1);
-        return random.nextDouble() < slow ? usual * (1 + random.nextInt(100)) : usual;
+        long baseDelay = random.nextLong(maxDelayMicros + 1);
+        return random.nextDouble() < slow ? baseDelay * (1 + random.nextInt(100)) : baseDelay;
     }
 }

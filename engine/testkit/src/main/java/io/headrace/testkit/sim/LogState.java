@@ -31,7 +31,7 @@ final class LogState {
     final TreeMap<Long, byte[]> stored = new TreeMap<>();
 
     /** Frames that are stored but unreadable. */
-    final TreeSet<Long> damaged = new TreeSet<>();
+    final TreeSet<Long> corrupt = new TreeSet<>();
 
     /** Appends that have not reached storage yet or failed in transit. */
     final TreeMap<Long, byte[]> inFlight = new TreeMap<>();

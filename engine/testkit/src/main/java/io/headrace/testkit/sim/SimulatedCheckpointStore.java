@@ -11,8 +11,8 @@ import io.headrace.engine.partition.Loop;
 import io.headrace.engine.state.HeapBase;
 import io.headrace.engine.state.Layer;
 import io.headrace.engine.state.StateBase;
-import io.headrace.testkit.state.ForgetfulBase;
-import io.headrace.testkit.state.Rows;
+import io.headrace.testkit.state.RandomMissStateBase;
+import io.headrace.testkit.state.RowSnapshots;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  * operations may still take effect. A layer is written to the base in two steps, the second of which may fail.
  */
 public final class SimulatedCheckpointStore implements CheckpointStore {
-    private static final class Stored {
+    private static final class StoredCheckpoint {
         final String partition;
         final long epoch;
         final byte[] snapshot;
         final byte[] rows;
 
-        Stored(String partition, long epoch, byte[] snapshot, byte[] rows) {
+        StoredCheckpoint(String partition, long epoch, byte[] snapshot, byte[] rows) {
             this.partition = partition;
             this.epoch = epoch;
             this.snapshot = snapshot;
@@ -42,7 +42,7 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
 
     private final Simulation simulation;
     private final ByteBufAllocator allocator;
-    private final Map<String, Stored> checkpoints = new HashMap<>();
+    private final Map<String, StoredCheckpoint> checkpoints = new HashMap<>();
 
     private Faults faults = Faults.NONE;
     private long saves;
@@ -64,12 +64,12 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
 
     @Override
     public PartitionCheckpoints open(String partition, long epoch, boolean withRows, Loop loop) {
-        return new Owned(partition, epoch, loop);
+        return new OwnerCheckpoints(partition, epoch, loop);
     }
 
     /** Returns a checkpoint's snapshot for invariant checks, or null if it does not exist. */
     public byte @Nullable [] stored(Checkpoint checkpoint) {
-        Stored stored = checkpoints.get(checkpoint.location());
+        StoredCheckpoint stored = checkpoints.get(checkpoint.location());
         return stored == null ? null : stored.snapshot;
     }
 
@@ -78,12 +78,12 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
         return checkpoints.size();
     }
 
-    private void later(Runnable step) {
+    private void schedule(Runnable step) {
         simulation.after(faults.delay(simulation.random()), step);
     }
 
     /** One owner's view of a partition's checkpoints, including the base on its local disk. */
-    private final class Owned implements PartitionCheckpoints {
+    private final class OwnerCheckpoints implements PartitionCheckpoints {
         private final String partition;
         private final long epoch;
         private final Loop loop;
@@ -96,7 +96,7 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
 
         private boolean closed;
 
-        Owned(String partition, long epoch, Loop loop) {
+        OwnerCheckpoints(String partition, long epoch, Loop loop) {
             this.partition = partition;
             this.epoch = epoch;
             this.loop = loop;
@@ -104,17 +104,17 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
 
         @Override
         public void restore(@Nullable Checkpoint checkpoint, Callback<ByteBuf> restored) {
-            later(() -> {
-                Stored stored = checkpoint == null
-                        ? new Stored(partition, epoch, new byte[0], Rows.of(new HeapBase()))
+            schedule(() -> {
+                StoredCheckpoint stored = checkpoint == null
+                        ? new StoredCheckpoint(partition, epoch, new byte[0], RowSnapshots.of(new HeapBase()))
                         : checkpoints.get(checkpoint.location());
                 if (simulation.chance(faults.load())) {
-                    failing(LogException.Kind.UNAVAILABLE, "load failed", restored);
-                } else if (stored == null || simulation.chance(faults.damage())) {
-                    failing(LogException.Kind.CORRUPT, checkpoint + " is corrupt or missing", restored);
+                    respondWithError(LogException.Kind.UNAVAILABLE, "load failed", restored);
+                } else if (stored == null || simulation.chance(faults.checkpointCorruption())) {
+                    respondWithError(LogException.Kind.CORRUPT, checkpoint + " is corrupt or missing", restored);
                 } else {
-                    answer(() -> {
-                        rows = Rows.base(stored.rows);
+                    respond(() -> {
+                        rows = RowSnapshots.base(stored.rows);
                         restored.done(allocator.buffer(stored.snapshot.length).writeBytes(stored.snapshot));
                     });
                 }
@@ -123,7 +123,7 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
 
         @Override
         public StateBase base() {
-            return new ForgetfulBase(rows, () -> simulation.chance(faults.forget()), this::answer);
+            return new RandomMissStateBase(rows, () -> simulation.chance(faults.cacheMiss()), this::respond);
         }
 
         @Override
@@ -132,23 +132,23 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
             writing = true;
             boolean fails = broken || simulation.chance(faults.save());
             broken = fails && (broken || simulation.random().nextBoolean());
-            later(() -> {
+            schedule(() -> {
                 HeapBase target = rows;
                 layer.forEach((map, key, value) -> {
                     if (simulation.random().nextBoolean()) {
                         target.put(map, key, value);
                     }
                 });
-                later(() -> {
+                schedule(() -> {
                     writing = false;
                     if (fails) {
-                        failing(
+                        respondWithError(
                                 broken ? LogException.Kind.CORRUPT : LogException.Kind.UNAVAILABLE,
                                 "write failed",
                                 written);
                     } else {
                         target.write(layer);
-                        answer(() -> written.done(Done.DONE));
+                        respond(() -> written.done(Done.DONE));
                     }
                 });
             });
@@ -159,24 +159,24 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
             require(!writing, "checkpoint saved during a layer write");
             byte[] bytes = ByteBufUtil.getBytes(snapshot);
             snapshot.release();
-            Stored stored = new Stored(partition, epoch, bytes, Rows.of(rows));
+            StoredCheckpoint stored = new StoredCheckpoint(partition, epoch, bytes, RowSnapshots.of(rows));
             Checkpoint checkpoint = new Checkpoint(partition + "/" + frame + "/" + ++saves, frame);
-            later(() -> {
+            schedule(() -> {
                 boolean fails = simulation.chance(faults.save());
                 if (!fails || simulation.random().nextBoolean()) {
                     checkpoints.put(checkpoint.location(), stored);
                 }
                 if (fails) {
-                    failing(LogException.Kind.UNAVAILABLE, "save failed", saved);
+                    respondWithError(LogException.Kind.UNAVAILABLE, "save failed", saved);
                 } else {
-                    answer(() -> saved.done(checkpoint));
+                    respond(() -> saved.done(checkpoint));
                 }
             });
         }
 
         @Override
         public void published(List<Checkpoint> kept, List<Checkpoint> dropped) {
-            later(() -> {
+            schedule(() -> {
                 for (Checkpoint checkpoint : dropped) {
                     if (!simulation.chance(faults.save())) {
                         checkpoints.remove(checkpoint.location());
@@ -185,7 +185,7 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
             });
             if (!cleaned) {
                 cleaned = true;
-                later(() -> checkpoints
+                schedule(() -> checkpoints
                         .entrySet()
                         .removeIf(entry -> entry.getValue().partition.equals(partition)
                                 && entry.getValue().epoch < epoch
@@ -198,14 +198,14 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
             closed = true;
         }
 
-        private void failing(LogException.Kind kind, String what, Callback<?> callback) {
-            answer(() -> callback.failed(SimulatedLogStore.failure(kind, what)));
+        private void respondWithError(LogException.Kind kind, String message, Callback<?> callback) {
+            respond(() -> callback.failed(SimulatedLogStore.failure(kind, message)));
         }
 
-        private void answer(Runnable answer) {
-            later(() -> loop.execute(() -> {
+        private void respond(Runnable response) {
+            schedule(() -> loop.execute(() -> {
                 if (!closed) {
-                    answer.run();
+                    response.run();
                 }
             }));
         }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class SimulatedChunkStorage implements ChunkStorage {
     private static final int MERGE_LIMIT = 1 << 30;
 
-    private static final class Stored {
+    private static final class StoredChunk {
         final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         boolean sealed;
         /** The merge sources; empty if the chunk was written directly. */
@@ -41,18 +41,18 @@ public final class SimulatedChunkStorage implements ChunkStorage {
 
     private final Simulation simulation;
     private final StorageTraits traits;
-    private final TreeMap<String, Stored> chunks = new TreeMap<>();
+    private final TreeMap<String, StoredChunk> chunks = new TreeMap<>();
 
     private Faults faults = Faults.NONE;
     private String identity = "simulated";
-    private boolean away;
+    private boolean unavailable;
     private int writes;
 
     /** Chunks that must not be consumed by a merge. */
     private List<String> snapshot = List.of();
 
     /** Number of completed operations, by type. */
-    public final Map<String, Integer> done = new TreeMap<>();
+    public final Map<String, Integer> operationCounts = new TreeMap<>();
 
     public SimulatedChunkStorage(Simulation simulation, StorageTraits traits) {
         this.simulation = simulation;
@@ -68,8 +68,8 @@ public final class SimulatedChunkStorage implements ChunkStorage {
      * Starts or ends an outage. During an outage all operations fail, and only writes to open chunks may still take
      * effect.
      */
-    public void away(boolean isAway) {
-        away = isAway;
+    public void setUnavailable(boolean isUnavailable) {
+        unavailable = isUnavailable;
     }
 
     /** Simulates a storage snapshot, which prevents all existing chunks from being merged. */
@@ -84,7 +84,7 @@ public final class SimulatedChunkStorage implements ChunkStorage {
     }
 
     /** Returns the number of in-flight writes. */
-    public int writesUnderWay() {
+    public int writesInFlight() {
         return writes;
     }
 
@@ -96,7 +96,7 @@ public final class SimulatedChunkStorage implements ChunkStorage {
                 .toList();
     }
 
-    private boolean isVisible(Stored stored) {
+    private boolean isVisible(StoredChunk stored) {
         return stored.sealed || traits.readableBeforeSeal();
     }
 
@@ -107,14 +107,14 @@ public final class SimulatedChunkStorage implements ChunkStorage {
 
     @Override
     public void identity(CallbackExecutor executor, Callback<String> callback) {
-        operate("identity", faults.read(), executor, callback, () -> identity);
+        simulate("identity", faults.read(), executor, callback, () -> identity);
     }
 
     @Override
     public void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> put) {
-        byte[] content = taken(bytes);
-        operate("put", faults.metadata(), executor, put, () -> {
-            Stored stored = create(chunk);
+        byte[] content = copyAndRelease(bytes);
+        simulate("put", faults.metadata(), executor, put, () -> {
+            StoredChunk stored = create(chunk);
             stored.bytes.writeBytes(content);
             stored.sealed = true;
             return Done.DONE;
@@ -123,14 +123,14 @@ public final class SimulatedChunkStorage implements ChunkStorage {
 
     @Override
     public void create(String chunk, CallbackExecutor executor, Callback<ChunkWriter> created) {
-        operate("create", faults.metadata(), executor, created, () -> new Writer(chunk, create(chunk), executor));
+        simulate("create", faults.metadata(), executor, created, () -> new Writer(chunk, create(chunk), executor));
     }
 
-    private Stored create(String chunk) {
+    private StoredChunk create(String chunk) {
         if (chunks.containsKey(chunk)) {
             throw new StorageException(Kind.ALREADY_EXISTS, "chunk " + chunk + " already exists");
         }
-        Stored stored = new Stored();
+        StoredChunk stored = new StoredChunk();
         chunks.put(chunk, stored);
         return stored;
     }
@@ -142,8 +142,8 @@ public final class SimulatedChunkStorage implements ChunkStorage {
             into.release();
             read.failed(failure);
         });
-        operate("read", faults.read(), executor, filling, () -> {
-            Stored stored = existing(chunk);
+        simulate("read", faults.read(), executor, filling, () -> {
+            StoredChunk stored = requireChunk(chunk);
             if (offset + length > stored.bytes.size()) {
                 throw new StorageException(Kind.INVALID_OFFSET, chunk + " has only " + stored.bytes.size() + " bytes");
             }
@@ -153,14 +153,14 @@ public final class SimulatedChunkStorage implements ChunkStorage {
 
     @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
-        operate("length", faults.read(), executor, length, () ->
-                (long) existing(chunk).bytes.size());
+        simulate("length", faults.read(), executor, length, () ->
+                (long) requireChunk(chunk).bytes.size());
     }
 
     @Override
     public void seal(String chunk, CallbackExecutor executor, Callback<Long> sealed) {
-        operate("seal", faults.metadata(), executor, sealed, () -> {
-            Stored stored = existing(chunk);
+        simulate("seal", faults.metadata(), executor, sealed, () -> {
+            StoredChunk stored = requireChunk(chunk);
             stored.sealed = true;
             return (long) stored.bytes.size();
         });
@@ -168,7 +168,7 @@ public final class SimulatedChunkStorage implements ChunkStorage {
 
     @Override
     public void delete(String chunk, CallbackExecutor executor, Callback<Done> deleted) {
-        operate("delete", faults.metadata(), executor, deleted, () -> {
+        simulate("delete", faults.metadata(), executor, deleted, () -> {
             chunks.remove(chunk);
             return Done.DONE;
         });
@@ -177,15 +177,15 @@ public final class SimulatedChunkStorage implements ChunkStorage {
     @Override
     public void list(
             String prefix, @Nullable String from, int limit, CallbackExecutor executor, Callback<ChunkPage> listed) {
-        operate("list", faults.read(), executor, listed, () -> {
-            int most = 1 + simulation.random().nextInt(limit);
+        simulate("list", faults.read(), executor, listed, () -> {
+            int pageSize = 1 + simulation.random().nextInt(limit);
             List<ChunkInfo> page = new ArrayList<>();
             for (var entry :
                     chunks.tailMap(from == null ? prefix : from, from == null).entrySet()) {
                 if (entry.getKey().startsWith(prefix) && isVisible(entry.getValue())) {
                     page.add(
                             new ChunkInfo(entry.getKey(), entry.getValue().bytes.size()));
-                    if (page.size() == most) {
+                    if (page.size() == pageSize) {
                         return new ChunkPage(page, entry.getKey());
                     }
                 }
@@ -199,8 +199,8 @@ public final class SimulatedChunkStorage implements ChunkStorage {
         if (sources.stream().map(ChunkSlice::chunk).distinct().count() < sources.size()) {
             throw simulation.violation("merge into " + target + " has duplicate sources: " + sources);
         }
-        operate("merge", faults.metadata(), executor, merged, () -> {
-            Stored before = chunks.get(target);
+        simulate("merge", faults.metadata(), executor, merged, () -> {
+            StoredChunk before = chunks.get(target);
             if (before != null) {
                 if (!before.sources.equals(sources)) {
                     throw new StorageException(
@@ -212,9 +212,9 @@ public final class SimulatedChunkStorage implements ChunkStorage {
                 throw new StorageException(
                         Kind.REFUSED, "cannot merge into " + target + ": a source is part of a snapshot");
             }
-            Stored stored = new Stored();
+            StoredChunk stored = new StoredChunk();
             for (ChunkSlice source : sources) {
-                Stored part = existing(source.chunk());
+                StoredChunk part = requireChunk(source.chunk());
                 if (!part.sealed || part.bytes.size() < source.length()) {
                     throw simulation.violation("merge source " + source + " is unsealed or too short");
                 }
@@ -236,15 +236,15 @@ public final class SimulatedChunkStorage implements ChunkStorage {
     @Override
     public void close() {}
 
-    private Stored existing(String chunk) {
-        Stored stored = chunks.get(chunk);
+    private StoredChunk requireChunk(String chunk) {
+        StoredChunk stored = chunks.get(chunk);
         if (stored == null || !isVisible(stored)) {
             throw new StorageException(Kind.NOT_FOUND, "chunk " + chunk + " does not exist");
         }
         return stored;
     }
 
-    private static byte[] taken(ByteBuf bytes) {
+    private static byte[] copyAndRelease(ByteBuf bytes) {
         byte[] content = ByteBufUtil.getBytes(bytes);
         bytes.release();
         return content;
@@ -254,33 +254,37 @@ public final class SimulatedChunkStorage implements ChunkStorage {
      * Runs an operation after a random delay and reports the result. If a failure is injected, the operation takes
      * effect immediately, later or never.
      */
-    private <T> void operate(
-            String what, double failing, CallbackExecutor executor, Callback<T> callback, Supplier<T> effect) {
-        later(() -> {
-            if (away || simulation.chance(failing)) {
-                if (!away && simulation.random().nextBoolean()) {
+    private <T> void simulate(
+            String operation,
+            double failureProbability,
+            CallbackExecutor executor,
+            Callback<T> callback,
+            Supplier<T> effect) {
+        schedule(() -> {
+            if (unavailable || simulation.chance(failureProbability)) {
+                if (!unavailable && simulation.random().nextBoolean()) {
                     // Discard the result, since the caller receives a failure.
-                    Callback<T> unheard = Callback.of(value -> {}, failure -> {});
-                    Runnable attempt = () -> attempt(what, effect, unheard);
+                    Callback<T> ignored = Callback.of(value -> {}, failure -> {});
+                    Runnable attempt = () -> attempt(operation, effect, ignored);
                     if (simulation.random().nextBoolean()) {
                         attempt.run();
                     } else {
-                        later(() -> later(attempt));
+                        schedule(() -> schedule(attempt));
                     }
                 }
-                fail(executor, callback, new StorageException(Kind.UNAVAILABLE, what + " timed out"));
+                fail(executor, callback, new StorageException(Kind.UNAVAILABLE, operation + " timed out"));
                 return;
             }
             attempt(
-                    what,
+                    operation,
                     effect,
                     Callback.of(
-                            value -> later(() -> executor.execute(() -> callback.done(value))),
+                            value -> schedule(() -> executor.execute(() -> callback.done(value))),
                             failure -> fail(executor, callback, failure)));
         });
     }
 
-    private <T> void attempt(String what, Supplier<T> effect, Callback<T> callback) {
+    private <T> void attempt(String operation, Supplier<T> effect, Callback<T> callback) {
         T value;
         try {
             value = effect.get();
@@ -288,27 +292,27 @@ public final class SimulatedChunkStorage implements ChunkStorage {
             callback.failed(e);
             return;
         }
-        done.merge(what, 1, Integer::sum);
+        operationCounts.merge(operation, 1, Integer::sum);
         callback.done(value);
     }
 
     private <T> void fail(CallbackExecutor executor, Callback<T> callback, StorageException failure) {
-        later(() -> executor.execute(() -> callback.failed(failure)));
+        schedule(() -> executor.execute(() -> callback.failed(failure)));
     }
 
-    private void later(Runnable step) {
+    private void schedule(Runnable step) {
         simulation.after(faults.delay(simulation.random()), step);
     }
 
     private final class Writer implements ChunkWriter {
         private final String chunk;
-        private final Stored stored;
+        private final StoredChunk stored;
         private final CallbackExecutor executor;
         private long length;
         private boolean ended;
         private boolean busy;
 
-        Writer(String chunk, Stored stored, CallbackExecutor executor) {
+        Writer(String chunk, StoredChunk stored, CallbackExecutor executor) {
             this.chunk = chunk;
             this.stored = stored;
             this.executor = executor;
@@ -326,28 +330,28 @@ public final class SimulatedChunkStorage implements ChunkStorage {
 
         @Override
         public void write(long offset, ByteBuf bytes, Callback<Long> written) {
-            byte[] content = taken(bytes);
+            byte[] content = copyAndRelease(bytes);
             if (busy || ended || offset != length || content.length == 0) {
                 throw simulation.violation("illegal write of " + content.length + " bytes at offset " + offset
                         + " to chunk " + chunk + " of length " + length);
             }
             busy = true;
             writes++;
-            later(() -> {
+            schedule(() -> {
                 writes--;
-                if (away || chunks.get(chunk) != stored || stored.sealed || simulation.chance(faults.append())) {
+                if (unavailable || chunks.get(chunk) != stored || stored.sealed || simulation.chance(faults.append())) {
                     int part = simulation.random().nextInt(content.length + 1);
                     stored.bytes.write(content, 0, part);
                     if (simulation.random().nextBoolean()) {
-                        later(() -> stored.bytes.write(content, part, content.length - part));
+                        schedule(() -> stored.bytes.write(content, part, content.length - part));
                     }
                     ended = true;
                     fail(executor, written, new StorageException(Kind.UNAVAILABLE, "write timed out"));
                     return;
                 }
                 stored.bytes.write(content, 0, content.length);
-                done.merge("write", 1, Integer::sum);
-                later(() -> executor.execute(() -> {
+                operationCounts.merge("write", 1, Integer::sum);
+                schedule(() -> executor.execute(() -> {
                     busy = false;
                     length = offset + content.length;
                     written.done(length);
@@ -361,7 +365,7 @@ public final class SimulatedChunkStorage implements ChunkStorage {
                 throw simulation.violation("chunk " + chunk + " was sealed by a busy or closed writer");
             }
             ended = true;
-            operate("seal", faults.metadata(), executor, sealed, () -> {
+            simulate("seal", faults.metadata(), executor, sealed, () -> {
                 stored.sealed = true;
                 return length;
             });

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** One owner's view of a simulated log. The owner may have been fenced without detecting it. */
 final class SimulatedLog implements PartitionLog {
     /** Interval at which {@link #reclaimBelow} switches to its next mode. */
-    private static final long ASKING_MICROS = 200_000;
+    private static final long RECLAIM_MODE_INTERVAL_MICROS = 200_000;
 
     private final SimulatedLogStore store;
     private final Simulation simulation;
@@ -76,7 +76,7 @@ final class SimulatedLog implements PartitionLog {
      */
     @Override
     public long reclaimBelow() {
-        return switch ((int) (simulation.micros() / ASKING_MICROS % 4)) {
+        return switch ((int) (simulation.micros() / RECLAIM_MODE_INTERVAL_MICROS % 4)) {
             case 0 -> 0;
             case 1 -> 1;
             case 2 -> (firstFrame + durable) / 2 + 1;
@@ -97,10 +97,10 @@ final class SimulatedLog implements PartitionLog {
         if (log.writer == epoch) {
             log.inFlight.put(frame, copy);
         }
-        if (store.sabotaged(Sabotage.ACKNOWLEDGE_EARLY)) {
-            answer(() -> complete(frame, appended));
+        if (store.isInjected(LogContractViolation.ACKNOWLEDGE_EARLY)) {
+            respond(() -> complete(frame, appended));
         }
-        later(() -> {
+        schedule(() -> {
             if (!closed) {
                 require(
                         Arrays.equals(copy, ByteBufUtil.getBytes(bytes, start, copy.length)),
@@ -108,29 +108,29 @@ final class SimulatedLog implements PartitionLog {
                 held.remove(bytes);
                 bytes.release();
             }
-            arrive(frame, copy, appended);
+            onAppendArrived(frame, copy, appended);
         });
     }
 
     /** Handles an append that has reached the storage nodes or failed in transit. */
-    private void arrive(long frame, byte[] bytes, Callback<Done> appended) {
+    private void onAppendArrived(long frame, byte[] bytes, Callback<Done> appended) {
         if (log.writer != epoch) {
-            if (store.sabotaged(Sabotage.ACKNOWLEDGE_FENCED)) {
-                answer(() -> complete(frame, appended));
+            if (store.isInjected(LogContractViolation.ACKNOWLEDGE_FENCED)) {
+                respond(() -> complete(frame, appended));
             } else {
-                answer(() -> fail(LogException.Kind.FENCED, appended));
+                respond(() -> fail(LogException.Kind.FENCED, appended));
             }
         } else if (failure != null) {
-            answer(() -> fail(LogException.Kind.UNAVAILABLE, appended));
+            respond(() -> fail(LogException.Kind.UNAVAILABLE, appended));
         } else if (simulation.chance(store.faults().append())) {
             if (simulation.random().nextBoolean()) {
                 log.store(frame, bytes);
             }
-            answer(() -> fail(LogException.Kind.UNAVAILABLE, appended));
+            respond(() -> fail(LogException.Kind.UNAVAILABLE, appended));
         } else {
             log.store(frame, bytes);
-            if (!store.sabotaged(Sabotage.ACKNOWLEDGE_EARLY)) {
-                answer(() -> complete(frame, appended));
+            if (!store.isInjected(LogContractViolation.ACKNOWLEDGE_EARLY)) {
+                respond(() -> complete(frame, appended));
             }
         }
     }
@@ -160,24 +160,24 @@ final class SimulatedLog implements PartitionLog {
         require(frame <= durable, "attempted to read frame " + frame + " before it was durable");
         store.reads++;
         long last = durable;
-        later(() -> {
+        schedule(() -> {
             Faults faults = store.faults();
             if (frame < log.first || simulation.chance(faults.read())) {
-                failing(LogException.Kind.UNAVAILABLE, "read failed", read);
-            } else if (simulation.chance(faults.corruption()) || isDamaged(frame, last, maxBytes)) {
-                failing(LogException.Kind.CORRUPT, "entry is corrupt", read);
+                respondWithError(LogException.Kind.UNAVAILABLE, "read failed", read);
+            } else if (simulation.chance(faults.corruption()) || isCorrupt(frame, last, maxBytes)) {
+                respondWithError(LogException.Kind.CORRUPT, "entry is corrupt", read);
             } else {
-                answer(() -> read.done(buffers(frame, last, maxBytes)));
+                respond(() -> read.done(buffers(frame, last, maxBytes)));
             }
         });
     }
 
-    private boolean isDamaged(long frame, long last, int maxBytes) {
-        Long damaged = log.damaged.ceiling(frame);
-        return damaged != null
-                && damaged <= last
-                && (damaged == frame
-                        || log.stored.subMap(frame, damaged + 1).values().stream()
+    private boolean isCorrupt(long frame, long last, int maxBytes) {
+        Long corrupt = log.corrupt.ceiling(frame);
+        return corrupt != null
+                && corrupt <= last
+                && (corrupt == frame
+                        || log.stored.subMap(frame, corrupt + 1).values().stream()
                                         .mapToLong(bytes -> bytes.length)
                                         .sum()
                                 <= maxBytes);
@@ -187,7 +187,8 @@ final class SimulatedLog implements PartitionLog {
         List<ByteBuf> frames = new ArrayList<>();
         long total = 0;
         for (long number = frame; number <= last; number++) {
-            long source = store.sabotaged(Sabotage.READ_WRONG_FRAME) ? Math.max(frame, number - 1) : number;
+            long source =
+                    store.isInjected(LogContractViolation.READ_WRONG_FRAME) ? Math.max(frame, number - 1) : number;
             byte[] bytes = log.stored.get(source);
             if (bytes == null || (!frames.isEmpty() && total + bytes.length > maxBytes)) {
                 break;
@@ -203,7 +204,7 @@ final class SimulatedLog implements PartitionLog {
         require(
                 newest.stream().allMatch(c -> c.frame() <= durable),
                 "published " + newest + " before the frames were durable");
-        metadata(
+        updateMetadata(
                 () -> log.checkpoints = newest,
                 () -> {
                     checkpoints = newest;
@@ -215,7 +216,7 @@ final class SimulatedLog implements PartitionLog {
     @Override
     public void truncate(long frame, Callback<Done> truncated) {
         require(frame <= durable + 1, "truncated at frame " + frame + ", which is not durable");
-        metadata(
+        updateMetadata(
                 () -> log.truncate(frame, simulation),
                 () -> {
                     firstFrame = log.first;
@@ -225,10 +226,10 @@ final class SimulatedLog implements PartitionLog {
     }
 
     /** Simulates a compare-and-set on the descriptor, which may fail before or after taking effect. */
-    private void metadata(Runnable effect, Runnable success, Callback<Done> callback) {
-        later(() -> {
-            if (log.epoch != epoch && !store.sabotaged(Sabotage.ADMIT_FENCED_METADATA)) {
-                answer(() -> {
+    private void updateMetadata(Runnable effect, Runnable success, Callback<Done> callback) {
+        schedule(() -> {
+            if (log.epoch != epoch && !store.isInjected(LogContractViolation.ADMIT_FENCED_METADATA)) {
+                respond(() -> {
                     LogException cause = SimulatedLogStore.failure(LogException.Kind.FENCED, "fenced by a newer epoch");
                     failure = cause;
                     callback.failed(cause);
@@ -237,10 +238,11 @@ final class SimulatedLog implements PartitionLog {
                 if (simulation.random().nextBoolean()) {
                     effect.run();
                 }
-                failing(LogException.Kind.UNAVAILABLE, "metadata update failed with unknown outcome", callback);
+                respondWithError(
+                        LogException.Kind.UNAVAILABLE, "metadata update failed with unknown outcome", callback);
             } else {
                 effect.run();
-                answer(success);
+                respond(success);
             }
         });
     }
@@ -252,19 +254,19 @@ final class SimulatedLog implements PartitionLog {
         held.clear();
     }
 
-    private void later(Runnable step) {
+    private void schedule(Runnable step) {
         simulation.after(store.faults().delay(simulation.random()), step);
     }
 
-    private void failing(LogException.Kind kind, String what, Callback<?> callback) {
-        answer(() -> callback.failed(SimulatedLogStore.failure(kind, what)));
+    private void respondWithError(LogException.Kind kind, String message, Callback<?> callback) {
+        respond(() -> callback.failed(SimulatedLogStore.failure(kind, message)));
     }
 
     /** Responds on the owner's event loop after a random delay, unless the log has been closed. */
-    private void answer(Runnable answer) {
-        later(() -> loop.execute(() -> {
+    private void respond(Runnable response) {
+        schedule(() -> loop.execute(() -> {
             if (!closed) {
-                answer.run();
+                response.run();
             }
         }));
     }

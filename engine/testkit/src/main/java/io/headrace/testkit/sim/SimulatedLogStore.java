@@ -32,7 +32,7 @@ public final class SimulatedLogStore implements LogStore {
     int reads;
 
     private Faults faults = Faults.NONE;
-    private Sabotage sabotage = Sabotage.NONE;
+    private LogContractViolation violation = LogContractViolation.NONE;
 
     /**
      * Creates an empty store.
@@ -54,17 +54,17 @@ public final class SimulatedLogStore implements LogStore {
     }
 
     /** Sets the contract violation to inject into subsequent operations. */
-    public void sabotage(Sabotage sabotage) {
-        this.sabotage = sabotage;
+    public void injectViolation(LogContractViolation violation) {
+        this.violation = violation;
     }
 
-    boolean sabotaged(Sabotage way) {
-        return sabotage == way;
+    boolean isInjected(LogContractViolation kind) {
+        return violation == kind;
     }
 
     @Override
     public void open(String partition, Loop loop, BooleanSupplier wanted, Callback<PartitionLog> opened) {
-        new Opening(state(partition), loop, wanted, opened).start();
+        new OpenAttempt(state(partition), loop, wanted, opened).start();
     }
 
     /** Returns the number of reads started so far. */
@@ -73,13 +73,13 @@ public final class SimulatedLogStore implements LogStore {
     }
 
     /** Corrupts a frame, so that any read that includes it fails. */
-    public void damage(String partition, long frame) {
-        state(partition).damaged.add(frame);
+    public void corrupt(String partition, long frame) {
+        state(partition).corrupt.add(frame);
     }
 
     /** Makes all corrupted frames readable again. */
     public void repair(String partition) {
-        state(partition).damaged.clear();
+        state(partition).corrupt.clear();
     }
 
     /** Returns the last durable frame, or 0 if there is none. */
@@ -116,19 +116,19 @@ public final class SimulatedLogStore implements LogStore {
         return logs.computeIfAbsent(partition, name -> new LogState());
     }
 
-    static LogException failure(LogException.Kind kind, String what) {
-        return new LogException(kind, "simulated: " + what);
+    static LogException failure(LogException.Kind kind, String message) {
+        return new LogException(kind, "simulated: " + message);
     }
 
     /** A single attempt to open a log. */
-    private final class Opening {
+    private final class OpenAttempt {
         private final LogState log;
         private final Loop loop;
         private final BooleanSupplier wanted;
         private final Callback<PartitionLog> opened;
         private long epoch;
 
-        Opening(LogState log, Loop loop, BooleanSupplier wanted, Callback<PartitionLog> opened) {
+        OpenAttempt(LogState log, Loop loop, BooleanSupplier wanted, Callback<PartitionLog> opened) {
             this.log = log;
             this.loop = loop;
             this.wanted = wanted;
@@ -152,7 +152,7 @@ public final class SimulatedLogStore implements LogStore {
                 return;
             }
             log.fence(simulation, faults.survival());
-            if (sabotaged(Sabotage.LOSE_ACKNOWLEDGED) && log.durable >= log.first) {
+            if (isInjected(LogContractViolation.LOSE_ACKNOWLEDGED) && log.durable >= log.first) {
                 log.stored.remove(log.durable--);
             }
             next(this::admit);
@@ -179,8 +179,8 @@ public final class SimulatedLogStore implements LogStore {
             });
         }
 
-        private void fail(LogException.Kind kind, String what) {
-            loop.execute(() -> opened.failed(failure(kind, what)));
+        private void fail(LogException.Kind kind, String message) {
+            loop.execute(() -> opened.failed(failure(kind, message)));
         }
     }
 }

@@ -40,7 +40,7 @@ public final class SimulatedPartition<C, R> {
 
     /** Creates identical state machines, one per owner and others for invariant checks. */
     @FunctionalInterface
-    public interface Machines<C, R> {
+    public interface MachineFactory<C, R> {
 
         /**
          * Creates a state machine.
@@ -56,7 +56,7 @@ public final class SimulatedPartition<C, R> {
     private final String name;
     private final SimulatedLogStore logs;
     private final SimulatedCheckpointStore checkpoints;
-    private final Machines<C, R> machines;
+    private final MachineFactory<C, R> machines;
     private final PartitionOptions options;
     private final List<Owner> owners = new ArrayList<>();
 
@@ -82,7 +82,7 @@ public final class SimulatedPartition<C, R> {
             String name,
             SimulatedLogStore logs,
             SimulatedCheckpointStore checkpoints,
-            Machines<C, R> machines,
+            MachineFactory<C, R> machines,
             PartitionOptions options) {
         this.simulation = simulation;
         this.name = name;
@@ -90,10 +90,10 @@ public final class SimulatedPartition<C, R> {
         this.checkpoints = checkpoints;
         this.machines = machines;
         this.options = options;
-        this.replay = new LogReplay(forChecks());
+        this.replay = new LogReplay(createReferenceMachine());
     }
 
-    private StateMachine<C, R> forChecks() {
+    private StateMachine<C, R> createReferenceMachine() {
         return machines.create(simulation.loop(name + "#check"), command -> {});
     }
 
@@ -103,7 +103,7 @@ public final class SimulatedPartition<C, R> {
     }
 
     /** Multiplies the tick interval by {@code factor}, to speed up long idle periods. */
-    public void tickSlowly(long factor) {
+    public void setTickFactor(long factor) {
         tickFactor = factor;
     }
 
@@ -112,7 +112,7 @@ public final class SimulatedPartition<C, R> {
         Owner owner = new Owner(simulation.loop(name + "#" + (owners.size() + 1)));
         owners.add(owner);
         owner.loop.execute(() -> {
-            if (!owner.gone) {
+            if (!owner.stopped) {
                 owner.partition.start();
             }
         });
@@ -146,8 +146,8 @@ public final class SimulatedPartition<C, R> {
 
     /** Replays all durable frames into a new state machine. */
     public void replayInto(StateMachine<C, R> fresh) {
-        LogReplay whole = new LogReplay(fresh);
-        replay(whole, logs.durableFrame(name));
+        LogReplay fullReplay = new LogReplay(fresh);
+        replay(fullReplay, logs.durableFrame(name));
     }
 
     /** Returns a snapshot of the state produced by replaying the log. */
@@ -156,17 +156,17 @@ public final class SimulatedPartition<C, R> {
     }
 
     /** Verifies that every command has completed. Call this at the end, once the simulation is idle. */
-    public void checkAnswered() {
+    public void checkAllCompleted() {
         for (Owner owner : owners) {
-            if (owner.unanswered != 0) {
-                throw simulation.violation(owner + " still has " + owner.unanswered + " pending commands");
+            if (owner.pendingCommands != 0) {
+                throw simulation.violation(owner + " still has " + owner.pendingCommands + " pending commands");
             }
         }
     }
 
     private byte[] replayTo(long frame) {
         if (replay.replayed() > frame) {
-            replay = new LogReplay(forChecks());
+            replay = new LogReplay(createReferenceMachine());
         }
         replay(replay, frame);
         return replay.snapshot();
@@ -183,21 +183,21 @@ public final class SimulatedPartition<C, R> {
     }
 
     /** A simulated process that is a current or stale owner of the partition. */
-    public final class Owner implements PartitionListener, CheckedMachine.Judge {
+    public final class Owner implements PartitionListener, CheckedMachine.Verifier {
         private final SimulatedLoop loop;
         private final CheckedMachine<C, R> machine;
         private final Partition<C, R> partition;
         private @Nullable PartitionLog log;
         private long firstOwnFrame;
         private boolean serving;
-        private boolean gone;
-        private boolean leaving;
+        private boolean stopped;
+        private boolean draining;
         private @Nullable Throwable cause;
-        private int unanswered;
+        private int pendingCommands;
 
         Owner(SimulatedLoop loop) {
             this.loop = loop;
-            this.machine = new CheckedMachine<>(machines.create(loop, this::tell), this);
+            this.machine = new CheckedMachine<>(machines.create(loop, this::submitOneWay), this);
             this.partition = new Partition<>(
                     name,
                     machine,
@@ -212,7 +212,7 @@ public final class SimulatedPartition<C, R> {
                                         opened.done(log);
                                     },
                                     opened::failed)),
-                    (partition, epoch, withRows, onLoop) -> new WatchedCheckpoints(
+                    (partition, epoch, withRows, onLoop) -> new VerifyingCheckpoints(
                             checkpoints.open(partition, epoch, withRows, onLoop), SimulatedPartition.this),
                     loop,
                     simulation.clock(),
@@ -224,17 +224,17 @@ public final class SimulatedPartition<C, R> {
         /** Submits a command from any context. The reply is delivered on this owner's event loop. */
         public void submit(C command, ReplyTo<? super R> replyTo) {
             loop.execute(() -> {
-                unanswered++;
-                partition.submit(command, new Once(replyTo));
+                pendingCommands++;
+                partition.submit(command, new CheckedReplyTo(replyTo));
             });
         }
 
         /** Sends a command that has no reply. */
-        public void tell(C command) {
+        public void submitOneWay(C command) {
             loop.execute(() -> partition.submit(command, new ReplyTo<>() {
                 @Override
                 public void reply(R reply) {
-                    violated("replied to one-way command " + command);
+                    reportViolation("replied to one-way command " + command);
                 }
 
                 @Override
@@ -244,8 +244,8 @@ public final class SimulatedPartition<C, R> {
 
         /** Crashes the process between two event loop tasks. In-flight operations may or may not take effect. */
         public void crash() {
-            if (!gone) {
-                gone = true;
+            if (!stopped) {
+                stopped = true;
                 serving = false;
                 loop.runNow(() -> partition.abort("crash"));
             }
@@ -259,17 +259,17 @@ public final class SimulatedPartition<C, R> {
         /** Like {@link #close}, but drains the partition first. */
         public void handOver() {
             loop.execute(() -> {
-                if (!gone && !leaving) {
-                    leaving = true;
+                if (!stopped && !draining) {
+                    draining = true;
                     partition.drain(true, drained -> loop.execute(this::closeNow));
                 }
             });
         }
 
         private void closeNow() {
-            if (!gone) {
+            if (!stopped) {
                 partition.close(() -> {
-                    gone = true;
+                    stopped = true;
                     serving = false;
                 });
             }
@@ -281,8 +281,8 @@ public final class SimulatedPartition<C, R> {
         }
 
         /** Returns the number of commands received but not yet completed. */
-        public int unanswered() {
-            return unanswered;
+        public int pendingCommands() {
+            return pendingCommands;
         }
 
         /** Returns whether this owner accepts commands. A stale owner may still do so. */
@@ -291,8 +291,8 @@ public final class SimulatedPartition<C, R> {
         }
 
         /** Returns whether this owner has crashed, closed or detected the loss of its log. */
-        public boolean isGone() {
-            return gone;
+        public boolean isStopped() {
+            return stopped;
         }
 
         /** Returns the failure that stopped this owner, or null if there was none. */
@@ -314,35 +314,35 @@ public final class SimulatedPartition<C, R> {
         public void serving() {
             serving = true;
             recoveries++;
-            tickLater();
+            scheduleTick();
         }
 
         @Override
-        public void lost(Throwable why) {
-            if (gone) {
-                violated("reported a failure after it had stopped");
+        public void lost(Throwable failure) {
+            if (stopped) {
+                reportViolation("reported a failure after it had stopped");
             }
             serving = false;
-            gone = true;
-            cause = why;
+            stopped = true;
+            cause = failure;
         }
 
-        private void tickLater() {
+        private void scheduleTick() {
             simulation.after(
                     tickFactor * (MIN_TICK_MICROS + simulation.random().nextInt(MAX_TICK_MICROS - MIN_TICK_MICROS)),
                     () -> loop.execute(() -> {
-                        if (!gone) {
+                        if (!stopped) {
                             partition.tick();
-                            tickLater();
+                            scheduleTick();
                         }
                     }));
         }
 
         @Override
-        public void released(long frame, String what) {
+        public void onReleased(long frame, String description) {
             releases++;
-            if (gone) {
-                violated("released " + what + " after it had stopped");
+            if (stopped) {
+                reportViolation("released " + description + " after it had stopped");
             }
             if (frame == 0) {
                 return;
@@ -354,36 +354,36 @@ public final class SimulatedPartition<C, R> {
             }
             byte[] stored = logs.stored(name, last);
             if (stored == null || last > logs.durableFrame(name)) {
-                violated("released " + what + " before frame " + last + " was durable");
+                reportViolation("released " + description + " before frame " + last + " was durable");
             } else if (last >= firstOwnFrame && LogReplay.epoch(stored) != epoch()) {
-                violated("released " + what + " although frame " + last + " belongs to epoch "
+                reportViolation("released " + description + " although frame " + last + " belongs to epoch "
                         + LogReplay.epoch(stored));
             }
         }
 
         @Override
-        public boolean replaced() {
+        public boolean isFenced() {
             return logs.writer(name) != epoch();
         }
 
         @Override
         public void recovered(byte[] snapshot) {
             if (!Arrays.equals(snapshot, replayTo(firstOwnFrame - 1))) {
-                violated("recovered a state that differs from a replay of frames 1 to " + (firstOwnFrame - 1));
+                reportViolation("recovered a state that differs from a replay of frames 1 to " + (firstOwnFrame - 1));
             }
         }
 
         @Override
-        public void given(long frame, ByteBuf bytes) {
+        public void onFrameRead(long frame, ByteBuf bytes) {
             byte[] stored = frame < firstOwnFrame || epoch() == logs.writer(name) ? logs.stored(name, frame) : null;
             if (stored != null && !bytes.equals(Unpooled.wrappedBuffer(stored))) {
-                violated("read bytes for frame " + frame + " that differ from the log");
+                reportViolation("read bytes for frame " + frame + " that differ from the log");
             }
         }
 
         @Override
-        public void violated(String what) {
-            throw simulation.violation(this + " " + what);
+        public void reportViolation(String description) {
+            throw simulation.violation(this + " " + description);
         }
 
         @Override
@@ -391,69 +391,70 @@ public final class SimulatedPartition<C, R> {
             return loop + " (epoch " + epoch() + ")";
         }
 
-        private final class Once implements ReplyTo<R>, CheckedMachine.Judged {
+        private final class CheckedReplyTo implements ReplyTo<R>, CheckedMachine.VerifiedReceiver {
             private final ReplyTo<? super R> replyTo;
             private long observed;
             private boolean replaced;
-            private boolean answered;
+            private boolean completed;
 
-            Once(ReplyTo<? super R> replyTo) {
+            CheckedReplyTo(ReplyTo<? super R> replyTo) {
                 this.replyTo = replyTo;
             }
 
             @Override
-            public void given(long frame, boolean ownerReplaced) {
+            public void onReplyProduced(long frame, boolean ownerReplaced) {
                 observed = frame;
                 replaced = ownerReplaced;
             }
 
             @Override
             public void reply(R reply) {
-                released(observed, "reply " + reply);
+                onReleased(observed, "reply " + reply);
                 if (replaced) {
-                    violated("confirmed " + reply + ", which was produced after the owner was fenced");
+                    reportViolation("confirmed " + reply + ", which was produced after the owner was fenced");
                 }
-                answer();
+                markCompleted();
                 replyTo.reply(reply);
             }
 
             @Override
             public void lost(String reason) {
-                answer();
+                markCompleted();
                 replyTo.lost(reason);
             }
 
-            private void answer() {
-                if (answered || !loop.inLoop()) {
-                    violated(answered ? "completed a command twice" : "completed a command outside its event loop");
+            private void markCompleted() {
+                if (completed || !loop.inLoop()) {
+                    reportViolation(
+                            completed ? "completed a command twice" : "completed a command outside its event loop");
                 }
-                answered = true;
-                unanswered--;
+                completed = true;
+                pendingCommands--;
             }
         }
     }
 
     /** Verifies that no checkpoint is deleted while the descriptor still references it. */
-    private record WatchedCheckpoints(PartitionCheckpoints of, SimulatedPartition<?, ?> partition)
+    private record VerifyingCheckpoints(PartitionCheckpoints delegate, SimulatedPartition<?, ?> partition)
             implements PartitionCheckpoints {
         @Override
         public void restore(@Nullable Checkpoint checkpoint, Callback<ByteBuf> restored) {
-            of.restore(checkpoint, restored);
+            delegate.restore(checkpoint, restored);
         }
 
         @Override
         public StateBase base() {
-            return of.base();
+            return delegate.base();
         }
 
         @Override
         public void write(Layer layer, Callback<Done> written) {
-            of.write(layer, written);
+            delegate.write(layer, written);
         }
 
         @Override
         public void save(long frame, ByteBuf snapshot, Callback<Checkpoint> saved) {
-            of.save(frame, snapshot, saved);
+            delegate.save(frame, snapshot, saved);
         }
 
         @Override
@@ -464,35 +465,35 @@ public final class SimulatedPartition<C, R> {
                             partition.name + " deleted " + checkpoint + ", which its descriptor still references");
                 }
             }
-            of.published(kept, dropped);
+            delegate.published(kept, dropped);
         }
 
         @Override
         public void close() {
-            of.close();
+            delegate.close();
         }
     }
 
     /** Verifies that all data needed for recovery exists. Call this after each event. */
     public void checkRecoverable() {
-        List<Checkpoint> named = logs.checkpoints(name);
+        List<Checkpoint> published = logs.checkpoints(name);
         // With only one checkpoint, the complete log must be retained.
-        long oldest = named.size() < PartitionLog.MAX_CHECKPOINTS
+        long oldest = published.size() < PartitionLog.MAX_CHECKPOINTS
                 ? 1
-                : named.get(named.size() - 1).frame() + 1;
+                : published.get(published.size() - 1).frame() + 1;
         if (logs.firstFrame(name) > oldest) {
             throw simulation.violation(
                     name + " was truncated to frame " + logs.firstFrame(name) + " but recovery needs frame " + oldest);
         }
-        for (Checkpoint checkpoint : named) {
+        for (Checkpoint checkpoint : published) {
             if (checkpoints.stored(checkpoint) == null) {
                 throw simulation.violation(name + " is missing the data for " + checkpoint);
             }
         }
-        long needed = named.isEmpty() ? 1 : named.get(0).frame() + 1;
+        long needed = published.isEmpty() ? 1 : published.get(0).frame() + 1;
         if (needed < newestNeeded) {
             throw simulation.violation(
-                    name + " regressed to " + named.get(0) + " after reaching frame " + newestNeeded);
+                    name + " regressed to " + published.get(0) + " after reaching frame " + newestNeeded);
         }
         newestNeeded = needed;
     }

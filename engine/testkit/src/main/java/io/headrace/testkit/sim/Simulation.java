@@ -108,11 +108,11 @@ public final class Simulation {
         }
     }
 
-    /** Runs until {@code goal} is true. Fails if that takes more than {@code maxSteps} tasks. */
-    public void runUntil(BooleanSupplier goal, long maxSteps, String what) {
-        for (long left = maxSteps; !goal.getAsBoolean(); left--) {
+    /** Runs until {@code condition} is true. Fails if that takes more than {@code maxSteps} tasks. */
+    public void runUntil(BooleanSupplier condition, long maxSteps, String description) {
+        for (long left = maxSteps; !condition.getAsBoolean(); left--) {
             if (left == 0 || !step()) {
-                throw violation("condition not met: " + what);
+                throw violation("condition not met: " + description);
             }
         }
     }
@@ -146,14 +146,16 @@ public final class Simulation {
         }
     }
 
-    private record Event(long micros, int chance, long number, Runnable task) implements Comparable<Event> {
+    private record Event(long micros, int tieBreaker, long number, Runnable task) implements Comparable<Event> {
         /** Avoids chained comparators because this is the simulation's hottest path. */
         @Override
         public int compareTo(Event other) {
             if (micros != other.micros) {
                 return micros < other.micros ? -1 : 1;
             }
-            return chance != other.chance ? Integer.compare(chance, other.chance) : Long.compare(number, other.number);
+            return tieBreaker != other.tieBreaker
+                    ? Integer.compare(tieBreaker, other.tieBreaker)
+                    : Long.compare(number, other.number);
         }
     }
 }

@@ -26,7 +26,7 @@ public abstract class KeyedStateContract {
     protected abstract KeyedState empty();
 
     @BeforeEach
-    final void begin() {
+    final void setUpState() {
         state = empty();
         map = state.map(7);
     }
@@ -48,7 +48,7 @@ public abstract class KeyedStateContract {
     }
 
     @Test
-    void whatIsPutIsThere() {
+    void putsGetsAndRemovesValues() {
         assertThat(map.get(bytes("01"))).isNull();
         map.put(bytes("01"), bytes("aa"));
         map.put(bytes("02"), bytes(""));
@@ -62,7 +62,7 @@ public abstract class KeyedStateContract {
     }
 
     @Test
-    void aWalkIsInTheOrderOfUnsignedBytes() {
+    void scansInUnsignedByteOrder() {
         for (String key : List.of("80", "7f", "ff", "00", "7f00", "ff00", "80ff", "7fff")) {
             map.put(bytes(key), bytes("aa"));
         }
@@ -74,7 +74,7 @@ public abstract class KeyedStateContract {
     }
 
     @Test
-    void aWalkMayEndEarly() {
+    void allowsClosingScanEarly() {
         map.put(bytes("01"), bytes("aa"));
         map.put(bytes("02"), bytes("bb"));
         try (ByteScan scan = map.scan(bytes(""))) {
@@ -85,7 +85,7 @@ public abstract class KeyedStateContract {
     }
 
     @Test
-    void mapsAreApart() {
+    void isolatesMaps() {
         ByteMap other = state.map(8);
         ByteMap far = state.map(Long.MAX_VALUE);
         map.put(bytes("01"), bytes("aa"));
@@ -101,7 +101,7 @@ public abstract class KeyedStateContract {
     }
 
     @Test
-    void doesWhatATreeDoes() {
+    void matchesTreeMapUnderRandomOperations() {
         for (int seed = 0; seed < 20; seed++) {
             Random random = new Random(seed);
             ByteMap tested = state.map(100 + seed);
@@ -128,11 +128,11 @@ public abstract class KeyedStateContract {
         }
     }
 
-    private static void assertSame(ByteMap tested, NavigableMap<byte[], byte[]> model, byte[] from, int most) {
+    private static void assertSame(ByteMap tested, NavigableMap<byte[], byte[]> model, byte[] from, int limit) {
         try (ByteScan scan = tested.scan(from)) {
             int steps = 0;
             for (Map.Entry<byte[], byte[]> expected : model.tailMap(from, true).entrySet()) {
-                if (steps++ == most) {
+                if (steps++ == limit) {
                     return;
                 }
                 assertThat(scan.next()).isTrue();

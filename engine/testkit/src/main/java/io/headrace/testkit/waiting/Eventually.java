@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 /** Polls a condition on the caller's thread, first immediately and then at increasing intervals. */
 public final class Eventually {
     /** Long enough to avoid spurious failures on a heavily loaded machine. */
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    private static final long LONGEST_PAUSE_MILLIS = 50;
+    private static final long MAX_POLL_INTERVAL_MILLIS = 50;
 
     private Eventually() {}
 
@@ -22,27 +22,27 @@ public final class Eventually {
     /**
      * Waits until {@code condition} is true.
      *
-     * @param what included in the failure message and converted to a string only on failure; for example, a server
+     * @param description included in the failure message and converted to a string only on failure; for example, a server
      *     whose {@code toString()} returns its log
      * @throws AssertionError after five minutes, if the condition throws a checked exception, or if the thread is
      *     interrupted
      */
-    public static void eventually(Object what, Callable<Boolean> condition) {
+    public static void eventually(Object description, Callable<Boolean> condition) {
         long start = System.nanoTime();
         try {
             for (long checks = 1; !condition.call(); checks++) {
-                if (System.nanoTime() - start > PATIENCE.toNanos()) {
-                    throw new AssertionError("timed out after " + PATIENCE.toMinutes() + " minutes: " + what);
+                if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+                    throw new AssertionError("timed out after " + TIMEOUT.toMinutes() + " minutes: " + description);
                 }
-                TimeUnit.MILLISECONDS.sleep(Math.min(checks, LONGEST_PAUSE_MILLIS));
+                TimeUnit.MILLISECONDS.sleep(Math.min(checks, MAX_POLL_INTERVAL_MILLIS));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new AssertionError("interrupted: " + what, e);
+            throw new AssertionError("interrupted: " + description, e);
         } catch (RuntimeException e) {
             throw e;
         } catch (Exception e) {
-            throw new AssertionError(what.toString(), e);
+            throw new AssertionError(description.toString(), e);
         }
     }
 }

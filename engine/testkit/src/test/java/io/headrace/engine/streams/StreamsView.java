@@ -35,14 +35,14 @@ public final class StreamsView {
             Map<String, Subscription> subscribers) {
 
         /** Returns the segments that are not fully truncated, keyed by ID. */
-        public SortedMap<Long, SegmentRange> present() {
-            SortedMap<Long, SegmentRange> present = new TreeMap<>();
+        public SortedMap<Long, SegmentRange> retainedSegments() {
+            SortedMap<Long, SegmentRange> segments = new TreeMap<>();
             epochs.forEach(epoch -> epoch.forEach(segment -> {
                 if (!isBeforeHead(segment)) {
-                    present.put(segment.id(), segment);
+                    segments.put(segment.id(), segment);
                 }
             }));
-            return present;
+            return segments;
         }
 
         private boolean isBeforeHead(SegmentRange segment) {
@@ -57,7 +57,7 @@ public final class StreamsView {
         }
 
         /** Returns the segments that have covered a key, oldest first. */
-        public List<SegmentRange> chain(double key) {
+        public List<SegmentRange> segmentsForKey(double key) {
             List<SegmentRange> chain = new ArrayList<>();
             for (List<SegmentRange> epoch : epochs) {
                 for (SegmentRange segment : epoch) {
@@ -73,9 +73,9 @@ public final class StreamsView {
     /** A reader group's retention subscription to a stream. */
     public record Subscription(UUID groupId, long generation) {}
 
-    private final State state;
+    private final StreamsState state;
 
-    StreamsView(State state) {
+    StreamsView(StreamsState state) {
         this.state = state;
     }
 
@@ -99,10 +99,10 @@ public final class StreamsView {
     }
 
     /** Counts of streams with watermarks, streams truncated by retention, and auto-scaling decisions. */
-    public record Signs(int watermarked, int retained, int decisions) {}
+    public record BackgroundActivity(int watermarked, int retained, int decisions) {}
 
     /** Counts the effects of watermarking, retention and auto-scaling. */
-    public Signs signs() {
+    public BackgroundActivity backgroundActivity() {
         int[] counts = new int[3];
         state.forEachRow(row -> {
             if (row instanceof Row.MarkRow mark && mark.last() != null) {
@@ -114,7 +114,7 @@ public final class StreamsView {
                 counts[2]++;
             }
         });
-        return new Signs(counts[0], counts[1], counts[2]);
+        return new BackgroundActivity(counts[0], counts[1], counts[2]);
     }
 
     /** Returns all streams, including internal ones. */
@@ -145,7 +145,7 @@ public final class StreamsView {
         SortedSet<String> names = new TreeSet<>();
         for (Stream stream : streams()) {
             StreamName name = stream.name();
-            stream.present()
+            stream.retainedSegments()
                     .keySet()
                     .forEach(id -> names.add(
                             SegmentName.of(name.scope(), name.stream(), id).qualified()));

@@ -58,98 +58,98 @@ class LinearizabilityCheckerTest {
         return this;
     }
 
-    private void isGood() {
+    private void assertLinearizable() {
         assertThat(new LinearizabilityChecker<>(REGISTER).check(history)).isNull();
     }
 
-    private void isBad() {
+    private void assertNotLinearizable() {
         assertThat(new LinearizabilityChecker<>(REGISTER).check(history)).isNotNull();
     }
 
     @Test
-    void oneAfterTheOther() {
+    void acceptsSequentialHistory() {
         read(0, 1, 2)
                 .write(1, 3, 4)
                 .read(1, 5, 6)
                 .swap(1, 2, 1, 7, 8)
                 .swap(1, 3, 0, 9, 10)
                 .read(2, 11, 12)
-                .isGood();
+                .assertLinearizable();
     }
 
     @Test
-    void aReadDuringAWriteMaySeeEither() {
-        write(1, 1, 10).read(0, 2, 3).read(1, 4, 5).isGood();
+    void acceptsOldOrNewValueDuringWrite() {
+        write(1, 1, 10).read(0, 2, 3).read(1, 4, 5).assertLinearizable();
     }
 
     @Test
-    void aStaleRead() {
-        write(1, 1, 2).read(0, 3, 4).isBad();
+    void rejectsStaleRead() {
+        write(1, 1, 2).read(0, 3, 4).assertNotLinearizable();
     }
 
     @Test
-    void aReadThatGoesBack() {
-        write(1, 1, 10).read(1, 2, 3).read(0, 4, 5).isBad();
+    void rejectsNonMonotonicReads() {
+        write(1, 1, 10).read(1, 2, 3).read(0, 4, 5).assertNotLinearizable();
     }
 
     @Test
-    void aReadOfWhatWasNotYetWritten() {
-        read(1, 1, 2).write(1, 3, 4).isBad();
+    void rejectsReadOfFutureWrite() {
+        read(1, 1, 2).write(1, 3, 4).assertNotLinearizable();
     }
 
     @Test
-    void aLostWrite() {
-        write(1, 1, 2).write(2, 3, 4).read(1, 5, 6).isBad();
+    void rejectsLostWrite() {
+        write(1, 1, 2).write(2, 3, 4).read(1, 5, 6).assertNotLinearizable();
     }
 
     @Test
-    void twoSwapsFromTheSame() {
-        swap(0, 1, 1, 1, 10).swap(0, 2, 1, 2, 9).isBad();
+    void rejectsTwoSuccessfulSwapsFromSameValue() {
+        swap(0, 1, 1, 1, 10).swap(0, 2, 1, 2, 9).assertNotLinearizable();
     }
 
     @Test
-    void aSwapThatFailedWithoutReason() {
-        swap(0, 1, 0, 1, 10).read(0, 2, 9).isBad();
+    void rejectsSpuriousSwapFailure() {
+        swap(0, 1, 0, 1, 10).read(0, 2, 9).assertNotLinearizable();
     }
 
     @Test
-    void twoReadersWhoSeeWritesInDifferentOrder() {
+    void rejectsInconsistentWriteOrder() {
         write(1, 1, 20)
                 .write(2, 2, 21)
                 .read(1, 3, 4)
                 .read(2, 5, 6)
                 .read(1, 7, 8)
-                .isBad();
+                .assertNotLinearizable();
     }
 
     @Test
-    void anOrderThatOnlyAllTogetherExplain() {
+    void findsOrderOfConcurrentWrites() {
         write(1, 1, 20)
                 .write(2, 2, 21)
                 .write(3, 3, 22)
                 .read(2, 4, 5)
                 .read(3, 6, 7)
                 .read(1, 8, 9)
-                .isGood();
+                .assertLinearizable();
     }
 
     @Test
-    void whatWasNotAnsweredMayHaveHappenedAtAnyTimeSinceOrNever() {
-        write(1, 1, Operation.NEVER).read(0, 2, 3).read(0, 4, 5).isGood();
-        read(1, 6, 7).isGood();
-        read(0, 8, 9).isBad();
+    void allowsIncompleteCallToTakeEffectLaterOrNever() {
+        write(1, 1, Operation.NEVER).read(0, 2, 3).read(0, 4, 5).assertLinearizable();
+        read(1, 6, 7).assertLinearizable();
+        read(0, 8, 9).assertNotLinearizable();
     }
 
     @Test
-    void whatWasNotAnsweredDidNotHappenBeforeItWasCalled() {
-        read(1, 1, 2).write(1, 3, Operation.NEVER).isBad();
+    void rejectsEffectOfIncompleteCallBeforeInvocation() {
+        read(1, 1, 2).write(1, 3, Operation.NEVER).assertNotLinearizable();
     }
 
     @Test
-    void partsAreJudgedApart() {
+    void checksPartsIndependently() {
         write(1, 1, 2);
         history.add(new Operation<>("other", new Input.Read(), 0, 3, 4));
-        isGood();
+        assertLinearizable();
         history.add(new Operation<>("other", new Input.Read(), 1, 5, 6));
         assertThat(new LinearizabilityChecker<>(REGISTER).check(history))
                 .startsWith("other: ")
@@ -158,8 +158,8 @@ class LinearizabilityCheckerTest {
 
     /** Generates random histories with overlapping calls and lost responses, then corrupts one response. */
     @Test
-    void longHistories() {
-        int spoiled = 0;
+    void checksLongRandomHistories() {
+        int corrupted = 0;
         for (int seed = 0; seed < 200; seed++) {
             Random random = new Random(seed);
             history.clear();
@@ -184,17 +184,17 @@ class LinearizabilityCheckerTest {
                 }
             }
             Collections.shuffle(history, random);
-            isGood();
+            assertLinearizable();
             int index = random.nextInt(history.size());
             Operation<Input, Integer> operation = history.get(index);
             if (operation.input() instanceof Input.Read) {
                 history.set(
                         index,
                         new Operation<>("r", operation.input(), 1000, operation.invoked(), operation.returned()));
-                isBad();
-                spoiled++;
+                assertNotLinearizable();
+                corrupted++;
             }
         }
-        assertThat(spoiled).isGreaterThan(20);
+        assertThat(corrupted).isGreaterThan(20);
     }
 }

@@ -21,12 +21,12 @@ class ConfirmedReplyTest {
     private final List<JournalReply> replies = new ArrayList<>();
 
     @Test
-    void waitsForAFrameWhereTheOwnerMayHaveBeenReplaced() {
+    void logsFrameWhenOwnerMayBeStale() {
         assertThat(framesForMissing(false)).isEqualTo(1);
     }
 
     @Test
-    void costsNothingWhereItCannot() {
+    void logsNoFrameForSoleOwner() {
         assertThat(framesForMissing(true)).isZero();
     }
 
@@ -37,13 +37,13 @@ class ConfirmedReplyTest {
                 "p0",
                 logs,
                 checkpoints,
-                () -> new JournalMachine(what -> {
-                    throw simulation.violation(what);
+                () -> new JournalMachine(message -> {
+                    throw simulation.violation(message);
                 }),
                 new PartitionOptions(
                         1, 8L << 20, MemoryBudget.NONE, 2L << 20, 1 << 20, 50_000, 1 << 20, 600_000, soleOwner));
         // Slow down ticks to suppress the state machine's background records.
-        partition.tickSlowly(1_000);
+        partition.setTickFactor(1_000);
         var owner = partition.start();
         simulation.runUntil(owner::isServing, MAX_STEPS, "serving");
         simulation.runFor(1_000_000);
@@ -62,7 +62,7 @@ class ConfirmedReplyTest {
         long frames = logs.durableFrame("p0") - before;
         partition.crashAll();
         simulation.runUntilIdle(MAX_STEPS);
-        partition.checkAnswered();
+        partition.checkAllCompleted();
         return frames;
     }
 }

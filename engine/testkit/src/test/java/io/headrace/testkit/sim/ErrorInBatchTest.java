@@ -16,7 +16,7 @@ class ErrorInBatchTest {
     private static final int ENTRY_BYTES = 400_000;
 
     private final Simulation simulation = new Simulation(11);
-    private boolean memoryIsShort;
+    private boolean outOfMemory;
     private int applied;
 
     private final SimulatedPartition<JournalCommand, JournalReply> partition = new SimulatedPartition<>(
@@ -25,12 +25,12 @@ class ErrorInBatchTest {
             new SimulatedLogStore(simulation, PooledByteBufAllocator.DEFAULT),
             new SimulatedCheckpointStore(simulation, PooledByteBufAllocator.DEFAULT),
             () ->
-                    new ForwardingMachine<>(new JournalMachine(what -> {
-                        throw simulation.violation(what);
+                    new ForwardingMachine<>(new JournalMachine(message -> {
+                        throw simulation.violation(message);
                     })) {
                         @Override
                         public void apply(int type, ByteBuf body, long frame, int offset) {
-                            if (memoryIsShort && ++applied == 3) {
+                            if (outOfMemory && ++applied == 3) {
                                 throw new OutOfMemoryError("injected failure");
                             }
                             super.apply(type, body, frame, offset);
@@ -39,23 +39,23 @@ class ErrorInBatchTest {
             new PartitionOptions(4, 8L << 20, 2L << 20, 1 << 20, 50));
 
     @Test
-    void halfOfABatchIsNeverCommitted() {
+    void neverCommitsPartialBatch() {
         // Slow down ticks to suppress the state machine's background records.
-        partition.tickSlowly(1_000);
+        partition.setTickFactor(1_000);
         var first = partition.start();
         simulation.runUntil(first::isServing, MAX_STEPS, "serving");
-        memoryIsShort = true;
+        outOfMemory = true;
         first.submit(new JournalCommand.Add(1, 1, 5, ENTRY_BYTES), ReplyTo.none());
-        simulation.runUntil(first::isGone, MAX_STEPS, "first owner fails");
+        simulation.runUntil(first::isStopped, MAX_STEPS, "first owner fails");
         assertThat(first.cause()).isInstanceOf(OutOfMemoryError.class);
 
-        memoryIsShort = false;
+        outOfMemory = false;
         var second = partition.start();
         simulation.runUntil(second::isServing, MAX_STEPS, "serving");
         second.submit(new JournalCommand.Add(1, 1, 5, ENTRY_BYTES), ReplyTo.none());
-        simulation.runUntil(() -> second.unanswered() == 0, MAX_STEPS, "retried command completes");
+        simulation.runUntil(() -> second.pendingCommands() == 0, MAX_STEPS, "retried command completes");
         partition.crashAll();
         simulation.runUntilIdle(MAX_STEPS);
-        partition.checkAnswered();
+        partition.checkAllCompleted();
     }
 }

@@ -17,13 +17,13 @@ import org.junit.jupiter.api.Test;
 /** Injects failures at different points in a turn. The simulation verifies that each command completes exactly once. */
 class ErrorInTurnTest {
     private static final long MAX_STEPS = 100_000;
-    private static final JournalCommand CHANGE = new JournalCommand.Add(1, 1, 1, 100);
-    private static final JournalCommand LOOK = new JournalCommand.Observe(1);
+    private static final JournalCommand WRITE = new JournalCommand.Add(1, 1, 1, 100);
+    private static final JournalCommand READ = new JournalCommand.Observe(1);
 
     private final Simulation simulation = new Simulation(12);
     private @Nullable RuntimeException beforeReply;
     private @Nullable RuntimeException afterReply;
-    private @Nullable RuntimeException atTheEnd;
+    private @Nullable RuntimeException duringCleanup;
     private boolean mustSucceed;
 
     private final SimulatedPartition<JournalCommand, JournalReply> partition = new SimulatedPartition<>(
@@ -32,8 +32,8 @@ class ErrorInTurnTest {
             new SimulatedLogStore(simulation, PooledByteBufAllocator.DEFAULT),
             new SimulatedCheckpointStore(simulation, PooledByteBufAllocator.DEFAULT),
             () ->
-                    new ForwardingMachine<>(new JournalMachine(what -> {
-                        throw simulation.violation(what);
+                    new ForwardingMachine<>(new JournalMachine(message -> {
+                        throw simulation.violation(message);
                     })) {
                         @Override
                         public void execute(
@@ -49,8 +49,8 @@ class ErrorInTurnTest {
                         @Override
                         public void lost(String reason) {
                             super.lost(reason);
-                            if (atTheEnd != null) {
-                                throw atTheEnd;
+                            if (duringCleanup != null) {
+                                throw duringCleanup;
                             }
                         }
                     },
@@ -74,62 +74,62 @@ class ErrorInTurnTest {
     }
 
     @Test
-    void aChangeThatFailsAfterItsReply() {
+    void failsPartitionWhenWriteThrowsAfterReply() {
         afterReply = new IllegalStateException("injected failure");
-        assertThat(isLostAfter(CHANGE)).isTrue();
+        assertThat(isLostAfter(WRITE)).isTrue();
     }
 
     @Test
-    void aLookThatFailsAfterItsReply() {
+    void keepsServingWhenReadThrowsAfterReply() {
         afterReply = new IllegalStateException("injected failure");
-        assertThat(isLostAfter(LOOK)).isFalse();
+        assertThat(isLostAfter(READ)).isFalse();
     }
 
     @Test
-    void aLookThatMustNotFail() {
+    void failsPartitionWhenMustSucceedReadThrows() {
         mustSucceed = true;
         beforeReply = new IllegalStateException("injected failure");
-        assertThat(isLostAfter(LOOK)).isTrue();
+        assertThat(isLostAfter(READ)).isTrue();
     }
 
     @Test
-    void aLookThatMustNotMissRows() {
+    void failsPartitionOnCacheMissInMustSucceedRead() {
         mustSucceed = true;
         beforeReply = new NotInMemory(List.of(new RowRead.Key(1, new byte[1], 1)));
-        assertThat(isLostAfter(LOOK)).isTrue();
+        assertThat(isLostAfter(READ)).isTrue();
     }
 
     @Test
-    void aChangeThatFailsBeforeItsReply() {
+    void failsPartitionWhenWriteThrowsBeforeReply() {
         beforeReply = new IllegalStateException("injected failure");
-        assertThat(isLostAfter(CHANGE)).isTrue();
+        assertThat(isLostAfter(WRITE)).isTrue();
     }
 
     @Test
-    void aChangeThatMissesRowsAfterItsRecord() {
+    void failsPartitionOnCacheMissAfterLogging() {
         beforeReply = new NotInMemory(List.of(new RowRead.Key(1, new byte[1], 1)));
-        assertThat(isLostAfter(CHANGE)).isTrue();
+        assertThat(isLostAfter(WRITE)).isTrue();
     }
 
     /** A callback held by the state machine may throw when it is notified of the failure. */
     @Test
-    void aChangeAfterWhichTheEndFails() {
+    void reportsFailureEvenIfCleanupThrows() {
         beforeReply = new IllegalStateException("injected failure");
-        atTheEnd = new IllegalStateException("injected cleanup failure");
-        assertThat(isLostAfter(CHANGE)).isTrue();
+        duringCleanup = new IllegalStateException("injected cleanup failure");
+        assertThat(isLostAfter(WRITE)).isTrue();
     }
 
     private boolean isLostAfter(JournalCommand command) {
         // Slow down ticks to suppress the state machine's background records.
-        partition.tickSlowly(1_000);
+        partition.setTickFactor(1_000);
         var owner = partition.start();
         simulation.runUntil(owner::isServing, MAX_STEPS, "serving");
         owner.submit(command, ReplyTo.none());
         simulation.runFor(1_000_000);
-        boolean lost = owner.isGone();
+        boolean lost = owner.isStopped();
         partition.crashAll();
         simulation.runUntilIdle(MAX_STEPS);
-        partition.checkAnswered();
+        partition.checkAllCompleted();
         return lost;
     }
 }

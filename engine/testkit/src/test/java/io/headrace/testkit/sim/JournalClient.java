@@ -22,20 +22,20 @@ final class JournalClient {
         final Map<Long, Long> chains = new HashMap<>();
 
         /** The highest version observed in each epoch. */
-        final Map<Long, Long> shown = new HashMap<>();
+        final Map<Long, Long> observed = new HashMap<>();
 
         /** The acknowledged entries, with their versions and contents. */
-        final List<Confirmed> confirmed = new ArrayList<>();
+        final List<ConfirmedEntry> confirmed = new ArrayList<>();
 
         /** Probability that a client sends a trim instead of a read. */
-        double trims;
+        double trimProbability;
 
         long trimmedTo = 1;
-        long answers;
+        long replies;
         long payloads;
 
-        long shownUpTo(long epoch) {
-            return shown.entrySet().stream()
+        long maxObservedVersion(long epoch) {
+            return observed.entrySet().stream()
                     .filter(entry -> entry.getKey() <= epoch)
                     .mapToLong(Map.Entry::getValue)
                     .max()
@@ -44,7 +44,7 @@ final class JournalClient {
     }
 
     /** An entry that must be readable, unless it was trimmed. */
-    record Confirmed(long version, int client, long operation, int part, int length) {}
+    record ConfirmedEntry(long version, int client, long operation, int part, int length) {}
 
     private static final int WINDOW = 5;
 
@@ -53,7 +53,7 @@ final class JournalClient {
     private final SimulatedPartition<JournalCommand, JournalReply> partition;
     private final History history;
     private final int client;
-    private final double bigBatches;
+    private final double largeBatchProbability;
 
     private SimulatedPartition<JournalCommand, JournalReply>.@Nullable Owner owner;
     private long quota;
@@ -68,20 +68,20 @@ final class JournalClient {
             SimulatedPartition<JournalCommand, JournalReply> partition,
             History history,
             int client,
-            double bigBatches,
+            double largeBatchProbability,
             long quota) {
         this.simulation = simulation;
         this.random = simulation.random();
         this.partition = partition;
         this.history = history;
         this.client = client;
-        this.bigBatches = bigBatches;
+        this.largeBatchProbability = largeBatchProbability;
         this.quota = quota;
     }
 
     /** Starts the client, which runs until its quota of operations is acknowledged. */
     void start() {
-        simulation.after(random.nextInt(2_000), this::act);
+        simulation.after(random.nextInt(2_000), this::tick);
     }
 
     /** Skips the operations that have not been sent yet. */
@@ -101,7 +101,7 @@ final class JournalClient {
         return client;
     }
 
-    private void act() {
+    private void tick() {
         if (isDone()) {
             return;
         }
@@ -113,10 +113,10 @@ final class JournalClient {
                 add(connected);
             }
             if (random.nextInt(4) == 0) {
-                look(connected);
+                readOrTrim(connected);
             }
         }
-        simulation.after(random.nextInt(3_000), this::act);
+        simulation.after(random.nextInt(3_000), this::tick);
     }
 
     private void connect() {
@@ -138,7 +138,7 @@ final class JournalClient {
     }
 
     private void add(SimulatedPartition<JournalCommand, JournalReply>.Owner to) {
-        boolean big = simulation.chance(bigBatches);
+        boolean big = simulation.chance(largeBatchProbability);
         int parts = big ? 1 + random.nextInt(6) : 1 + random.nextInt(3);
         int bytes = big ? 100_000 + random.nextInt(700_000) : random.nextInt(300);
         long operation = next++;
@@ -152,40 +152,41 @@ final class JournalClient {
             if (state.lastOperation() == operation) {
                 for (int part = 0; part < parts; part++) {
                     long version = state.version() - parts + 1 + part;
-                    history.confirmed.add(new Confirmed(version, client, operation, part, bytes));
+                    history.confirmed.add(new ConfirmedEntry(version, client, operation, part, bytes));
                 }
             }
             acknowledged = Math.max(acknowledged, operation);
         });
     }
 
-    private void look(SimulatedPartition<JournalCommand, JournalReply>.Owner at) {
+    private void readOrTrim(SimulatedPartition<JournalCommand, JournalReply>.Owner target) {
         if (random.nextInt(4) == 0) {
-            send(at, new JournalCommand.Observe(client), reply -> {});
-        } else if (simulation.chance(history.trims)) {
-            long version = 1 + random.nextLong(1 + history.shownUpTo(Long.MAX_VALUE));
+            send(target, new JournalCommand.Observe(client), reply -> {});
+        } else if (simulation.chance(history.trimProbability)) {
+            long version = 1 + random.nextLong(1 + history.maxObservedVersion(Long.MAX_VALUE));
             history.trimmedTo = Math.max(history.trimmedTo, version);
-            send(at, new JournalCommand.Trim(version), reply -> {});
+            send(target, new JournalCommand.Trim(version), reply -> {});
         } else if (!history.confirmed.isEmpty()) {
-            Confirmed entry = history.confirmed.get(random.nextInt(history.confirmed.size()));
-            send(at, new JournalCommand.ReadBack(entry.version), reply -> check(entry, at, reply));
+            ConfirmedEntry entry = history.confirmed.get(random.nextInt(history.confirmed.size()));
+            send(target, new JournalCommand.ReadBack(entry.version), reply -> check(entry, target, reply));
         }
     }
 
-    private void check(Confirmed entry, SimulatedPartition<JournalCommand, JournalReply>.Owner by, JournalReply reply) {
+    private void check(
+            ConfirmedEntry entry, SimulatedPartition<JournalCommand, JournalReply>.Owner source, JournalReply reply) {
         if (reply instanceof JournalReply.Payload payload) {
             history.payloads++;
-            boolean right = payload.bytes().readableBytes() == entry.length;
-            for (int i = 0; i < entry.length && right; i++) {
-                right = payload.bytes().getByte(payload.bytes().readerIndex() + i)
+            boolean matches = payload.bytes().readableBytes() == entry.length;
+            for (int i = 0; i < entry.length && matches; i++) {
+                matches = payload.bytes().getByte(payload.bytes().readerIndex() + i)
                         == JournalMachine.payload(entry.client, entry.operation, entry.part, i);
             }
             payload.bytes().release();
-            if (!right) {
-                throw simulation.violation(by + " returned the wrong payload for " + entry);
+            if (!matches) {
+                throw simulation.violation(source + " returned the wrong payload for " + entry);
             }
         } else if (reply instanceof JournalReply.Missing missing && entry.version >= history.trimmedTo) {
-            throw simulation.violation(by + " returned " + missing + " for " + entry);
+            throw simulation.violation(source + " returned " + missing + " for " + entry);
         }
     }
 
@@ -194,13 +195,13 @@ final class JournalClient {
             JournalCommand command,
             Consumer<JournalReply> onReply) {
         long sentOn = connection;
-        long atLeast = history.shownUpTo(to.epoch());
+        long minVersion = history.maxObservedVersion(to.epoch());
         to.submit(command, new ReplyTo<>() {
             @Override
             public void reply(JournalReply reply) {
-                history.answers++;
+                history.replies++;
                 if (reply instanceof JournalReply.State state) {
-                    checkState(state, to.epoch(), atLeast);
+                    checkState(state, to.epoch(), minVersion);
                 }
                 if (sentOn == connection) {
                     onReply.accept(reply);
@@ -219,15 +220,15 @@ final class JournalClient {
         });
     }
 
-    private void checkState(JournalReply.State state, long epoch, long atLeast) {
-        if (state.version() < atLeast) {
+    private void checkState(JournalReply.State state, long epoch, long minVersion) {
+        if (state.version() < minVersion) {
             throw simulation.violation("epoch " + epoch + " returned version " + state.version() + " after version "
-                    + atLeast + " had been observed");
+                    + minVersion + " had been observed");
         }
         Long before = history.chains.putIfAbsent(state.version(), state.chain());
         if (before != null && before != state.chain()) {
             throw simulation.violation("histories diverge at or before version " + state.version());
         }
-        history.shown.merge(epoch, state.version(), Math::max);
+        history.observed.merge(epoch, state.version(), Math::max);
     }
 }

@@ -28,7 +28,7 @@ class JournalMachine implements StateMachine<JournalCommand, JournalReply> {
 
     private record Entry(int client, long operation, int part, long frame, int offset, int length) {}
 
-    private final Consumer<String> violated;
+    private final Consumer<String> onViolation;
 
     private long version;
     private long chain;
@@ -41,14 +41,14 @@ class JournalMachine implements StateMachine<JournalCommand, JournalReply> {
     private int partsMissing;
     private long notesLogged;
 
-    JournalMachine(Consumer<String> violated) {
-        this.violated = violated;
+    JournalMachine(Consumer<String> onViolation) {
+        this.onViolation = onViolation;
     }
 
     @Override
     public void execute(
             JournalCommand command, ReplyTo<? super JournalReply> replyTo, Turn<JournalCommand, JournalReply> turn) {
-        whole();
+        checkNoPartialBatch();
         if (command instanceof Add add) {
             if (add.operation() == lastOperation(add.client()) + 1) {
                 for (int part = 0; part < add.parts(); part++) {
@@ -64,7 +64,7 @@ class JournalMachine implements StateMachine<JournalCommand, JournalReply> {
         } else if (command instanceof ReadBack read) {
             read(read, replyTo, turn);
         }
-        whole();
+        checkNoPartialBatch();
     }
 
     private void read(ReadBack read, ReplyTo<? super JournalReply> replyTo, Turn<JournalCommand, JournalReply> turn) {
@@ -129,15 +129,15 @@ class JournalMachine implements StateMachine<JournalCommand, JournalReply> {
             int part = body.readInt();
             int parts = body.readInt();
             if (part == 0) {
-                whole();
+                checkNoPartialBatch();
                 if (operation != lastOperation(client) + 1) {
-                    violated.accept(
+                    onViolation.accept(
                             "operation " + operation + " of client " + client + " follows " + lastOperation(client));
                 }
                 lastOperations.put(client, operation);
                 partsMissing = parts;
             } else if (parts - partsMissing != part) {
-                violated.accept(
+                onViolation.accept(
                         "unexpected part " + part + " of " + parts + " with " + partsMissing + " parts remaining");
             }
             partsMissing--;
@@ -151,20 +151,20 @@ class JournalMachine implements StateMachine<JournalCommand, JournalReply> {
     }
 
     /** Clears a client's last operation. Used by mutants. */
-    final void forget(int client) {
+    final void clearLastOperation(int client) {
         lastOperations.remove(client);
     }
 
     /** Verifies that no partial batch is visible. */
-    final void whole() {
+    final void checkNoPartialBatch() {
         if (partsMissing != 0) {
-            violated.accept("partial batch is visible: " + partsMissing + " parts are missing");
+            onViolation.accept("partial batch is visible: " + partsMissing + " parts are missing");
         }
     }
 
     @Override
     public void snapshot(ByteBuf out) {
-        whole();
+        checkNoPartialBatch();
         out.writeByte(1);
         out.writeLong(version);
         out.writeLong(chain);
@@ -196,15 +196,15 @@ class JournalMachine implements StateMachine<JournalCommand, JournalReply> {
 
     @Override
     public void recovered(Turn<JournalCommand, JournalReply> turn) {
-        whole();
+        checkNoPartialBatch();
     }
 
     @Override
     public void tick(Turn<JournalCommand, JournalReply> turn) {
         if (turn.random().nextInt(8) == 0) {
             long now = turn.now();
-            long drawn = turn.random().nextLong();
-            turn.log(record(NOTE, 16, out -> out.writeLong(now).writeLong(drawn)));
+            long randomValue = turn.random().nextLong();
+            turn.log(record(NOTE, 16, out -> out.writeLong(now).writeLong(randomValue)));
             turn.afterCommit(() -> notesLogged++);
         }
     }

@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
 /** Runs several journal clients under fault injection, then lets the partition recover and verifies the result. */
 final class JournalSimulation {
     final Simulation simulation;
-    final PartitionSimulation<JournalCommand, JournalReply> world;
+    final PartitionSimulation<JournalCommand, JournalReply> cluster;
     final JournalClient.History history = new JournalClient.History();
     private final List<JournalClient> clients;
 
@@ -19,45 +19,50 @@ final class JournalSimulation {
 
     JournalSimulation(long seed, Function<Consumer<String>, JournalMachine> machines) {
         simulation = new Simulation(seed);
-        world = new PartitionSimulation<>(
+        cluster = new PartitionSimulation<>(
                 simulation,
-                () -> machines.apply(what -> {
-                    throw simulation.violation(what);
+                () -> machines.apply(message -> {
+                    throw simulation.violation(message);
                 }));
         var random = simulation.random();
-        double bigBatches = random.nextInt(4) == 0 ? random.nextDouble() * 0.1 : 0;
-        history.trims = random.nextDouble() * 0.3;
+        double largeBatchProbability = random.nextInt(4) == 0 ? random.nextDouble() * 0.1 : 0;
+        history.trimProbability = random.nextDouble() * 0.3;
         clients = IntStream.rangeClosed(1, 1 + random.nextInt(4))
                 .mapToObj(client -> new JournalClient(
-                        simulation, world.partition, history, client, bigBatches, 20 + random.nextInt(100)))
+                        simulation,
+                        cluster.partition,
+                        history,
+                        client,
+                        largeBatchProbability,
+                        20 + random.nextInt(100)))
                 .toList();
     }
 
     void run() {
         clients.forEach(JournalClient::start);
-        world.chaos(100_000 + simulation.random().nextInt(900_000));
-        world.heal(() -> clients.stream().allMatch(JournalClient::isDone));
-        judge();
+        cluster.runWithFaults(100_000 + simulation.random().nextInt(900_000));
+        cluster.heal(() -> clients.stream().allMatch(JournalClient::isDone));
+        verify();
     }
 
-    private void judge() {
-        JournalMachine truth = new JournalMachine(what -> {
-            throw simulation.violation(what);
+    private void verify() {
+        JournalMachine reference = new JournalMachine(message -> {
+            throw simulation.violation(message);
         });
-        world.partition.replayInto(truth);
+        cluster.partition.replayInto(reference);
         history.chains.forEach((version, chain) -> {
-            if (version > 0 && !chain.equals(truth.chainAt(version))) {
+            if (version > 0 && !chain.equals(reference.chainAt(version))) {
                 throw simulation.violation("version " + version + " was observed but is not in the log");
             }
         });
         for (JournalClient client : clients) {
-            if (truth.lastOperation(client.client()) < client.acknowledged()) {
+            if (reference.lastOperation(client.client()) < client.acknowledged()) {
                 throw simulation.violation(
                         "acknowledged operation " + client.acknowledged() + " of client " + client.client()
-                                + " was lost; last logged operation is " + truth.lastOperation(client.client()));
+                                + " was lost; last logged operation is " + reference.lastOperation(client.client()));
             }
         }
-        if (history.answers == 0 || world.partition.recoveries() == 0) {
+        if (history.replies == 0 || cluster.partition.recoveries() == 0) {
             throw simulation.violation("the run made no progress");
         }
     }

@@ -8,20 +8,20 @@ import org.junit.jupiter.api.Test;
 class JournalSimulationTest {
 
     @Test
-    void nothingAcknowledgedIsLostOrRepeated() {
+    void appliesAcknowledgedOperationsExactlyOnce() {
         long[] totals = new long[3];
-        Seeds.run(200, seed -> {
+        SimulationRunner.run(200, seed -> {
             JournalSimulation run = new JournalSimulation(seed);
             run.run();
-            totals[0] += run.history.answers;
+            totals[0] += run.history.replies;
             totals[1] += run.history.payloads;
-            totals[2] += run.world.partition.recoveries();
+            totals[2] += run.cluster.partition.recoveries();
         });
         assertThat(totals).as("replies, payloads read, recoveries").doesNotContain(0);
     }
 
     @Test
-    void theSameSeedGivesTheSameRun() {
+    void producesIdenticalRunForSameSeed() {
         JournalSimulation first = new JournalSimulation(5);
         first.run();
         JournalSimulation second = new JournalSimulation(5);
@@ -30,6 +30,6 @@ class JournalSimulationTest {
         assertThat(second.simulation.steps()).isEqualTo(first.simulation.steps());
         assertThat(second.simulation.micros()).isEqualTo(first.simulation.micros());
         assertThat(second.history.chains).isEqualTo(first.history.chains);
-        assertThat(second.world.partition.replayAll()).isEqualTo(first.world.partition.replayAll());
+        assertThat(second.cluster.partition.replayAll()).isEqualTo(first.cluster.partition.replayAll());
     }
 }

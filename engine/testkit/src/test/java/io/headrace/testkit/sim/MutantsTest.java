@@ -35,35 +35,35 @@ class MutantsTest {
     /** The type of the segment append record, and the offset of the writer's event number within it. */
     private static final int APPEND = 2;
 
-    private static final int APPEND_NUMBER_AT = 33;
+    private static final int EVENT_NUMBER_OFFSET = 33;
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
     /** A run aborted by a violation does not release its buffers. */
     @BeforeEach
-    void leaksDoNotMatter() {
+    void disableLeakDetection() {
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
     @AfterEach
-    void leaksMatterAgain() {
+    void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
     @ParameterizedTest
-    @EnumSource(value = Sabotage.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void brokenLogIsNoticed(Sabotage sabotage) {
-        assertNoticed(seed -> {
+    @EnumSource(value = LogContractViolation.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void detectsLogContractViolation(LogContractViolation violation) {
+        assertDetected(seed -> {
             JournalSimulation run = new JournalSimulation(seed);
-            run.world.logs.sabotage(sabotage);
+            run.cluster.logs.injectViolation(violation);
             return run::run;
         });
     }
 
     @Test
-    void applyThatDependsOnChanceIsNoticed() {
+    void detectsNondeterministicApply() {
         long[] calls = new long[1];
-        assertMachineNoticed(violated -> new JournalMachine(violated) {
+        assertJournalMutantDetected(onViolation -> new JournalMachine(onViolation) {
             @Override
             public void apply(int type, ByteBuf body, long frame, int offset) {
                 super.apply(type, body, frame, (calls[0]++ & 63) == 0 ? offset + 1 : offset);
@@ -72,46 +72,46 @@ class MutantsTest {
     }
 
     @Test
-    void snapshotThatForgetsIsNoticed() {
-        assertMachineNoticed(violated -> new JournalMachine(violated) {
+    void detectsIncompleteRestore() {
+        assertJournalMutantDetected(onViolation -> new JournalMachine(onViolation) {
             @Override
             public void restore(ByteBuf in) {
                 super.restore(in);
-                forget(1);
+                clearLastOperation(1);
             }
         });
     }
 
     @Test
-    void stateChangedOutsideOfApplyIsNoticed() {
-        assertMachineNoticed(violated -> new JournalMachine(violated) {
+    void detectsStateChangeOutsideApply() {
+        assertJournalMutantDetected(onViolation -> new JournalMachine(onViolation) {
             @Override
             public void execute(
                     JournalCommand command,
                     ReplyTo<? super JournalReply> replyTo,
                     Turn<JournalCommand, JournalReply> turn) {
                 super.execute(command, replyTo, turn);
-                forget(4);
+                clearLastOperation(4);
             }
         });
     }
 
     @Test
-    void replyThatDoesNotWaitIsNoticed() {
-        assertMachineNoticed(violated -> new JournalMachine(violated) {
+    void detectsReplyBeforeCommit() {
+        assertJournalMutantDetected(onViolation -> new JournalMachine(onViolation) {
             @Override
             public void execute(
                     JournalCommand command,
                     ReplyTo<? super JournalReply> replyTo,
                     Turn<JournalCommand, JournalReply> turn) {
-                super.execute(command, replyTo, new HastyTurn<>(turn));
+                super.execute(command, replyTo, new EarlyReplyTurn<>(turn));
             }
         });
     }
 
     @Test
-    void framesGivenUpTooEarlyAreNoticed() {
-        assertMachineNoticed(violated -> new JournalMachine(violated) {
+    void detectsPrematureLogTruncation() {
+        assertJournalMutantDetected(onViolation -> new JournalMachine(onViolation) {
             @Override
             public long oldestFrame() {
                 return Long.MAX_VALUE;
@@ -120,26 +120,26 @@ class MutantsTest {
     }
 
     @Test
-    void segmentRepliesThatDoNotWaitAreNoticed() {
-        assertSegmentsNoticed(() -> new ForwardingMachine<>(segments()) {
+    void detectsSegmentReplyBeforeCommit() {
+        assertSegmentsMutantDetected(() -> new ForwardingMachine<>(segments()) {
             @Override
             public void execute(
                     SegmentCommand command,
                     ReplyTo<? super SegmentReply> replyTo,
                     Turn<SegmentCommand, SegmentReply> turn) {
-                super.execute(command, replyTo, new HastyTurn<>(turn));
+                super.execute(command, replyTo, new EarlyReplyTurn<>(turn));
             }
         });
     }
 
     @Test
-    void writerNumbersThatAreForgottenAreNoticed() {
-        assertSegmentsNoticed(() -> new ForwardingMachine<>(segments()) {
+    void detectsLostEventNumbers() {
+        assertSegmentsMutantDetected(() -> new ForwardingMachine<>(segments()) {
             @Override
             public void apply(int type, ByteBuf body, long frame, int offset) {
                 ByteBuf changed = body.copy();
                 if (type == APPEND) {
-                    int at = changed.readerIndex() + APPEND_NUMBER_AT;
+                    int at = changed.readerIndex() + EVENT_NUMBER_OFFSET;
                     changed.setLong(at, changed.getLong(at) - 1);
                 }
                 super.apply(type, changed, frame, offset);
@@ -149,8 +149,8 @@ class MutantsTest {
     }
 
     @Test
-    void dataOutOfPlaceIsNoticed() {
-        assertSegmentsNoticed(() -> new ForwardingMachine<>(segments()) {
+    void detectsWrongDataOffset() {
+        assertSegmentsMutantDetected(() -> new ForwardingMachine<>(segments()) {
             @Override
             public void apply(int type, ByteBuf body, long frame, int offset) {
                 super.apply(type, body, frame, type == APPEND && frame % 50 == 0 ? offset - 1 : offset);
@@ -159,16 +159,16 @@ class MutantsTest {
     }
 
     @Test
-    void truncationThatGoesTooFarIsNoticed() {
-        assertSegmentsNoticed(() -> new ForwardingMachine<>(segments()) {
+    void detectsExcessiveTruncation() {
+        assertSegmentsMutantDetected(() -> new ForwardingMachine<>(segments()) {
             @Override
             public void execute(
                     SegmentCommand command,
                     ReplyTo<? super SegmentReply> replyTo,
                     Turn<SegmentCommand, SegmentReply> turn) {
-                boolean further = command instanceof SegmentCommand.Truncate;
+                boolean isTruncate = command instanceof SegmentCommand.Truncate;
                 super.execute(
-                        further
+                        isTruncate
                                 ? new SegmentCommand.Truncate(
                                         command.segment(), ((SegmentCommand.Truncate) command).offset() + 1)
                                 : command,
@@ -179,8 +179,8 @@ class MutantsTest {
     }
 
     @Test
-    void looksAtKeysThatNoLogHasConfirmedAreNoticed() {
-        assertTablesNoticed(() -> new ForwardingMachine<>(segments()) {
+    void detectsUnconfirmedTableReads() {
+        assertTablesMutantDetected(() -> new ForwardingMachine<>(segments()) {
             @Override
             public void execute(
                     SegmentCommand command,
@@ -197,8 +197,8 @@ class MutantsTest {
     }
 
     @Test
-    void removalsThatAreForgottenAreNoticed() {
-        assertTablesNoticed(() -> new ForwardingMachine<>(segments()) {
+    void detectsLostRemovals() {
+        assertTablesMutantDetected(() -> new ForwardingMachine<>(segments()) {
             @Override
             public void apply(int type, ByteBuf body, long frame, int offset) {
                 if (type != TableRecord.REMOVE) {
@@ -209,24 +209,28 @@ class MutantsTest {
     }
 
     @Test
-    void conditionsThatAreNotLookedAtAreNoticed() {
-        assertTablesNoticed(() -> new ForwardingMachine<>(segments()) {
+    void detectsIgnoredConditions() {
+        assertTablesMutantDetected(() -> new ForwardingMachine<>(segments()) {
             @Override
             public void execute(
                     SegmentCommand command,
                     ReplyTo<? super SegmentReply> replyTo,
                     Turn<SegmentCommand, SegmentReply> turn) {
-                super.execute(command instanceof SegmentCommand.OnTable on ? heedless(on) : command, replyTo, turn);
+                super.execute(
+                        command instanceof SegmentCommand.TableOperation on ? withoutConditions(on) : command,
+                        replyTo,
+                        turn);
             }
 
-            private SegmentCommand heedless(SegmentCommand.OnTable on) {
+            private SegmentCommand withoutConditions(SegmentCommand.TableOperation on) {
                 if (!(on.command() instanceof TableCommand.Put put)) {
                     return on;
                 }
                 List<TableEntry> entries = put.entries().stream()
                         .map(entry -> new TableEntry(entry.key(), TableKey.ANY_VERSION, entry.value()))
                         .toList();
-                return new SegmentCommand.OnTable(on.segment(), new TableCommand.Put(entries, TableCommand.ANY_LENGTH));
+                return new SegmentCommand.TableOperation(
+                        on.segment(), new TableCommand.Put(entries, TableCommand.ANY_LENGTH));
             }
         });
     }
@@ -235,33 +239,33 @@ class MutantsTest {
         return SimulatedTier.untiered();
     }
 
-    private static void assertSegmentsNoticed(Supplier<StateMachine<SegmentCommand, SegmentReply>> machines) {
-        assertNoticed(seed -> new SegmentsSimulation(seed, machines)::run);
+    private static void assertSegmentsMutantDetected(Supplier<StateMachine<SegmentCommand, SegmentReply>> machines) {
+        assertDetected(seed -> new SegmentsSimulation(seed, machines)::run);
     }
 
-    private static void assertTablesNoticed(Supplier<StateMachine<SegmentCommand, SegmentReply>> machines) {
-        assertNoticed(seed -> new TablesSimulation(seed, machines)::run);
+    private static void assertTablesMutantDetected(Supplier<StateMachine<SegmentCommand, SegmentReply>> machines) {
+        assertDetected(seed -> new TablesSimulation(seed, machines)::run);
     }
 
-    private static void assertMachineNoticed(Function<Consumer<String>, JournalMachine> machines) {
-        assertNoticed(seed -> new JournalSimulation(seed, machines)::run);
+    private static void assertJournalMutantDetected(Function<Consumer<String>, JournalMachine> machines) {
+        assertDetected(seed -> new JournalSimulation(seed, machines)::run);
     }
 
-    private static void assertNoticed(LongFunction<Runnable> mutant) {
-        List<String> noticed = new ArrayList<>();
-        for (long seed = 1; seed <= SEEDS && noticed.isEmpty(); seed++) {
+    private static void assertDetected(LongFunction<Runnable> mutant) {
+        List<String> violations = new ArrayList<>();
+        for (long seed = 1; seed <= SEEDS && violations.isEmpty(); seed++) {
             try {
                 mutant.apply(seed).run();
             } catch (AssertionError violation) {
-                noticed.add("seed " + seed + ": " + violation.getMessage());
+                violations.add("seed " + seed + ": " + violation.getMessage());
             }
         }
-        assertThat(noticed).as("violations within %d seeds", SEEDS).isNotEmpty();
+        assertThat(violations).as("violations within %d seeds", SEEDS).isNotEmpty();
     }
 
     /** Sends replies without waiting for a commit. */
-    private static final class HastyTurn<C, R> extends ForwardingTurn<C, R> {
-        HastyTurn(Turn<C, R> turn) {
+    private static final class EarlyReplyTurn<C, R> extends ForwardingTurn<C, R> {
+        EarlyReplyTurn(Turn<C, R> turn) {
             super(turn);
         }
 

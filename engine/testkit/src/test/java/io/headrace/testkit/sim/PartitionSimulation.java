@@ -24,17 +24,19 @@ final class PartitionSimulation<C, R> {
     final SimulatedPartition<C, R> partition;
 
     private final RandomGenerator random;
-    private final Misfortune misfortune;
-    private final Consumer<Supplier<Faults>> others;
+    private final OwnerFaultInjector faultInjector;
+    private final Consumer<Supplier<Faults>> extraStorageFaults;
 
     PartitionSimulation(Simulation simulation, Supplier<? extends StateMachine<C, R>> machines) {
         this(simulation, (loop, self) -> machines.get(), faults -> {});
     }
 
-    /** @param others applies the supplied faults to any additional storage */
+    /** @param extraStorageFaults applies the supplied faults to any additional storage */
     PartitionSimulation(
-            Simulation simulation, SimulatedPartition.Machines<C, R> machines, Consumer<Supplier<Faults>> others) {
-        this.others = others;
+            Simulation simulation,
+            SimulatedPartition.MachineFactory<C, R> machines,
+            Consumer<Supplier<Faults>> extraStorageFaults) {
+        this.extraStorageFaults = extraStorageFaults;
         this.simulation = simulation;
         this.random = simulation.random();
         this.logs = new SimulatedLogStore(simulation, PooledByteBufAllocator.DEFAULT);
@@ -42,7 +44,7 @@ final class PartitionSimulation<C, R> {
         PartitionOptions options = new PartitionOptions(
                 1 + random.nextInt(6),
                 8L << 20,
-                PartitionOptions.moreTail(8L << 20, 1),
+                PartitionOptions.sharedTailBudget(8L << 20, 1),
                 2L << 20,
                 2_000_000,
                 1 + random.nextInt(1 + random.nextInt(200)),
@@ -50,14 +52,14 @@ final class PartitionSimulation<C, R> {
                 random.nextBoolean() ? 600_000 : 1 + random.nextInt(2_000),
                 false);
         this.partition = new SimulatedPartition<>(simulation, "p0", logs, checkpoints, machines, options);
-        int pace = 2_000 + random.nextInt(60_000);
-        this.misfortune = new Misfortune(simulation, partition, pace, this::changeFaults);
+        int maxIntervalMicros = 2_000 + random.nextInt(60_000);
+        this.faultInjector = new OwnerFaultInjector(simulation, partition, maxIntervalMicros, this::changeFaults);
     }
 
     /** Injects owner and storage faults for the given virtual time. */
-    void chaos(long micros) {
+    void runWithFaults(long micros) {
         changeFaults();
-        misfortune.start();
+        faultInjector.start();
         long end = simulation.micros() + micros;
         simulation.after(micros, () -> {});
         simulation.runUntil(
@@ -71,37 +73,37 @@ final class PartitionSimulation<C, R> {
 
     /** Stops all faults, starts a final owner and waits for {@code done}. The final owner must not fail. */
     void heal(BooleanSupplier done) {
-        misfortune.end();
+        faultInjector.stop();
         Faults slow = random.nextBoolean() ? Faults.NONE : Faults.slow(random);
         logs.faults(slow);
         checkpoints.faults(slow);
-        others.accept(() -> slow);
+        extraStorageFaults.accept(() -> slow);
         // Let in-progress failovers finish so that they cannot fence the final owner.
         simulation.runFor(SETTLE_MICROS);
         var last = partition.start();
         simulation.runUntil(
                 () -> {
                     partition.checkRecoverable();
-                    if (last.isGone()) {
+                    if (last.isStopped()) {
                         throw simulation.violation(last + " failed without an injected fault: " + last.cause());
                     }
-                    return last.isServing() && done.getAsBoolean() && last.unanswered() == 0;
+                    return last.isServing() && done.getAsBoolean() && last.pendingCommands() == 0;
                 },
                 MAX_STEPS,
                 "all work completes after faults stop");
         last.close();
-        simulation.runUntil(last::isGone, MAX_STEPS, "final owner closes");
+        simulation.runUntil(last::isStopped, MAX_STEPS, "final owner closes");
         if (!Arrays.equals(last.snapshot(), partition.replayAll())) {
             throw simulation.violation("state of the closed owner differs from a log replay");
         }
         partition.crashAll();
         simulation.runUntilIdle(MAX_STEPS);
-        partition.checkAnswered();
+        partition.checkAllCompleted();
     }
 
     private void changeFaults() {
         logs.faults(Faults.swarm(random));
         checkpoints.faults(Faults.swarm(random));
-        others.accept(() -> Faults.swarm(random));
+        extraStorageFaults.accept(() -> Faults.swarm(random));
     }
 }

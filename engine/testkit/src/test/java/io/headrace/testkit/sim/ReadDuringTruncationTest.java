@@ -23,19 +23,19 @@ class ReadDuringTruncationTest {
             "p0",
             logs,
             checkpoints,
-            () -> new JournalMachine(what -> {
-                throw simulation.violation(what);
+            () -> new JournalMachine(message -> {
+                throw simulation.violation(message);
             }),
             new PartitionOptions(1, 8L << 20, 2L << 20, 1 << 20, 5));
 
     private final List<JournalReply> replies = new ArrayList<>();
 
     @Test
-    void readOfWhatIsTruncatedMeanwhileDoesNotCostThePartition() {
+    void keepsServingWhenFrameIsTruncatedDuringRead() {
         var first = partition.start();
         simulation.runUntil(first::isServing, MAX_STEPS, "serving");
         for (int operation = 1; operation <= 10; operation++) {
-            ask(first, new JournalCommand.Add(1, operation, 1, 100));
+            submit(first, new JournalCommand.Add(1, operation, 1, 100));
             simulation.runFor(100_000);
         }
         first.crash();
@@ -45,12 +45,12 @@ class ReadDuringTruncationTest {
         replies.clear();
 
         logs.faults(VERY_SLOW);
-        ask(second, new JournalCommand.ReadBack(1));
+        submit(second, new JournalCommand.ReadBack(1));
         simulation.runFor(1_000);
         logs.faults(Faults.NONE);
-        ask(second, new JournalCommand.Trim(Long.MAX_VALUE));
+        submit(second, new JournalCommand.Trim(Long.MAX_VALUE));
         for (int operation = 11; operation <= 20; operation++) {
-            ask(second, new JournalCommand.Add(1, operation, 1, 100));
+            submit(second, new JournalCommand.Add(1, operation, 1, 100));
             simulation.runFor(100_000);
         }
         assertThat(logs.firstFrame("p0")).isGreaterThan(1);
@@ -60,10 +60,10 @@ class ReadDuringTruncationTest {
         assertThat(replies).hasAtLeastOneElementOfType(JournalReply.Missing.class);
         partition.crashAll();
         simulation.runUntilIdle(MAX_STEPS);
-        partition.checkAnswered();
+        partition.checkAllCompleted();
     }
 
-    private void ask(SimulatedPartition<JournalCommand, JournalReply>.Owner owner, JournalCommand command) {
+    private void submit(SimulatedPartition<JournalCommand, JournalReply>.Owner owner, JournalCommand command) {
         owner.submit(command, new ReplyTo<>() {
             @Override
             public void reply(JournalReply reply) {

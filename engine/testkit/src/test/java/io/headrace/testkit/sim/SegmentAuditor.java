@@ -16,46 +16,46 @@ final class SegmentAuditor extends SegmentClient {
     /** Number of events found per writer. */
     final Map<Integer, Integer> found = new HashMap<>();
 
-    private final Deque<String> left = new ArrayDeque<>();
+    private final Deque<String> remaining = new ArrayDeque<>();
     private final ByteBuf content = Unpooled.buffer();
     private long start;
     private long length;
-    private boolean informed;
+    private boolean hasInfo;
     private boolean busy;
-    private boolean begun;
+    private boolean started;
 
-    SegmentAuditor(SegmentsWorld world) {
+    SegmentAuditor(SegmentsEnvironment world) {
         super(world, 200);
     }
 
     @Override
     boolean isDone() {
-        return begun && left.isEmpty();
+        return started && remaining.isEmpty();
     }
 
     @Override
-    void connected() {
-        begun = true;
-        informed = false;
-        left.clear();
+    void onConnected() {
+        started = true;
+        hasInfo = false;
+        remaining.clear();
         found.clear();
-        world.history.all().forEach(segment -> left.add(segment.name));
+        world.history.all().forEach(segment -> remaining.add(segment.name));
     }
 
     @Override
-    void disconnected() {
+    void onDisconnected() {
         busy = false;
     }
 
     @Override
     void proceed() {
-        if (busy || left.isEmpty()) {
+        if (busy || remaining.isEmpty()) {
             return;
         }
         busy = true;
-        String segment = left.getFirst();
-        if (!informed) {
-            send(new SegmentCommand.GetInfo(segment), this::begin);
+        String segment = remaining.getFirst();
+        if (!hasInfo) {
+            send(new SegmentCommand.GetInfo(segment), this::onInfo);
         } else if (start + content.readableBytes() < length) {
             long offset = start + content.readableBytes();
             send(new SegmentCommand.Read(segment, offset, 1 << 20, connectionId()), this::append);
@@ -65,10 +65,10 @@ final class SegmentAuditor extends SegmentClient {
         }
     }
 
-    private void begin(SegmentReply reply) {
+    private void onInfo(SegmentReply reply) {
         if (reply instanceof SegmentReply.Info info) {
             busy = false;
-            informed = true;
+            hasInfo = true;
             start = info.startOffset();
             length = info.length();
             content.clear();
@@ -84,19 +84,19 @@ final class SegmentAuditor extends SegmentClient {
 
     private void next() {
         busy = false;
-        informed = false;
-        left.removeFirst();
+        hasInfo = false;
+        remaining.removeFirst();
     }
 
     private void count(String segment) {
         Map<Integer, Long> last = new HashMap<>();
-        for (SegmentEvents.Found event : SegmentEvents.parse(content, start, world.simulation)) {
+        for (SegmentEvents.ParsedEvent event : SegmentEvents.parse(content, start, world.simulation)) {
             Long before = last.put(event.writer(), event.number());
             if (before != null && event.number() != before + 1) {
                 throw world.simulation.violation(
                         "event " + event + " is out of sequence after event " + before + " in " + segment);
             }
-            world.history.place(event.writer(), event.number(), segment, event.offset());
+            world.history.position(event.writer(), event.number(), segment, event.offset());
             found.merge(event.writer(), 1, Integer::sum);
         }
     }

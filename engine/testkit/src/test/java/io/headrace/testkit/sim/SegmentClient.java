@@ -8,20 +8,20 @@ import org.jspecify.annotations.Nullable;
 
 /** A simulated client that sends commands at random intervals and reconnects when its connection breaks. */
 abstract class SegmentClient {
-    final SegmentsWorld world;
-    private final int paceMicros;
+    final SegmentsEnvironment world;
+    private final int maxIntervalMicros;
     private @Nullable SegmentConnection connection;
 
-    SegmentClient(SegmentsWorld world, int paceMicros) {
+    SegmentClient(SegmentsEnvironment world, int maxIntervalMicros) {
         this.world = world;
-        this.paceMicros = paceMicros;
+        this.maxIntervalMicros = maxIntervalMicros;
     }
 
     final void start() {
-        world.simulation.after(world.random.nextInt(paceMicros), this::act);
+        world.simulation.after(world.random.nextInt(maxIntervalMicros), this::tick);
     }
 
-    private void act() {
+    private void tick() {
         if (isDone()) {
             return;
         }
@@ -29,17 +29,17 @@ abstract class SegmentClient {
         if (current == null) {
             connection = world.connect(() -> {
                 connection = null;
-                disconnected();
+                onDisconnected();
             });
             if (connection != null) {
-                connected();
+                onConnected();
             }
-        } else if (!world.isFinishing() && world.simulation.chance(world.breaks)) {
-            current.breakOff();
+        } else if (!world.isFinishing() && world.simulation.chance(world.disconnectProbability)) {
+            current.disconnect();
         } else {
             proceed();
         }
-        world.simulation.after(world.random.nextInt(paceMicros), this::act);
+        world.simulation.after(world.random.nextInt(maxIntervalMicros), this::tick);
     }
 
     /** Sends a command on the current connection. The callback is not invoked if the connection breaks. */
@@ -59,18 +59,18 @@ abstract class SegmentClient {
     }
 
     /** Closes the current connection. */
-    final void breakOff() {
+    final void disconnect() {
         SegmentConnection current = connection;
         if (current != null) {
-            current.breakOff();
+            current.disconnect();
         }
     }
 
     /** Called when a connection is established. */
-    abstract void connected();
+    abstract void onConnected();
 
     /** Called when the connection is lost, along with all outstanding replies. */
-    abstract void disconnected();
+    abstract void onDisconnected();
 
     /** Called periodically while connected. */
     abstract void proceed();

@@ -19,7 +19,7 @@ public final class SegmentConnection {
     private final SegmentsHistory history;
     private final Runnable onBroken;
     private long lastArrival;
-    private long lastAnswer;
+    private long lastReply;
     private boolean broken;
 
     public SegmentConnection(
@@ -42,14 +42,14 @@ public final class SegmentConnection {
     /** Sends a command. The callback must not keep a reference to the reply's data buffer. */
     public void send(SegmentCommand command, Consumer<SegmentReply> onReply) {
         SegmentHistory.Floor floor = history.of(command.segment()).floor(owner.epoch());
-        history.asked(command);
-        lastArrival = later(
+        history.recordCommand(command);
+        lastArrival = scheduleInOrder(
                 lastArrival,
                 () -> owner.submit(command, new ReplyTo<>() {
                     @Override
                     public void reply(SegmentReply reply) {
-                        history.told(command, reply, floor);
-                        lastAnswer = later(lastAnswer, () -> {
+                        history.checkReply(command, reply, floor);
+                        lastReply = scheduleInOrder(lastReply, () -> {
                             try {
                                 if (!broken) {
                                     onReply.accept(reply);
@@ -64,22 +64,22 @@ public final class SegmentConnection {
 
                     @Override
                     public void lost(String reason) {
-                        lastAnswer = later(lastAnswer, SegmentConnection.this::breakOff);
+                        lastReply = scheduleInOrder(lastReply, SegmentConnection.this::disconnect);
                     }
                 }));
     }
 
     /** Closes the connection. The owner is notified after a delay. */
-    public void breakOff() {
+    public void disconnect() {
         if (!broken) {
             broken = true;
-            lastArrival = later(lastArrival, () -> owner.tell(new SegmentCommand.Disconnected(id)));
+            lastArrival = scheduleInOrder(lastArrival, () -> owner.submitOneWay(new SegmentCommand.Disconnected(id)));
             onBroken.run();
         }
     }
 
     /** Schedules {@code task} after all previously sent messages. */
-    private long later(long last, Runnable task) {
+    private long scheduleInOrder(long last, Runnable task) {
         long at = Math.max(last + 1, simulation.micros() + simulation.random().nextInt(MAX_DELAY_MICROS));
         simulation.after(at - simulation.micros(), task);
         return at;

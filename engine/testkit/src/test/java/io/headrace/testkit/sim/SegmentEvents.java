@@ -11,7 +11,7 @@ public final class SegmentEvents {
     public static final int HEADER_BYTES = 16;
 
     /** An event parsed from a segment. */
-    public record Found(int writer, long number, long offset, int length) {}
+    public record ParsedEvent(int writer, long number, long offset, int length) {}
 
     private SegmentEvents() {}
 
@@ -26,26 +26,26 @@ public final class SegmentEvents {
     }
 
     /** Parses all events in {@code content}, which starts at segment offset {@code offset}. */
-    public static List<Found> parse(ByteBuf content, long offset, Simulation simulation) {
-        List<Found> events = new ArrayList<>();
-        int at = 0;
-        while (at < content.writerIndex()) {
-            if (content.writerIndex() - at < HEADER_BYTES) {
-                throw simulation.violation("truncated event header at offset " + (offset + at));
+    public static List<ParsedEvent> parse(ByteBuf content, long offset, Simulation simulation) {
+        List<ParsedEvent> events = new ArrayList<>();
+        int position = 0;
+        while (position < content.writerIndex()) {
+            if (content.writerIndex() - position < HEADER_BYTES) {
+                throw simulation.violation("truncated event header at offset " + (offset + position));
             }
-            int writer = content.getInt(at);
-            long number = content.getLong(at + 4);
-            int length = content.getInt(at + 12);
-            if (length < 0 || content.writerIndex() - at - HEADER_BYTES < length) {
-                throw simulation.violation("incomplete event at offset " + (offset + at));
+            int writer = content.getInt(position);
+            long number = content.getLong(position + 4);
+            int length = content.getInt(position + 12);
+            if (length < 0 || content.writerIndex() - position - HEADER_BYTES < length) {
+                throw simulation.violation("incomplete event at offset " + (offset + position));
             }
             for (int i = HEADER_BYTES; i < HEADER_BYTES + length; i++) {
-                if (content.getByte(at + i) != payload(writer, number, i)) {
-                    throw simulation.violation("corrupt event at offset " + (offset + at + i));
+                if (content.getByte(position + i) != payload(writer, number, i)) {
+                    throw simulation.violation("corrupt event at offset " + (offset + position + i));
                 }
             }
-            events.add(new Found(writer, number, offset + at, HEADER_BYTES + length));
-            at += HEADER_BYTES + length;
+            events.add(new ParsedEvent(writer, number, offset + position, HEADER_BYTES + length));
+            position += HEADER_BYTES + length;
         }
         return events;
     }

@@ -12,16 +12,16 @@ public final class SegmentHistory {
     private final Simulation simulation;
 
     // Requested changes, regardless of outcome.
-    boolean sealAsked;
-    boolean endAsked;
-    long truncationAsked;
+    boolean sealRequested;
+    boolean deleteRequested;
+    long requestedTruncation;
 
     // State observed in replies.
-    final Shown created = new Shown();
-    final Shown length = new Shown();
-    final Shown startOffset = new Shown();
-    final Shown sealed = new Shown();
-    final Shown ended = new Shown();
+    final ObservedMaximum created = new ObservedMaximum();
+    final ObservedMaximum length = new ObservedMaximum();
+    final ObservedMaximum startOffset = new ObservedMaximum();
+    final ObservedMaximum sealed = new ObservedMaximum();
+    final ObservedMaximum deleted = new ObservedMaximum();
     private long finalLength = -1;
 
     /** An observed segment length, which is always an event boundary. */
@@ -36,91 +36,91 @@ public final class SegmentHistory {
     }
 
     /** A lower bound on the segment state that the owner of an epoch must reflect when a command is sent to it. */
-    public record Floor(long epoch, boolean created, long length, long startOffset, boolean sealed, boolean ended) {}
+    public record Floor(long epoch, boolean created, long length, long startOffset, boolean sealed, boolean deleted) {}
 
     public Floor floor(long epoch) {
         return new Floor(
                 epoch,
-                created.atLeast(epoch) > 0,
-                length.atLeast(epoch),
-                startOffset.atLeast(epoch),
-                sealed.atLeast(epoch) > 0,
-                ended.atLeast(epoch) > 0);
+                created.lowerBound(epoch) > 0,
+                length.lowerBound(epoch),
+                startOffset.lowerBound(epoch),
+                sealed.lowerBound(epoch) > 0,
+                deleted.lowerBound(epoch) > 0);
     }
 
     /** Records that the segment exists and has at least the given length. */
-    void exists(Floor floor, long atLeast) {
-        if (floor.ended()) {
+    void recordExists(Floor floor, long minLength) {
+        if (floor.deleted()) {
             throw violation("reappeared after deletion");
         }
-        created.show(floor.epoch(), 1);
-        length.show(floor.epoch(), atLeast);
-        if (finalLength >= 0 && atLeast > finalLength) {
-            throw violation("has length " + atLeast + " although it was sealed at " + finalLength);
+        created.observe(floor.epoch(), 1);
+        length.observe(floor.epoch(), minLength);
+        if (finalLength >= 0 && minLength > finalLength) {
+            throw violation("has length " + minLength + " although it was sealed at " + finalLength);
         }
     }
 
-    void info(Floor floor, SegmentReply.Info info) {
-        exists(floor, info.length());
+    void recordInfo(Floor floor, SegmentReply.Info info) {
+        recordExists(floor, info.length());
         eventEnd = Math.max(eventEnd, info.length());
         if (info.length() < floor.length() || info.startOffset() < floor.startOffset()) {
             throw violation("regressed to " + info + " after " + floor);
         }
-        if (info.startOffset() > truncationAsked) {
-            throw violation(
-                    "starts at " + info.startOffset() + ", but truncation was requested only up to " + truncationAsked);
+        if (info.startOffset() > requestedTruncation) {
+            throw violation("starts at " + info.startOffset() + ", but truncation was requested only up to "
+                    + requestedTruncation);
         }
         if (floor.sealed() && !info.sealed()) {
             throw violation("is no longer sealed");
         }
-        startOffset.show(floor.epoch(), info.startOffset());
+        startOffset.observe(floor.epoch(), info.startOffset());
         if (info.sealed()) {
-            sealedAt(floor, info.length());
+            recordSealedAt(floor, info.length());
         }
     }
 
     /** Records that the segment is sealed at an unknown length. */
     void sealed(Floor floor) {
-        exists(floor, 0);
-        if (!sealAsked) {
+        recordExists(floor, 0);
+        if (!sealRequested) {
             throw violation("is sealed without a seal request");
         }
-        sealed.show(floor.epoch(), 1);
+        sealed.observe(floor.epoch(), 1);
     }
 
-    void sealedAt(Floor floor, long at) {
+    void recordSealedAt(Floor floor, long sealedLength) {
         sealed(floor);
-        length.show(floor.epoch(), at);
-        if (finalLength >= 0 && at != finalLength) {
-            throw violation("is sealed at " + at + " but was previously sealed at " + finalLength);
+        length.observe(floor.epoch(), sealedLength);
+        if (finalLength >= 0 && sealedLength != finalLength) {
+            throw violation("is sealed at " + sealedLength + " but was previously sealed at " + finalLength);
         }
-        finalLength = at;
-        if (at < length.atLeast(floor.epoch())) {
-            throw violation("is sealed at " + at + ", below a previously observed length");
+        finalLength = sealedLength;
+        if (sealedLength < length.lowerBound(floor.epoch())) {
+            throw violation("is sealed at " + sealedLength + ", below a previously observed length");
         }
     }
 
-    void truncatedTo(Floor floor, long offset) {
-        exists(floor, 0);
-        if (offset > truncationAsked || offset < floor.startOffset()) {
-            throw violation("starts at " + offset + "; truncation was requested up to " + truncationAsked
+    void recordTruncation(Floor floor, long offset) {
+        recordExists(floor, 0);
+        if (offset > requestedTruncation || offset < floor.startOffset()) {
+            throw violation("starts at " + offset + "; truncation was requested up to " + requestedTruncation
                     + ", previous state was " + floor);
         }
-        startOffset.show(floor.epoch(), offset);
+        startOffset.observe(floor.epoch(), offset);
     }
 
     /** Records that the segment does not exist. */
-    void missing(Floor floor) {
-        if (floor.created() && !endAsked) {
+    void recordMissing(Floor floor) {
+        if (floor.created() && !deleteRequested) {
             throw violation("is missing");
         }
         if (floor.created()) {
-            ended.show(floor.epoch(), 1);
+            deleted.observe(floor.epoch(), 1);
         }
     }
 
     /** Records the bytes at an offset and verifies that they match earlier observations. */
-    void data(long offset, ByteBuf bytes) {
+    void recordData(long offset, ByteBuf bytes) {
         int from = (int) offset;
         int count = bytes.readableBytes();
         if (from + count > content.length) {
@@ -136,7 +136,7 @@ public final class SegmentHistory {
         known.set(from, from + count);
     }
 
-    AssertionError violation(String what) {
-        return simulation.violation("segment " + name + " " + what);
+    AssertionError violation(String message) {
+        return simulation.violation("segment " + name + " " + message);
     }
 }

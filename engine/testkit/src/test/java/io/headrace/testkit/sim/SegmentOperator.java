@@ -10,12 +10,12 @@ import java.util.function.Consumer;
 final class SegmentOperator extends SegmentClient {
     private static final UUID ATTRIBUTE = new UUID(7, 7);
 
-    private final SegmentsWorld.Lane lane;
+    private final SegmentsEnvironment.Lane lane;
     private long unique;
     private boolean created;
     private boolean busy;
 
-    SegmentOperator(SegmentsWorld world, SegmentsWorld.Lane lane) {
+    SegmentOperator(SegmentsEnvironment world, SegmentsEnvironment.Lane lane) {
         super(world, 20_000);
         this.lane = lane;
     }
@@ -26,10 +26,10 @@ final class SegmentOperator extends SegmentClient {
     }
 
     @Override
-    void connected() {}
+    void onConnected() {}
 
     @Override
-    void disconnected() {
+    void onDisconnected() {
         busy = false;
     }
 
@@ -48,13 +48,13 @@ final class SegmentOperator extends SegmentClient {
         switch (world.random.nextInt(10)) {
             case 0 -> roll();
             case 1, 2 -> {
-                if (world.forgets && history.eventEnd > 0) {
+                if (world.allowsDeletion && history.eventEnd > 0) {
                     step(new SegmentCommand.Truncate(segment, history.eventEnd), reply -> {});
                 }
             }
             case 3 -> {
-                boolean deserted = lane.writers.stream().allMatch(writer -> writer.at() > index);
-                if (world.forgets && deserted && lane.openTransactions == 0) {
+                boolean hasNoWriters = lane.writers.stream().allMatch(writer -> writer.segmentIndex() > index);
+                if (world.allowsDeletion && hasNoWriters && lane.openTransactions == 0) {
                     step(new SegmentCommand.Delete(segment), reply -> {});
                 }
             }

@@ -8,45 +8,45 @@ import io.headrace.engine.segments.SegmentReply;
 final class SegmentReader extends SegmentClient {
     private String segment;
     private long offset;
-    private boolean asking;
+    private boolean readPending;
 
-    SegmentReader(SegmentsWorld world) {
+    SegmentReader(SegmentsEnvironment world) {
         super(world, 3_000);
-        segment = world.anyLane().segment(0);
+        segment = world.randomLane().segment(0);
     }
 
     @Override
     boolean isDone() {
-        return world.isFinishing() && !asking;
+        return world.isFinishing() && !readPending;
     }
 
     @Override
-    void connected() {
-        another();
+    void onConnected() {
+        switchSegment();
     }
 
     @Override
-    void disconnected() {
-        asking = false;
+    void onDisconnected() {
+        readPending = false;
     }
 
     @Override
     void proceed() {
-        if (asking) {
+        if (readPending) {
             // A tail read may never complete.
             if (world.isFinishing() || world.random.nextInt(20) == 0) {
-                breakOff();
+                disconnect();
             }
             return;
         }
-        asking = true;
+        readPending = true;
         int maxLength = world.random.nextInt(3) == 0 ? 1 << 20 : 1 + world.random.nextInt(5_000);
         send(new SegmentCommand.Read(segment, offset, maxLength, connectionId()), reply -> {
-            asking = false;
+            readPending = false;
             if (reply instanceof SegmentReply.Data data) {
                 offset += data.data().readableBytes();
                 if (data.endOfSegment()) {
-                    another();
+                    switchSegment();
                 }
             } else if (reply instanceof SegmentReply.Truncated truncated) {
                 if (offset >= truncated.startOffset()) {
@@ -55,13 +55,13 @@ final class SegmentReader extends SegmentClient {
                 }
                 offset = truncated.startOffset();
             } else {
-                another();
+                switchSegment();
             }
         });
     }
 
-    private void another() {
-        SegmentsWorld.Lane lane = world.anyLane();
+    private void switchSegment() {
+        SegmentsEnvironment.Lane lane = world.randomLane();
         segment = lane.segment(world.random.nextInt(lane.newest + 1));
         offset = 0;
     }

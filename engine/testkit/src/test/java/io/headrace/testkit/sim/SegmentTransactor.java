@@ -26,14 +26,14 @@ final class SegmentTransactor extends SegmentClient {
 
     static final int EVENTS = 3;
 
-    private final SegmentsWorld.Lane lane;
+    private final SegmentsEnvironment.Lane lane;
     private final int firstNumber;
 
     /** Target segments of merged transactions, by writer number. */
     final Map<Integer, String> merged = new HashMap<>();
 
     /** Writer numbers of aborted transactions. */
-    final List<Integer> abandoned = new ArrayList<>();
+    final List<Integer> aborted = new ArrayList<>();
 
     private int count;
     private Step step = Step.CREATE;
@@ -42,7 +42,7 @@ final class SegmentTransactor extends SegmentClient {
     private boolean commits;
     private boolean busy;
 
-    SegmentTransactor(SegmentsWorld world, SegmentsWorld.Lane lane, int firstNumber) {
+    SegmentTransactor(SegmentsEnvironment world, SegmentsEnvironment.Lane lane, int firstNumber) {
         super(world, 5_000);
         this.lane = lane;
         this.firstNumber = firstNumber;
@@ -54,14 +54,14 @@ final class SegmentTransactor extends SegmentClient {
     }
 
     @Override
-    void connected() {
+    void onConnected() {
         if (step == Step.APPEND) {
             step = Step.SET_UP;
         }
     }
 
     @Override
-    void disconnected() {
+    void onDisconnected() {
         busy = false;
     }
 
@@ -84,7 +84,7 @@ final class SegmentTransactor extends SegmentClient {
         }
         switch (step) {
             case CREATE -> {
-                ask(new SegmentCommand.Create(segment(), 0, 0, 0), reply -> {
+                request(new SegmentCommand.Create(segment(), 0, 0, 0), reply -> {
                     step = Step.SET_UP;
                     commits = world.random.nextInt(4) > 0;
                     target = lane.newest;
@@ -92,13 +92,13 @@ final class SegmentTransactor extends SegmentClient {
                 });
             }
             case SET_UP ->
-                ask(new SegmentCommand.SetupAppend(segment(), id(), connectionId()), reply -> {
+                request(new SegmentCommand.SetupAppend(segment(), id(), connectionId()), reply -> {
                     if (reply instanceof SegmentReply.AppendReady ready) {
                         appended = Math.max(0, ready.lastEventNumber());
                         step = Step.APPEND;
                     } else {
                         // A stale owner has not seen the segment's creation.
-                        breakOff();
+                        disconnect();
                     }
                 });
             case APPEND -> {
@@ -108,13 +108,13 @@ final class SegmentTransactor extends SegmentClient {
                     append();
                 }
             }
-            case END -> end();
+            case END -> commitOrAbort();
         }
     }
 
     private void append() {
         byte[] event = SegmentEvents.encode(number(), appended + 1, 50 + number() % 50);
-        ask(
+        request(
                 new SegmentCommand.Append(
                         segment(),
                         id(),
@@ -127,15 +127,15 @@ final class SegmentTransactor extends SegmentClient {
                     if (reply instanceof SegmentReply.Appended) {
                         appended++;
                     } else {
-                        breakOff();
+                        disconnect();
                     }
                 });
     }
 
-    private void end() {
+    private void commitOrAbort() {
         if (!commits) {
-            ask(new SegmentCommand.Delete(segment()), reply -> {
-                abandoned.add(number());
+            request(new SegmentCommand.Delete(segment()), reply -> {
+                aborted.add(number());
                 next();
             });
             return;
@@ -145,12 +145,12 @@ final class SegmentTransactor extends SegmentClient {
         SegmentCommand merge = batch
                 ? new SegmentCommand.MergeBatch(to, List.of(segment()))
                 : new SegmentCommand.Merge(to, segment(), List.of());
-        ask(merge, reply -> {
+        request(merge, reply -> {
             if (reply instanceof SegmentReply.Sealed) {
                 target++;
             } else if (reply instanceof SegmentReply.NoSuchSegment missing
                     && missing.segment().equals(to)) {
-                breakOff();
+                disconnect();
             } else {
                 merged.put(number(), to);
                 next();
@@ -165,7 +165,7 @@ final class SegmentTransactor extends SegmentClient {
         step = Step.CREATE;
     }
 
-    private void ask(SegmentCommand command, Consumer<SegmentReply> onReply) {
+    private void request(SegmentCommand command, Consumer<SegmentReply> onReply) {
         busy = true;
         send(command, reply -> {
             busy = false;

@@ -19,16 +19,16 @@ final class SegmentWriter extends SegmentClient {
     private static final int WINDOW = 4;
 
     final int number;
-    private final SegmentsWorld.Lane lane;
+    private final SegmentsEnvironment.Lane lane;
     private final UUID id;
     private final boolean conditional;
     private final List<Integer> payloads = new ArrayList<>();
 
     /** This writer's last observed event number, by segment. */
-    private final Map<String, Shown> shown = new HashMap<>();
+    private final Map<String, ObservedMaximum> observed = new HashMap<>();
 
     private long quota;
-    private int at;
+    private int segmentIndex;
     private long sent;
     private long confirmed;
     private long expectedPrevious;
@@ -36,7 +36,7 @@ final class SegmentWriter extends SegmentClient {
     private int inFlight;
     private boolean ready;
 
-    SegmentWriter(SegmentsWorld world, SegmentsWorld.Lane lane, int number, long quota) {
+    SegmentWriter(SegmentsEnvironment world, SegmentsEnvironment.Lane lane, int number, long quota) {
         super(world, 2_000);
         this.lane = lane;
         this.number = number;
@@ -55,8 +55,8 @@ final class SegmentWriter extends SegmentClient {
     }
 
     /** Returns the index of the current segment within the lane. */
-    int at() {
-        return at;
+    int segmentIndex() {
+        return segmentIndex;
     }
 
     /** Returns the number of the last acknowledged event. */
@@ -65,48 +65,49 @@ final class SegmentWriter extends SegmentClient {
     }
 
     @Override
-    void connected() {
-        String segment = lane.segment(at);
+    void onConnected() {
+        String segment = lane.segment(segmentIndex);
         send(new SegmentCommand.SetupAppend(segment, id, connectionId()), reply -> {
             if (reply instanceof SegmentReply.AppendReady appendReady) {
                 long last = Math.max(0, appendReady.lastEventNumber());
-                Shown here = shown(segment);
-                if (last < here.atLeast(epoch()) || last > payloads.size()) {
+                ObservedMaximum lastObserved = observed(segment);
+                if (last < lastObserved.lowerBound(epoch()) || last > payloads.size()) {
                     throw world.simulation.violation(segment + " returned last event number " + last + " for writer "
-                            + number + "; acknowledged: " + here.atLeast(epoch()) + ", sent: " + payloads.size());
+                            + number + "; acknowledged: " + lastObserved.lowerBound(epoch()) + ", sent: "
+                            + payloads.size());
                 }
-                here.show(epoch(), last);
+                lastObserved.observe(epoch(), last);
                 confirmed = Math.max(confirmed, last);
                 sent = confirmed;
                 expectedPrevious = appendReady.lastEventNumber();
                 if (conditional) {
-                    askLength();
+                    fetchLength();
                 } else {
                     ready = true;
                 }
             } else {
-                breakOff();
+                disconnect();
             }
         });
     }
 
-    private Shown shown(String segment) {
-        return shown.computeIfAbsent(segment, name -> new Shown());
+    private ObservedMaximum observed(String segment) {
+        return observed.computeIfAbsent(segment, name -> new ObservedMaximum());
     }
 
-    private void askLength() {
-        send(new SegmentCommand.GetInfo(lane.segment(at)), reply -> {
+    private void fetchLength() {
+        send(new SegmentCommand.GetInfo(lane.segment(segmentIndex)), reply -> {
             if (reply instanceof SegmentReply.Info info) {
                 expectedLength = info.length();
                 ready = true;
             } else {
-                breakOff();
+                disconnect();
             }
         });
     }
 
     @Override
-    void disconnected() {
+    void onDisconnected() {
         ready = false;
         inFlight = 0;
     }
@@ -119,14 +120,14 @@ final class SegmentWriter extends SegmentClient {
     }
 
     private void append() {
-        String segment = lane.segment(at);
+        String segment = lane.segment(segmentIndex);
         int events = (int) Math.min(1 + world.random.nextInt(5), quota - sent);
         long first = sent + 1;
         long last = sent + events;
         List<byte[]> encoded = new ArrayList<>();
         for (long event = first; event <= last; event++) {
             if (event > payloads.size()) {
-                boolean huge = world.simulation.chance(world.hugeEvents) && world.hugeEventsLeft-- > 0;
+                boolean huge = world.simulation.chance(world.hugeEventProbability) && world.hugeEventsLeft-- > 0;
                 payloads.add(huge ? 900_000 + world.random.nextInt(1_800_000) : world.random.nextInt(200));
             }
             encoded.add(SegmentEvents.encode(number, event, payloads.get((int) event - 1)));
@@ -141,19 +142,19 @@ final class SegmentWriter extends SegmentClient {
         send(append, reply -> {
             inFlight--;
             if (reply instanceof SegmentReply.Appended appended) {
-                appended(segment, appended, block.length, first, last, encoded);
+                onAppended(segment, appended, block.length, first, last, encoded);
             } else if (reply instanceof SegmentReply.Sealed) {
                 // All earlier appends have been acknowledged or rejected by now.
-                at++;
-                breakOff();
+                segmentIndex++;
+                disconnect();
             } else if (reply instanceof SegmentReply.ConditionFailed && conditional) {
                 sent = confirmed;
                 ready = false;
-                askLength();
+                fetchLength();
             } else if (reply instanceof SegmentReply.NoSuchSegment
                     || reply instanceof SegmentReply.InvalidEventNumber) {
                 // InvalidEventNumber: a delayed setup from an earlier connection has rebound the writer.
-                breakOff();
+                disconnect();
             } else {
                 throw world.simulation.violation(
                         "writer " + number + " received unexpected reply " + reply + " to " + append);
@@ -161,7 +162,7 @@ final class SegmentWriter extends SegmentClient {
         });
     }
 
-    private void appended(
+    private void onAppended(
             String segment, SegmentReply.Appended appended, int bytes, long first, long last, List<byte[]> events) {
         if (appended.previousEventNumber() != expectedPrevious) {
             throw world.simulation.violation("writer " + number + " appended after event "
@@ -169,13 +170,13 @@ final class SegmentWriter extends SegmentClient {
         }
         expectedPrevious = last;
         expectedLength = appended.length();
-        shown(segment).show(epoch(), last);
+        observed(segment).observe(epoch(), last);
         if (last > confirmed) {
             confirmed = last;
         }
         long offset = appended.length() - bytes;
         for (long event = first; event <= last; event++) {
-            world.history.place(number, event, segment, offset);
+            world.history.position(number, event, segment, offset);
             offset += events.get((int) (event - first)).length;
         }
     }

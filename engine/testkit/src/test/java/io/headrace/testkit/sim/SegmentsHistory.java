@@ -15,12 +15,12 @@ public final class SegmentsHistory {
     private final Map<String, SegmentHistory> segments = new LinkedHashMap<>();
 
     /** Maps each acknowledged event (writer and number) to its position (segment and offset). */
-    private final Map<String, String> places = new LinkedHashMap<>();
+    private final Map<String, String> positions = new LinkedHashMap<>();
 
     /** New value by old value, for each attribute that is only changed by compare-and-set. */
     private final Map<String, Long> swaps = new LinkedHashMap<>();
 
-    public long answers;
+    public long replies;
     public long readBytes;
     public long appends;
     public long merges;
@@ -34,28 +34,28 @@ public final class SegmentsHistory {
     }
 
     /** Records an event's position and verifies that it never changes. */
-    public void place(int writer, long number, String segment, long offset) {
-        String place = segment + "@" + offset;
-        String before = places.putIfAbsent(writer + ":" + number, place);
-        if (before != null && !before.equals(place)) {
+    public void position(int writer, long number, String segment, long offset) {
+        String position = segment + "@" + offset;
+        String before = positions.putIfAbsent(writer + ":" + number, position);
+        if (before != null && !before.equals(position)) {
             throw simulation.violation(
-                    "event " + number + " of writer " + writer + " appears at both " + before + " and " + place);
+                    "event " + number + " of writer " + writer + " appears at both " + before + " and " + position);
         }
     }
 
     /** Records a command when it is sent, after which its effect may be observed. */
-    public void asked(SegmentCommand command) {
+    public void recordCommand(SegmentCommand command) {
         SegmentHistory segment = of(command.segment());
         if (command instanceof SegmentCommand.Seal) {
-            segment.sealAsked = true;
+            segment.sealRequested = true;
         } else if (command instanceof SegmentCommand.Truncate truncate) {
-            segment.truncationAsked = Math.max(segment.truncationAsked, truncate.offset());
+            segment.requestedTruncation = Math.max(segment.requestedTruncation, truncate.offset());
         } else if (command instanceof SegmentCommand.Delete) {
-            segment.endAsked = true;
+            segment.deleteRequested = true;
         } else {
             sources(command).forEach(source -> {
-                of(source).endAsked = true;
-                of(source).sealAsked = true;
+                of(source).deleteRequested = true;
+                of(source).sealRequested = true;
             });
         }
     }
@@ -68,8 +68,8 @@ public final class SegmentsHistory {
     }
 
     /** Returns an acknowledged event's position as {@code segment@offset}, or null if it is unknown. */
-    public @Nullable String place(int writer, long number) {
-        return places.get(writer + ":" + number);
+    public @Nullable String position(int writer, long number) {
+        return positions.get(writer + ":" + number);
     }
 
     /** Returns all segments referenced by any command. */
@@ -78,44 +78,46 @@ public final class SegmentsHistory {
     }
 
     /** Verifies a reply as it leaves the partition. */
-    public void told(SegmentCommand command, SegmentReply reply, SegmentHistory.Floor floor) {
-        answers++;
+    public void checkReply(SegmentCommand command, SegmentReply reply, SegmentHistory.Floor floor) {
+        replies++;
         SegmentHistory segment = of(command.segment());
         if (reply instanceof SegmentReply.NoSuchSegment missing) {
-            boolean itself = missing.segment().equals(command.segment());
-            of(missing.segment()).missing(itself ? floor : of(missing.segment()).floor(0));
+            boolean isTarget = missing.segment().equals(command.segment());
+            of(missing.segment())
+                    .recordMissing(isTarget ? floor : of(missing.segment()).floor(0));
         } else if (reply instanceof SegmentReply.Sealed) {
             segment.sealed(floor);
         } else if (reply instanceof SegmentReply.Truncated truncated) {
-            segment.truncatedTo(floor, truncated.startOffset());
+            segment.recordTruncation(floor, truncated.startOffset());
         } else if (reply instanceof SegmentReply.AlreadyExists) {
-            segment.exists(floor, 0);
+            segment.recordExists(floor, 0);
         } else if (reply instanceof SegmentReply.Info info) {
-            segment.info(floor, info);
+            segment.recordInfo(floor, info);
         } else if (reply instanceof SegmentReply.BadArgument bad) {
             throw segment.violation("rejected a valid command: " + bad.message());
         } else {
-            done(segment, command, reply, floor);
+            checkResult(segment, command, reply, floor);
         }
     }
 
-    private void done(SegmentHistory segment, SegmentCommand command, SegmentReply reply, SegmentHistory.Floor floor) {
+    private void checkResult(
+            SegmentHistory segment, SegmentCommand command, SegmentReply reply, SegmentHistory.Floor floor) {
         if (command instanceof SegmentCommand.Append append && reply instanceof SegmentReply.Appended appended) {
             appends++;
-            appended(segment, append, appended, floor);
+            checkAppend(segment, append, appended, floor);
         } else if (command instanceof SegmentCommand.Read read && reply instanceof SegmentReply.Data data) {
             readBytes += data.data().readableBytes();
-            read(segment, read, data, floor);
+            checkRead(segment, read, data, floor);
         } else if (command instanceof SegmentCommand.Seal) {
             segment.sealed(floor);
         } else if (command instanceof SegmentCommand.Truncate truncate) {
-            segment.truncatedTo(floor, Math.max(truncate.offset(), floor.startOffset()));
+            segment.recordTruncation(floor, Math.max(truncate.offset(), floor.startOffset()));
         } else if (command instanceof SegmentCommand.Delete) {
-            segment.ended.show(floor.epoch(), 1);
+            segment.deleted.observe(floor.epoch(), 1);
         } else if (reply instanceof SegmentReply.Merged merged) {
             merges++;
-            sources(command).forEach(source -> of(source).ended.show(floor.epoch(), 1));
-            segment.exists(floor, merged.lengths().get(merged.lengths().size() - 1));
+            sources(command).forEach(source -> of(source).deleted.observe(floor.epoch(), 1));
+            segment.recordExists(floor, merged.lengths().get(merged.lengths().size() - 1));
         } else if (command instanceof SegmentCommand.UpdateAttribute update
                 && reply.equals(new SegmentReply.AttributeUpdated(true))) {
             Long other = swaps.putIfAbsent(
@@ -125,11 +127,11 @@ public final class SegmentsHistory {
             }
         } else if (!(reply instanceof SegmentReply.ConditionFailed)
                 && !(reply instanceof SegmentReply.InvalidEventNumber)) {
-            segment.exists(floor, 0);
+            segment.recordExists(floor, 0);
         }
     }
 
-    private void appended(
+    private void checkAppend(
             SegmentHistory segment,
             SegmentCommand.Append append,
             SegmentReply.Appended appended,
@@ -144,12 +146,12 @@ public final class SegmentsHistory {
         if (appended.eventNumber() != append.eventNumber() || appended.previousEventNumber() >= append.eventNumber()) {
             throw segment.violation("acknowledged " + append + " with " + appended);
         }
-        segment.exists(floor, appended.length());
+        segment.recordExists(floor, appended.length());
         segment.eventEnd = Math.max(segment.eventEnd, appended.length());
-        segment.data(offset, append.data());
+        segment.recordData(offset, append.data());
     }
 
-    private void read(
+    private void checkRead(
             SegmentHistory segment, SegmentCommand.Read read, SegmentReply.Data data, SegmentHistory.Floor floor) {
         int length = data.data().readableBytes();
         if (length > read.maxLength() || (length == 0 && !data.endOfSegment())) {
@@ -158,10 +160,10 @@ public final class SegmentsHistory {
         if (length > 0 && read.offset() < floor.startOffset()) {
             throw segment.violation("returned data at offset " + read.offset() + " despite previous state " + floor);
         }
-        segment.exists(floor, read.offset() + length);
-        segment.data(read.offset(), data.data());
+        segment.recordExists(floor, read.offset() + length);
+        segment.recordData(read.offset(), data.data());
         if (data.endOfSegment() && length > 0) {
-            segment.sealedAt(floor, read.offset() + length);
+            segment.recordSealedAt(floor, read.offset() + length);
         } else if (data.endOfSegment()) {
             segment.sealed(floor);
         }

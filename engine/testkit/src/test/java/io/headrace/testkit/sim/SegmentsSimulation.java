@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class SegmentsSimulation {
     final Simulation simulation;
     final PartitionSimulation<SegmentCommand, SegmentReply> cluster;
-    final SegmentsWorld world;
+    final SegmentsEnvironment world;
     final @Nullable SimulatedTier tier;
     private final List<SegmentWriter> writers = new ArrayList<>();
     private final List<SegmentTransactor> transactors = new ArrayList<>();
@@ -40,7 +40,7 @@ final class SegmentsSimulation {
     private SegmentsSimulation(
             Simulation simulation,
             @Nullable SimulatedTier tier,
-            SimulatedPartition.Machines<SegmentCommand, SegmentReply> machines) {
+            SimulatedPartition.MachineFactory<SegmentCommand, SegmentReply> machines) {
         this.simulation = simulation;
         this.tier = tier;
         cluster = new PartitionSimulation<>(simulation, machines, faults -> {
@@ -48,9 +48,9 @@ final class SegmentsSimulation {
                 tier.storage.faults(faults.get());
             }
         });
-        world = new SegmentsWorld(simulation, cluster.partition);
+        world = new SegmentsEnvironment(simulation, cluster.partition);
         var random = simulation.random();
-        for (SegmentsWorld.Lane lane : world.lanes) {
+        for (SegmentsEnvironment.Lane lane : world.lanes) {
             clients.add(new SegmentOperator(world, lane));
             for (int i = random.nextInt(3); i >= 0; i--) {
                 writers.add(new SegmentWriter(world, lane, 1 + writers.size(), 30 + random.nextInt(300)));
@@ -68,7 +68,7 @@ final class SegmentsSimulation {
 
     void run() {
         clients.forEach(SegmentClient::start);
-        cluster.chaos(100_000 + simulation.random().nextInt(900_000));
+        cluster.runWithFaults(100_000 + simulation.random().nextInt(900_000));
         world.finish();
         SegmentAuditor auditor = new SegmentAuditor(world);
         boolean[] auditing = new boolean[1];
@@ -79,13 +79,13 @@ final class SegmentsSimulation {
             }
             return auditing[0] && auditor.isDone() && (tier == null || tier.hasSettled());
         });
-        judge(auditor);
+        verify(auditor);
     }
 
-    private void judge(SegmentAuditor auditor) {
+    private void verify(SegmentAuditor auditor) {
         for (SegmentWriter writer : writers) {
-            for (long event = 1; event <= writer.confirmed() && !world.forgets; event++) {
-                if (world.history.place(writer.number, event) == null) {
+            for (long event = 1; event <= writer.confirmed() && !world.allowsDeletion; event++) {
+                if (world.history.position(writer.number, event) == null) {
                     throw simulation.violation("event " + event + " of writer " + writer.number + " was lost");
                 }
             }
@@ -93,18 +93,18 @@ final class SegmentsSimulation {
         for (SegmentTransactor transactor : transactors) {
             transactor.merged.forEach((number, to) -> {
                 int found = auditor.found.getOrDefault(number, 0);
-                if (found != SegmentTransactor.EVENTS && !(found == 0 && world.forgets)) {
+                if (found != SegmentTransactor.EVENTS && !(found == 0 && world.allowsDeletion)) {
                     throw simulation.violation("transaction " + number + " was merged into " + to
                             + " with unexpected event count " + found);
                 }
             });
-            transactor.abandoned.forEach(number -> {
+            transactor.aborted.forEach(number -> {
                 if (auditor.found.containsKey(number)) {
                     throw simulation.violation("events of aborted transaction " + number + " are visible");
                 }
             });
         }
-        if (world.history.answers == 0) {
+        if (world.history.replies == 0) {
             throw simulation.violation("the run made no progress");
         }
     }

@@ -10,22 +10,24 @@ import org.junit.jupiter.api.Test;
 class SegmentsSimulationTest {
 
     @Test
-    void longTermStorageHoldsWhatTheLogHeld() {
-        Map<String, Integer> done = new TreeMap<>();
-        Seeds.run(100, seed -> {
+    void preservesDataInLongTermStorage() {
+        Map<String, Integer> operationCounts = new TreeMap<>();
+        SimulationRunner.run(100, seed -> {
             SegmentsSimulation run = SegmentsSimulation.tiered(seed);
             run.run();
             if (run.tier != null) {
-                run.tier.storage.done.forEach((what, times) -> done.merge(what, times, Integer::sum));
+                run.tier.storage.operationCounts.forEach(
+                        (operation, times) -> operationCounts.merge(operation, times, Integer::sum));
             }
         });
-        assertThat(done).containsKeys("identity", "create", "write", "put", "read", "seal", "list", "merge", "delete");
+        assertThat(operationCounts)
+                .containsKeys("identity", "create", "write", "put", "read", "seal", "list", "merge", "delete");
     }
 
     @Test
-    void eventsAreThereOnceInOrderAndUnchanged() {
+    void storesEventsExactlyOnceAndInOrder() {
         long[] totals = new long[3];
-        Seeds.run(100, seed -> {
+        SimulationRunner.run(100, seed -> {
             SegmentsSimulation run = new SegmentsSimulation(seed);
             run.run();
             totals[0] += run.world.history.appends;

@@ -44,10 +44,10 @@ class SimulatedLogStoreTest extends LogStoreContract {
     }
 
     @Override
-    protected <T> T await(CompletableFuture<T> answer) {
-        simulation.runUntil(answer::isDone, MAX_STEPS, "callback completes");
+    protected <T> T await(CompletableFuture<T> result) {
+        simulation.runUntil(result::isDone, MAX_STEPS, "callback completes");
         try {
-            return answer.join();
+            return result.join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof RuntimeException failure) {
                 throw failure;
@@ -58,12 +58,12 @@ class SimulatedLogStoreTest extends LogStoreContract {
 
     @Test
     @Override
-    protected void callsThatNoOwnerMayMakeAreRefused() {
-        Simulation wrong = new Simulation(1);
+    protected void rejectsInvalidCalls() {
+        Simulation isolated = new Simulation(1);
         CompletableFuture<PartitionLog> opened = new CompletableFuture<>();
-        SimulatedLogStore store = new SimulatedLogStore(wrong, PooledByteBufAllocator.DEFAULT);
-        store.open("p", wrong.loop("p"), Callback.of(opened::complete, opened::completeExceptionally));
-        wrong.runUntilIdle(MAX_STEPS);
+        SimulatedLogStore store = new SimulatedLogStore(isolated, PooledByteBufAllocator.DEFAULT);
+        store.open("p", isolated.loop("p"), Callback.of(opened::complete, opened::completeExceptionally));
+        isolated.runUntilIdle(MAX_STEPS);
         assertThatThrownBy(() -> opened.join().append(2, Unpooled.EMPTY_BUFFER, Callback.of(done -> {}, cause -> {})))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("expected frame 1");

@@ -4,11 +4,11 @@ package io.headrace.testkit.sim;
 import io.headrace.engine.partition.Loop;
 import io.headrace.engine.partition.MemoryBudget;
 import io.headrace.engine.segments.LoadOptions;
-import io.headrace.engine.segments.LoadReports;
 import io.headrace.engine.segments.SegmentCommand;
-import io.headrace.engine.segments.SegmentMemory;
+import io.headrace.engine.segments.SegmentLoadListener;
+import io.headrace.engine.segments.SegmentMemoryLimits;
 import io.headrace.engine.segments.SegmentsMachine;
-import io.headrace.engine.segments.tier.Tier;
+import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
 import io.headrace.engine.segments.tier.TierOptions;
 import io.headrace.engine.segments.tier.TierStatus;
@@ -20,11 +20,11 @@ import java.util.random.RandomGenerator;
 /** Long-term storage for simulated state machines, with very small limits so that all code paths run frequently. */
 final class SimulatedTier {
     /** Small enough that segments are constantly evicted to rows and reloaded. */
-    static final SegmentMemory MEMORY = SegmentMemory.ofIdle(2);
+    static final SegmentMemoryLimits MEMORY = SegmentMemoryLimits.ofIdle(2);
 
     final SimulatedChunkStorage storage;
     private final TierOptions options;
-    private final MemoryBudget blocks = Tier.blocks(0, 1);
+    private final MemoryBudget blocks = TierContext.blocks(0, 1);
     private SegmentsMachine newest = untiered();
     private TierStatus status = TierStatus.NEW;
 
@@ -60,22 +60,23 @@ final class SimulatedTier {
 
     /** Creates a state machine without long-term storage. */
     static SegmentsMachine untiered() {
-        return new SegmentsMachine(PooledByteBufAllocator.DEFAULT, LoadOptions.DEFAULT, LoadReports.NONE, null, MEMORY);
+        return new SegmentsMachine(
+                PooledByteBufAllocator.DEFAULT, LoadOptions.DEFAULT, SegmentLoadListener.NONE, null, MEMORY);
     }
 
     SegmentsMachine machine(Loop loop, Consumer<SegmentCommand> self) {
         newest = new SegmentsMachine(
                 PooledByteBufAllocator.DEFAULT,
                 LoadOptions.DEFAULT,
-                LoadReports.NONE,
-                new Tier("p0", storage, loop::execute, self, options, blocks, now -> status = now),
+                SegmentLoadListener.NONE,
+                new TierContext("p0", storage, loop::execute, self, options, blocks, latest -> status = latest),
                 MEMORY);
         return newest;
     }
 
     /** Returns the number of segments that the newest owner holds in memory. */
     int hotSegments() {
-        return newest.hotSegments();
+        return newest.cachedSegmentCount();
     }
 
     /** Returns whether all data is in chunks and the storage contains no orphaned chunks. */

@@ -19,25 +19,25 @@ import java.util.TreeMap;
 /** Reads and updates keys, one call at a time. Most updates are conditional on the last observed version. */
 final class TableClient {
     private static final int MAX_DELAY_MICROS = 600;
-    private static final int PACE_MICROS = 1_500;
+    private static final int MAX_INTERVAL_MICROS = 1_500;
 
-    private final TablesWorld world;
+    private final TablesEnvironment world;
     private final int number;
 
     /** The last observed version of each key, which may be stale. */
-    private final Map<String, Long> known = new TreeMap<>();
+    private final Map<String, Long> knownVersions = new TreeMap<>();
 
     private int values;
     private boolean busy;
     private boolean audited;
 
-    TableClient(TablesWorld world, int number) {
+    TableClient(TablesEnvironment world, int number) {
         this.world = world;
         this.number = number;
     }
 
     void start() {
-        world.simulation.after(world.random.nextInt(PACE_MICROS), this::act);
+        world.simulation.after(world.random.nextInt(MAX_INTERVAL_MICROS), this::tick);
     }
 
     /** Returns whether the client has finished and has no call in flight. */
@@ -45,14 +45,14 @@ final class TableClient {
         return world.isFinishing() && !busy && audited;
     }
 
-    private void act() {
+    private void tick() {
         if (isDone()) {
             return;
         }
         var owner = world.owner();
         if (!busy && owner != null) {
-            String table = TablesWorld.TABLES.get(world.random.nextInt(TablesWorld.TABLES.size()));
-            int group = world.random.nextInt(TablesWorld.GROUPS);
+            String table = TablesEnvironment.TABLES.get(world.random.nextInt(TablesEnvironment.TABLES.size()));
+            int group = world.random.nextInt(TablesEnvironment.GROUPS);
             if (world.isFinishing()) {
                 audited = true;
                 audit(owner);
@@ -60,16 +60,16 @@ final class TableClient {
                 send(owner, table, group, command(table, group));
             }
         }
-        world.simulation.after(world.random.nextInt(PACE_MICROS), this::act);
+        world.simulation.after(world.random.nextInt(MAX_INTERVAL_MICROS), this::tick);
     }
 
     /** Performs a final read of all keys. */
     private void audit(SimulatedPartition<SegmentCommand, SegmentReply>.Owner owner) {
-        for (String table : TablesWorld.TABLES) {
-            for (int group = 0; group < TablesWorld.GROUPS; group++) {
+        for (String table : TablesEnvironment.TABLES) {
+            for (int group = 0; group < TablesEnvironment.GROUPS; group++) {
                 List<ByteBuf> keys = new ArrayList<>();
-                for (int key = 0; key < TablesWorld.KEYS; key++) {
-                    keys.add(TablesWorld.key(group, key));
+                for (int key = 0; key < TablesEnvironment.KEYS; key++) {
+                    keys.add(TablesEnvironment.key(group, key));
                 }
                 send(owner, table, group, new TableCommand.Get(keys));
             }
@@ -78,10 +78,10 @@ final class TableClient {
 
     private TableCommand command(String table, int group) {
         List<ByteBuf> keys = new ArrayList<>();
-        int mask = 1 + world.random.nextInt((1 << TablesWorld.KEYS) - 1);
-        for (int key = 0; key < TablesWorld.KEYS; key++) {
+        int mask = 1 + world.random.nextInt((1 << TablesEnvironment.KEYS) - 1);
+        for (int key = 0; key < TablesEnvironment.KEYS; key++) {
             if ((mask >> key & 1) == 1) {
-                keys.add(TablesWorld.key(group, key));
+                keys.add(TablesEnvironment.key(group, key));
             }
         }
         int kind = world.random.nextInt(100);
@@ -101,7 +101,7 @@ final class TableClient {
         if (world.random.nextInt(8) == 0) {
             return TableKey.ANY_VERSION;
         }
-        return known.getOrDefault(name(table, key), TableKey.ABSENT);
+        return knownVersions.getOrDefault(name(table, key), TableKey.ABSENT);
     }
 
     private ByteBuf value() {
@@ -120,46 +120,46 @@ final class TableClient {
             int group,
             TableCommand command) {
         busy = true;
-        long invoked = world.moment();
-        later(() -> owner.submit(new SegmentCommand.OnTable(table, command), new ReplyTo<>() {
+        long invoked = world.nextTimestamp();
+        schedule(() -> owner.submit(new SegmentCommand.TableOperation(table, command), new ReplyTo<>() {
             @Override
             public void reply(SegmentReply reply) {
-                later(() -> {
+                schedule(() -> {
                     busy = false;
-                    if (!(reply instanceof SegmentReply.OfTable of)) {
+                    if (!(reply instanceof SegmentReply.TableResult of)) {
                         throw world.simulation.violation(
                                 "unexpected reply to " + command + " on " + table + ": " + reply);
                     }
-                    world.told(table, group, command, of.reply(), invoked);
-                    learn(table, command, of.reply());
+                    world.recordReply(table, group, command, of.reply(), invoked);
+                    updateKnownVersions(table, command, of.reply());
                 });
             }
 
             @Override
             public void lost(String reason) {
-                later(() -> {
+                schedule(() -> {
                     busy = false;
-                    world.lost(table, group, command, invoked);
+                    world.recordUnknownOutcome(table, group, command, invoked);
                 });
             }
         }));
     }
 
-    private void learn(String table, TableCommand command, TableReply reply) {
+    private void updateKnownVersions(String table, TableCommand command, TableReply reply) {
         if (reply instanceof TableReply.Entries found) {
-            found.entries().forEach(entry -> known.put(name(table, entry.key()), entry.version()));
+            found.entries().forEach(entry -> knownVersions.put(name(table, entry.key()), entry.version()));
         } else if (command instanceof TableCommand.Put put && reply instanceof TableReply.Stored stored) {
             for (int i = 0; i < put.entries().size(); i++) {
-                known.put(
+                knownVersions.put(
                         name(table, put.entries().get(i).key()),
                         stored.versions().get(i));
             }
         } else if (command instanceof TableCommand.Remove remove && reply instanceof TableReply.Removed) {
-            remove.keys().forEach(key -> known.remove(name(table, key.key())));
+            remove.keys().forEach(key -> knownVersions.remove(name(table, key.key())));
         }
     }
 
-    private void later(Runnable task) {
+    private void schedule(Runnable task) {
         world.simulation.after(world.random.nextInt(MAX_DELAY_MICROS), task);
     }
 }

@@ -17,7 +17,7 @@ final class TablesSimulation {
     private static final int RETRY_MICROS = 3_000;
 
     final PartitionSimulation<SegmentCommand, SegmentReply> cluster;
-    final TablesWorld world;
+    final TablesEnvironment world;
     private final Simulation simulation;
     private final List<TableClient> clients = new ArrayList<>();
 
@@ -28,7 +28,7 @@ final class TablesSimulation {
     TablesSimulation(long seed, Supplier<? extends StateMachine<SegmentCommand, SegmentReply>> machines) {
         simulation = new Simulation(seed);
         cluster = new PartitionSimulation<>(simulation, machines);
-        world = new TablesWorld(simulation, cluster.partition);
+        world = new TablesEnvironment(simulation, cluster.partition);
         for (int i = 2 + simulation.random().nextInt(3); i >= 0; i--) {
             clients.add(new TableClient(world, clients.size()));
         }
@@ -36,15 +36,15 @@ final class TablesSimulation {
 
     void run() {
         create(0);
-        cluster.chaos(100_000 + simulation.random().nextInt(500_000));
+        cluster.runWithFaults(100_000 + simulation.random().nextInt(500_000));
         world.finish();
         cluster.heal(() -> clients.stream().allMatch(TableClient::isDone));
-        world.judge();
+        world.verify();
     }
 
     /** Creates the tables sequentially, then starts the clients. */
     private void create(int index) {
-        if (index == TablesWorld.TABLES.size()) {
+        if (index == TablesEnvironment.TABLES.size()) {
             clients.forEach(TableClient::start);
             return;
         }
@@ -53,7 +53,7 @@ final class TablesSimulation {
             simulation.after(RETRY_MICROS, () -> create(index));
             return;
         }
-        owner.submit(TablesWorld.creating(TablesWorld.TABLES.get(index)), new ReplyTo<>() {
+        owner.submit(TablesEnvironment.createCommand(TablesEnvironment.TABLES.get(index)), new ReplyTo<>() {
             @Override
             public void reply(SegmentReply reply) {
                 simulation.after(0, () -> create(index + 1));

@@ -8,13 +8,13 @@ import org.junit.jupiter.api.Test;
 class TablesSimulationTest {
 
     @Test
-    void changesAndLooksAtKeysAreLinearizable() {
+    void keepsUpdatesAndGetsLinearizable() {
         long[] totals = new long[3];
-        Seeds.run(50, seed -> {
+        SimulationRunner.run(50, seed -> {
             TablesSimulation run = new TablesSimulation(seed);
             run.run();
             totals[0] += run.world.size();
-            totals[1] += run.world.unanswered;
+            totals[1] += run.world.incompleteCalls;
             totals[2] += run.cluster.partition.recoveries();
         });
         assertThat(totals).as("calls, incomplete calls, recoveries").doesNotContain(0);

@@ -64,10 +64,10 @@ class TieringTest {
     private SimulatedPartition<SegmentCommand, SegmentReply>.Owner owner = start();
 
     @AfterEach
-    void end() {
+    void tearDown() {
         partition.crashAll();
         simulation.runUntilIdle(MAX_STEPS);
-        partition.checkAnswered();
+        partition.checkAllCompleted();
     }
 
     private SimulatedPartition<SegmentCommand, SegmentReply>.Owner start() {
@@ -79,11 +79,11 @@ class TieringTest {
     private void restart() {
         owner.crash();
         owner = start();
-        ask(new SegmentCommand.SetupAppend("a", WRITER, 1));
+        execute(new SegmentCommand.SetupAppend("a", WRITER, 1));
     }
 
     /** Captures a reply, including the data returned by a read. */
-    private static final class Answer implements ReplyTo<SegmentReply> {
+    private static final class CapturedReply implements ReplyTo<SegmentReply> {
         @Nullable
         SegmentReply reply;
 
@@ -105,21 +105,21 @@ class TieringTest {
         }
     }
 
-    private Answer send(SegmentCommand command) {
-        Answer answer = new Answer();
-        owner.submit(command, answer);
-        return answer;
+    private CapturedReply send(SegmentCommand command) {
+        CapturedReply result = new CapturedReply();
+        owner.submit(command, result);
+        return result;
     }
 
-    private Answer ask(SegmentCommand command) {
-        Answer answer = send(command);
-        simulation.runUntil(() -> answer.reply != null, MAX_STEPS, "reply to " + command);
-        return answer;
+    private CapturedReply execute(SegmentCommand command) {
+        CapturedReply result = send(command);
+        simulation.runUntil(() -> result.reply != null, MAX_STEPS, "reply to " + command);
+        return result;
     }
 
     private void create(String segment) {
-        ask(new SegmentCommand.Create(segment, 0, 0, 0));
-        ask(new SegmentCommand.SetupAppend(segment, WRITER, 1));
+        execute(new SegmentCommand.Create(segment, 0, 0, 0));
+        execute(new SegmentCommand.SetupAppend(segment, WRITER, 1));
     }
 
     private byte[] append(String segment, int bytes) {
@@ -127,7 +127,7 @@ class TieringTest {
         random.nextBytes(data);
         SegmentCommand append = new SegmentCommand.Append(
                 segment, WRITER, 1, ++number, 1, SegmentCommand.UNCONDITIONAL, Unpooled.wrappedBuffer(data));
-        assertThat(ask(append).reply).isInstanceOf(SegmentReply.Appended.class);
+        assertThat(execute(append).reply).isInstanceOf(SegmentReply.Appended.class);
         return data;
     }
 
@@ -142,7 +142,7 @@ class TieringTest {
     private byte[] read(String segment, int from, int length) {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         while (all.size() < length) {
-            byte[] data = ask(new SegmentCommand.Read(segment, from + all.size(), length - all.size(), 1)).data;
+            byte[] data = execute(new SegmentCommand.Read(segment, from + all.size(), length - all.size(), 1)).data;
             assertThat(data).isNotEmpty();
             all.writeBytes(data);
         }
@@ -159,49 +159,49 @@ class TieringTest {
         simulation.runFor(200_000);
     }
 
-    private int done(String what) {
-        return tier.storage.done.getOrDefault(what, 0);
+    private int operationCount(String operation) {
+        return tier.storage.operationCounts.getOrDefault(operation, 0);
     }
 
     /** Waits until a chunk write is in flight. */
-    private void awaitWriteUnderWay() {
+    private void awaitWriteInFlight() {
         tier.storage.faults(SLOW);
-        int creates = done("create");
-        simulation.runUntil(() -> done("create") > creates, MAX_STEPS, "a chunk is created");
-        simulation.runUntil(() -> tier.storage.writesUnderWay() > 0, MAX_STEPS, "a write is in flight");
+        int creates = operationCount("create");
+        simulation.runUntil(() -> operationCount("create") > creates, MAX_STEPS, "a chunk is created");
+        simulation.runUntil(() -> tier.storage.writesInFlight() > 0, MAX_STEPS, "a write is in flight");
     }
 
     @Test
-    void truncationWhileTheDataIsWritten() {
+    void truncatesSegmentDuringFlush() {
         create("a");
         byte[] data = appendMany("a", 20);
-        awaitWriteUnderWay();
-        ask(new SegmentCommand.Truncate("a", 5_500));
+        awaitWriteInFlight();
+        execute(new SegmentCommand.Truncate("a", 5_500));
         settle();
         restart();
         assertThat(read("a", 5_500, 14_500)).isEqualTo(Arrays.copyOfRange(data, 5_500, 20_000));
     }
 
     @Test
-    void mergeWhileTheSourceIsWritten() {
+    void mergesSegmentDuringSourceFlush() {
         create("a");
         create("a#transaction.00000000000000000000000000000001");
         byte[] data = appendMany("a#transaction.00000000000000000000000000000001", 20);
-        awaitWriteUnderWay();
-        ask(new SegmentCommand.MergeBatch("a", List.of("a#transaction.00000000000000000000000000000001")));
+        awaitWriteInFlight();
+        execute(new SegmentCommand.MergeBatch("a", List.of("a#transaction.00000000000000000000000000000001")));
         settle();
         restart();
         assertThat(read("a", 0, 20_000)).isEqualTo(data);
     }
 
     @Test
-    void whileTheStorageIsAwayManySegmentsWaitAsRows() {
-        tier.storage.away(true);
+    void evictsUnflushedSegmentsDuringStorageOutage() {
+        tier.storage.setUnavailable(true);
         List<byte[]> data = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             create("s" + i);
             data.add(append("s" + i, 100));
-            owner.tell(new SegmentCommand.Disconnected(1));
+            owner.submitOneWay(new SegmentCommand.Disconnected(1));
         }
         simulation.runFor(1_000_000);
         assertThat(tier.hotSegments()).isLessThan(20);
@@ -209,7 +209,7 @@ class TieringTest {
         owner = start();
         simulation.runFor(1_000_000);
         assertThat(tier.hotSegments()).isLessThan(20);
-        tier.storage.away(false);
+        tier.storage.setUnavailable(false);
         settle();
         assertThat(tier.storage.names()).hasSize(100);
         for (int i = 0; i < 100; i++) {
@@ -219,7 +219,7 @@ class TieringTest {
 
     /** Otherwise the idle segment would block log truncation for as long as the other segments are busy. */
     @Test
-    void aSegmentThatFellQuietIsFlushedWhileManyOthersAreWrittenTo() {
+    void flushesIdleSegmentWhileOthersAreBusy() {
         int others = 30;
         for (int i = 0; i < others; i++) {
             create("s" + i);
@@ -237,19 +237,19 @@ class TieringTest {
     }
 
     @Test
-    void deletionWhileTheDataIsWritten() {
+    void deletesSegmentDuringFlush() {
         create("a");
         appendMany("a", 20);
-        awaitWriteUnderWay();
-        ask(new SegmentCommand.Delete("a"));
-        simulation.runUntil(() -> tier.storage.writesUnderWay() == 0, MAX_STEPS, "the write completes");
+        awaitWriteInFlight();
+        execute(new SegmentCommand.Delete("a"));
+        simulation.runUntil(() -> tier.storage.writesInFlight() == 0, MAX_STEPS, "the write completes");
         simulation.runUntil(() -> tier.storage.names().isEmpty(), MAX_STEPS, "all chunks are deleted");
         settle();
     }
 
     /** With many segments, a few deletions per tick could not keep up with chunk creation. */
     @Test
-    void manyChunksAreDeletedInFewTicks() {
+    void deletesManyChunksInFewTicks() {
         int segments = 240;
         for (int i = 0; i < segments; i++) {
             create("s" + i);
@@ -257,19 +257,19 @@ class TieringTest {
         }
         settle();
         assertThat(tier.storage.names()).hasSize(segments);
-        partition.tickSlowly(100);
+        partition.setTickFactor(100);
         for (int i = 0; i < segments; i++) {
-            ask(new SegmentCommand.Delete("s" + i));
+            execute(new SegmentCommand.Delete("s" + i));
         }
         simulation.runFor(40_000_000);
         assertThat(tier.storage.names()).isEmpty();
     }
 
     @Test
-    void whatIsLeftOfACrashIsDeleted() {
+    void deletesOrphanedChunksAfterCrash() {
         create("a");
         byte[] data = appendMany("a", 20);
-        awaitWriteUnderWay();
+        awaitWriteInFlight();
         restart();
         settle();
         assertThat(tier.storage.names()).hasSize(1);
@@ -280,14 +280,14 @@ class TieringTest {
      * A paused owner does not detect that it was replaced, and keeps writing chunks until the log rejects an append.
      */
     @Test
-    void whatAnOwnerOfOldStillWritesIsNotReadAndIsDeleted() {
+    void ignoresAndDeletesChunksFromStaleOwner() {
         List<String> segments = List.of("a", "b", "c", "d", "e", "f");
         Map<String, byte[]> contents = new HashMap<>();
         for (String segment : segments) {
             create(segment);
             contents.put(segment, appendMany(segment, 20));
         }
-        awaitWriteUnderWay();
+        awaitWriteInFlight();
         var old = owner;
         old.pause(20_000_000);
         simulation.runFor(5_000_000);
@@ -295,13 +295,13 @@ class TieringTest {
         owner = start();
         settle();
         List<String> known = tier.storage.names();
-        int made = done("create") + done("put");
+        int created = operationCount("create") + operationCount("put");
 
-        simulation.runUntil(old::isGone, MAX_STEPS, "stale owner resumes and detects that it is fenced");
+        simulation.runUntil(old::isStopped, MAX_STEPS, "stale owner resumes and detects that it is fenced");
         simulation.runFor(1_000_000);
-        assertThat(done("create") + done("put"))
+        assertThat(operationCount("create") + operationCount("put"))
                 .as("chunks created, including those of the stale owner")
-                .isGreaterThan(made);
+                .isGreaterThan(created);
         assertThat(tier.storage.names()).hasSizeGreaterThan(known.size());
         settle();
         assertThat(tier.storage.names()).isEqualTo(known);
@@ -312,9 +312,9 @@ class TieringTest {
     }
 
     @Test
-    void whileTheStorageIsAwayEverythingStaysInTheLog() {
+    void retainsDataInLogDuringStorageOutage() {
         create("a");
-        tier.storage.away(true);
+        tier.storage.setUnavailable(true);
         byte[] data = appendMany("a", 200);
         simulation.runFor(60_000_000);
         assertThat(tier.status().state()).isEqualTo(TierStatus.State.FAILING);
@@ -325,7 +325,7 @@ class TieringTest {
         assertThat(read("a", 0, 200_000)).isEqualTo(data);
         awaitStatus();
         assertThat(tier.status().state()).isEqualTo(TierStatus.State.STARTING);
-        tier.storage.away(false);
+        tier.storage.setUnavailable(false);
         settle();
         assertThat(read("a", 0, 200_000)).isEqualTo(data);
     }
@@ -335,20 +335,20 @@ class TieringTest {
      * writes.
      */
     @Test
-    void theLogIsReadOnWhileWhatWasReadIsWritten() {
+    void overlapsLogReadsWithChunkWrites() {
         create("a");
-        tier.storage.away(true);
+        tier.storage.setUnavailable(true);
         ByteArrayOutputStream data = new ByteArrayOutputStream();
         for (int i = 0; i < 70; i++) {
             data.writeBytes(append("a", WRITE_BYTES));
         }
         restart();
-        tier.storage.away(false);
+        tier.storage.setUnavailable(false);
         tier.storage.faults(SLOW);
         int[] reads = new int[1];
         simulation.runUntil(
                 () -> {
-                    if (tier.storage.writesUnderWay() == 0) {
+                    if (tier.storage.writesInFlight() == 0) {
                         reads[0] = logs.reads();
                     }
                     return logs.reads() > reads[0];
@@ -361,19 +361,19 @@ class TieringTest {
     }
 
     @Test
-    void aFrameThatCannotBeReadCostsOnlyThoseWhoNeedIt() {
-        tier.storage.away(true);
+    void failsOnlyReadsOfCorruptFrame() {
+        tier.storage.setUnavailable(true);
         create("a");
         create("b");
-        byte[] damaged = append("a", 1_000);
+        byte[] corrupt = append("a", 1_000);
         long frame = logs.durableFrame("p0");
         byte[] others = appendMany("b", 20);
         restart();
-        logs.damage("p0", frame);
-        tier.storage.away(false);
-        Answer refused = send(new SegmentCommand.Read("a", 0, 1_000, 1));
-        simulation.runUntil(() -> refused.isLost, MAX_STEPS, "the read fails");
-        simulation.runUntil(() -> tier.status().logBytes() == damaged.length, MAX_STEPS, "all other data is in chunks");
+        logs.corrupt("p0", frame);
+        tier.storage.setUnavailable(false);
+        CapturedReply failedRead = send(new SegmentCommand.Read("a", 0, 1_000, 1));
+        simulation.runUntil(() -> failedRead.isLost, MAX_STEPS, "the read fails");
+        simulation.runUntil(() -> tier.status().logBytes() == corrupt.length, MAX_STEPS, "all other data is in chunks");
         assertThat(read("b", 0, others.length)).isEqualTo(others);
         byte[] later = append("a", 1_000);
         assertThat(read("a", 1_000, 1_000)).isEqualTo(later);
@@ -381,15 +381,15 @@ class TieringTest {
 
         logs.repair("p0");
         settle();
-        assertThat(read("a", 0, 1_000)).isEqualTo(damaged);
+        assertThat(read("a", 0, 1_000)).isEqualTo(corrupt);
     }
 
     @Test
-    void aBaseThatTakesNoMoreChangesIsReplaced() {
+    void replacesBaseThatRejectsWrites() {
         create("a");
         checkpoints.faults(new Faults(300, 0, 0, 0.5, 0, 0, 0, 0, 0, 1, 0, 0.1));
         byte[] data = appendMany("a", 60);
-        simulation.runUntil(owner::isGone, MAX_STEPS, "the owner fails");
+        simulation.runUntil(owner::isStopped, MAX_STEPS, "the owner fails");
         checkpoints.faults(Faults.NONE);
         restart();
         assertThat(read("a", 0, data.length)).isEqualTo(data);
@@ -397,21 +397,22 @@ class TieringTest {
 
     /** A local failure causes the node to yield the partition to another node. */
     @Test
-    void aBaseThatTakesNoChangesInReplayIsTheFaultOfTheDisk() {
-        ask(new SegmentCommand.CreateTable("table", 0, 0));
+    void reportsLocalFailureWhenBaseRejectsWritesDuringReplay() {
+        execute(new SegmentCommand.CreateTable("table", 0, 0));
         TableEntry entry =
                 new TableEntry(Unpooled.wrappedBuffer(new byte[1]), TableKey.ANY_VERSION, Unpooled.EMPTY_BUFFER);
-        ask(new SegmentCommand.OnTable("table", new TableCommand.Put(List.of(entry), TableCommand.ANY_LENGTH)));
+        execute(new SegmentCommand.TableOperation(
+                "table", new TableCommand.Put(List.of(entry), TableCommand.ANY_LENGTH)));
         owner.crash();
         checkpoints.faults(new Faults(300, 0, 0, 0.5, 0, 0, 0, 0, 0, 1, 0, 0.1));
-        PartitionOptions writingAtOnce =
+        PartitionOptions eagerRowWrites =
                 new PartitionOptions(4, 8L << 20, MemoryBudget.NONE, 2L << 20, 1 << 20, 50, 1, 60_000, false);
         var recovering = new SimulatedPartition<SegmentCommand, SegmentReply>(
-                simulation, "p0", logs, checkpoints, (loop, self) -> tier.machine(loop, self), writingAtOnce);
+                simulation, "p0", logs, checkpoints, (loop, self) -> tier.machine(loop, self), eagerRowWrites);
         Set<LogException.Kind> kinds = EnumSet.noneOf(LogException.Kind.class);
         for (int i = 0; i < 20; i++) {
             var next = recovering.start();
-            simulation.runUntil(next::isGone, MAX_STEPS, "recovery fails");
+            simulation.runUntil(next::isStopped, MAX_STEPS, "recovery fails");
             assertThat(next.cause()).isInstanceOfSatisfying(LogException.class, cause -> kinds.add(cause.kind()));
         }
         assertThat(recovering.recoveries()).isZero();
@@ -420,7 +421,7 @@ class TieringTest {
     }
 
     @Test
-    void anotherStorageIsNotTouched() {
+    void leavesMismatchedStorageUntouched() {
         create("a");
         appendMany("a", 20);
         settle();
@@ -431,68 +432,68 @@ class TieringTest {
                 MAX_STEPS,
                 "storage mismatch is detected");
         assertThat(tier.status().problem()).contains("simulated", "another");
-        Answer waiting = send(new SegmentCommand.Read("a", 0, 100, 1));
+        CapturedReply waiting = send(new SegmentCommand.Read("a", 0, 100, 1));
         simulation.runFor(10_000_000);
         assertThat(waiting.reply)
                 .as("unreadable data must not be reported as absent")
                 .isNull();
-        assertThat(done("delete")).isZero();
+        assertThat(operationCount("delete")).isZero();
     }
 
     @Test
-    void readersOfOneRegionShareItsFetch() {
+    void coalescesReadsOfSameRange() {
         create("a");
         byte[] data = appendMany("a", 600);
         settle();
         restart();
         simulation.runFor(1_000_000);
         tier.storage.faults(SLOW);
-        int before = done("read");
-        Answer[] answers = new Answer[1_000];
-        for (int i = 0; i < answers.length; i++) {
-            answers[i] = send(new SegmentCommand.Read("a", 300_000, 10_000, i));
+        int before = operationCount("read");
+        CapturedReply[] results = new CapturedReply[1_000];
+        for (int i = 0; i < results.length; i++) {
+            results[i] = send(new SegmentCommand.Read("a", 300_000, 10_000, i));
         }
         simulation.runUntil(
-                () -> Arrays.stream(answers).allMatch(answer -> answer.reply != null), MAX_STEPS, "all reads complete");
-        assertThat(done("read") - before).isEqualTo(1);
-        assertThat(answers)
-                .allSatisfy(answer -> assertThat(answer.data).isEqualTo(Arrays.copyOfRange(data, 300_000, 310_000)));
+                () -> Arrays.stream(results).allMatch(result -> result.reply != null), MAX_STEPS, "all reads complete");
+        assertThat(operationCount("read") - before).isEqualTo(1);
+        assertThat(results)
+                .allSatisfy(result -> assertThat(result.data).isEqualTo(Arrays.copyOfRange(data, 300_000, 310_000)));
     }
 
     @Test
-    void aReadThatFailsOnceIsNoOutage() {
+    void doesNotReportOutageForTransientReadFailure() {
         create("a");
         byte[] data = appendMany("a", 20);
         settle();
         restart();
         settle();
-        tier.storage.away(true);
-        Answer answer = send(new SegmentCommand.Read("a", 0, 20_000, 1));
-        simulation.after(50_000, () -> tier.storage.away(false));
+        tier.storage.setUnavailable(true);
+        CapturedReply result = send(new SegmentCommand.Read("a", 0, 20_000, 1));
+        simulation.after(50_000, () -> tier.storage.setUnavailable(false));
         simulation.runUntil(
                 () -> {
                     assertThat(tier.status().state()).isEqualTo(TierStatus.State.RUNNING);
-                    return answer.reply != null;
+                    return result.reply != null;
                 },
                 MAX_STEPS,
                 "the read is retried");
-        assertThat(answer.data).isNotEmpty().isEqualTo(Arrays.copyOf(data, answer.data.length));
+        assertThat(result.data).isNotEmpty().isEqualTo(Arrays.copyOf(data, result.data.length));
     }
 
     @Test
-    void whatHasJustLeftTheLogIsReadFromMemory() {
+    void readsRecentlyFlushedDataFromMemory() {
         create("a");
         byte[] data = appendMany("a", 100);
         settle();
         assertThat(read("a", 0, 100_000)).isEqualTo(data);
-        assertThat(done("read")).isZero();
+        assertThat(operationCount("read")).isZero();
         restart();
         assertThat(read("a", 0, 100_000)).isEqualTo(data);
-        assertThat(done("read")).isPositive();
+        assertThat(operationCount("read")).isPositive();
     }
 
     @Test
-    void smallChunksBecomeOne() {
+    void mergesSmallChunks() {
         create("a");
         byte[] data = new byte[0];
         for (int i = 0; i < 6; i++) {
@@ -502,8 +503,8 @@ class TieringTest {
             settle();
             restart();
         }
-        simulation.runUntil(() -> tier.hasSettled() && done("merge") > 0, MAX_STEPS, "chunks are merged");
-        assertThat(done("delete"))
+        simulation.runUntil(() -> tier.hasSettled() && operationCount("merge") > 0, MAX_STEPS, "chunks are merged");
+        assertThat(operationCount("delete"))
                 .as("a rebuild needs the merge sources until a checkpoint references the target")
                 .isZero();
         simulation.runFor(PartitionOptions.DEFAULT.checkpointMillis() * 1_000);
@@ -513,7 +514,7 @@ class TieringTest {
     }
 
     @Test
-    void aLargeChunkIsNotCopiedForEachSmallOneThatFollows() {
+    void doesNotRewriteLargeChunkWhenMergingSmallOnes() {
         create("a");
         append("a", 10_000);
         settle();
@@ -524,12 +525,13 @@ class TieringTest {
             append("a", 1_000);
             settle();
         }
-        simulation.runUntil(() -> tier.hasSettled() && done("merge") > 0, MAX_STEPS, "small chunks are merged");
+        simulation.runUntil(
+                () -> tier.hasSettled() && operationCount("merge") > 0, MAX_STEPS, "small chunks are merged");
         assertThat(tier.storage.names()).containsAll(large);
     }
 
     @Test
-    void whatASnapshotKeepsFromBeingJoinedHoldsUpNoOthers() {
+    void mergesOtherChunksWhenSnapshotBlocksMerge() {
         tier = new SimulatedTier(simulation, OPTIONS, new StorageTraits(true, 4, 1, true, true));
         create("a");
         create("b");
@@ -539,12 +541,13 @@ class TieringTest {
         tier.storage.takeSnapshot();
         for (int i = 0; i < 5; i++) {
             restart();
-            ask(new SegmentCommand.SetupAppend("b", WRITER, 1));
+            execute(new SegmentCommand.SetupAppend("b", WRITER, 1));
             appendMany("a", 3);
             appendMany("b", 3);
             settle();
         }
-        simulation.runUntil(() -> tier.hasSettled() && done("merge") > 0, MAX_STEPS, "other chunks are merged");
+        simulation.runUntil(
+                () -> tier.hasSettled() && operationCount("merge") > 0, MAX_STEPS, "other chunks are merged");
         assertThat(read("a", 0, data.length)).isEqualTo(data);
     }
 
@@ -553,14 +556,14 @@ class TieringTest {
      * pieces.
      */
     @Test
-    void aChunkInSeveralPiecesIsJoinedOnce() {
+    void mergesChunkWithSeveralPiecesOnce() {
         String transaction = "a#transaction.00000000000000000000000000000001";
         create("a");
         byte[] before = append("a", 1_000);
         create(transaction);
         byte[] merged = append(transaction, 2_000);
         settle();
-        ask(new SegmentCommand.MergeBatch("a", List.of(transaction)));
+        execute(new SegmentCommand.MergeBatch("a", List.of(transaction)));
         byte[] after = append("a", 1_000);
         settle();
         assertThat(tier.storage.names()).hasSize(2);

@@ -18,11 +18,11 @@ class HeapBaseTest {
     }
 
     private static String image(HeapBase rows) {
-        return ByteBufUtil.hexDump(Rows.of(rows));
+        return ByteBufUtil.hexDump(RowSnapshots.of(rows));
     }
 
     @Test
-    void rowsAreWrittenAsEver() {
+    void writesStableFormat() {
         HeapBase rows = new HeapBase();
         rows.put(256, new byte[0], new byte[] {(byte) 0xcc});
         rows.put(9, new byte[1], new byte[1]);
@@ -33,7 +33,7 @@ class HeapBaseTest {
     }
 
     @Test
-    void rowsAreReadAsEver() {
+    void readsStableFormat() {
         HeapBase rows = new HeapBase();
         HeapBase.read(bytes(), rows::put);
         assertThat(rows.head(3, new byte[] {1}, 1)).isEmpty();
@@ -43,10 +43,11 @@ class HeapBaseTest {
     }
 
     @Test
-    void noCutBytesAreTakenForWholeOnes() {
+    void rejectsTruncatedInput() {
         for (int length = 0; length < bytes().readableBytes(); length++) {
-            ByteBuf cut = bytes().slice(0, length);
-            assertThatThrownBy(() -> HeapBase.read(cut, new HeapBase()::put)).isInstanceOf(RuntimeException.class);
+            ByteBuf truncated = bytes().slice(0, length);
+            assertThatThrownBy(() -> HeapBase.read(truncated, new HeapBase()::put))
+                    .isInstanceOf(RuntimeException.class);
         }
     }
 }

@@ -30,7 +30,7 @@ class LayeredStateTest extends KeyedStateContract {
 
     @Override
     protected KeyedState empty() {
-        return new Shifting(new Random(7));
+        return new ShiftingState(new Random(7));
     }
 
     private static byte[] bytes(int... values) {
@@ -42,7 +42,7 @@ class LayeredStateTest extends KeyedStateContract {
     }
 
     @Test
-    void whatIsRemovedAboveIsNotSeenBelow() {
+    void hidesBaseRowsRemovedInLayer() {
         LayeredState state = new LayeredState();
         HeapBase base = new HeapBase();
         state.attach(base);
@@ -50,7 +50,7 @@ class LayeredStateTest extends KeyedStateContract {
         map.put(bytes(1), bytes(1));
         map.put(bytes(2), bytes(2));
         base.write(state.freeze());
-        state.written();
+        state.markWritten();
         map.remove(bytes(1));
         state.freeze();
         assertThat(map.get(bytes(1))).isNull();
@@ -65,14 +65,14 @@ class LayeredStateTest extends KeyedStateContract {
     }
 
     @Test
-    void aDroppedMapStaysDroppedWhenItsLayerComesBack() {
+    void keepsMapDroppedAfterUnfreeze() {
         LayeredState state = new LayeredState();
         HeapBase base = new HeapBase();
         state.attach(base);
         ByteMap map = state.map(1);
         map.put(bytes(1), bytes(1));
         base.write(state.freeze());
-        state.written();
+        state.markWritten();
         map.put(bytes(2), bytes(2));
         state.freeze();
         state.drop(1);
@@ -80,19 +80,19 @@ class LayeredStateTest extends KeyedStateContract {
         assertThat(map.get(bytes(1))).isNull();
         assertThat(map.get(bytes(2))).isNull();
         base.write(state.freeze());
-        state.written();
-        assertThat(Rows.of(base)).isEqualTo(Rows.of(new HeapBase()));
+        state.markWritten();
+        assertThat(RowSnapshots.of(base)).isEqualTo(RowSnapshots.of(new HeapBase()));
     }
 
     @Test
-    void oneLayerIsWrittenAtATime() {
+    void rejectsSecondFreeze() {
         LayeredState state = new LayeredState();
         state.freeze();
         assertThatThrownBy(state::freeze).isInstanceOf(IllegalStateException.class);
     }
 
     @Test
-    void bytesThatChangedAreCounted() {
+    void tracksChangedBytes() {
         LayeredState state = new LayeredState();
         state.map(1).put(bytes(1), new byte[1000]);
         assertThat(state.changedBytes()).isBetween(1000L, 1200L);
@@ -110,31 +110,31 @@ class LayeredStateTest extends KeyedStateContract {
     }
 
     @Test
-    void whatWasLoadedIsOfNoUseOnceALayerHasBeenWritten() {
+    void invalidatesLoadedRowsAfterLayerWrite() {
         LayeredState state = new LayeredState();
-        var rows = state.missing();
+        var rows = state.newLoadedRows();
         assertThat(state.isCurrent(rows)).isTrue();
         state.freeze();
         assertThat(state.isCurrent(rows)).isTrue();
-        state.written();
+        state.markWritten();
         assertThat(state.isCurrent(rows)).isFalse();
     }
 
     @Test
-    void aWalkOverRemovedRowsKeepsNoneOfThem() {
+    void discardsRemovedRowsDuringScan() {
         HeapBase rows = new HeapBase();
         LayeredState state = new LayeredState();
-        state.attach(new ForgetfulBase(rows, () -> true, Runnable::run));
+        state.attach(new RandomMissStateBase(rows, () -> true, Runnable::run));
         ByteMap map = state.map(1);
         for (int i = 0; i < 100; i++) {
             rows.put(1, bytes(i), bytes(i));
             map.remove(bytes(i));
         }
         rows.put(1, bytes(100), bytes(1));
-        LoadedRows loaded = state.missing();
+        LoadedRows loaded = state.newLoadedRows();
         boolean found = false;
         while (!found) {
-            state.use(loaded);
+            state.setLoadedRows(loaded);
             assertThat(loaded.count()).isLessThan(2);
             try (ByteScan scan = map.scan(bytes())) {
                 found = scan.next();
@@ -148,12 +148,12 @@ class LayeredStateTest extends KeyedStateContract {
     }
 
     @Test
-    void allThatIsMissingIsNamedAtOnce() {
+    void reportsAllMissingRowsTogether() {
         LayeredState state = new LayeredState();
-        state.attach(new ForgetfulBase(new HeapBase(), () -> true, Runnable::run));
+        state.attach(new RandomMissStateBase(new HeapBase(), () -> true, Runnable::run));
         ByteMap map = state.map(1);
         map.put(bytes(2), bytes(2));
-        assertThatThrownBy(() -> map.need(List.of(bytes(1), bytes(2), bytes(3)), 8))
+        assertThatThrownBy(() -> map.requireLoaded(List.of(bytes(1), bytes(2), bytes(3)), 8))
                 .isInstanceOfSatisfying(NotInMemory.class, missing -> assertThat(missing.reads())
                         .extracting(read -> read.key()[0])
                         .containsExactly((byte) 1, (byte) 3));
@@ -163,16 +163,16 @@ class LayeredStateTest extends KeyedStateContract {
      * Retries each read until its rows are loaded, and randomly freezes, unfreezes or writes a layer before each
      * change.
      */
-    private static final class Shifting implements KeyedState {
+    private static final class ShiftingState implements KeyedState {
         private static final int PAGE = 7;
 
         private final Random random;
         private final LayeredState state = new LayeredState();
         private final HeapBase rows = new HeapBase();
 
-        Shifting(Random random) {
+        ShiftingState(Random random) {
             this.random = random;
-            state.attach(new ForgetfulBase(rows, () -> random.nextInt(10) == 0, Runnable::run));
+            state.attach(new RandomMissStateBase(rows, () -> random.nextInt(10) == 0, Runnable::run));
         }
 
         private void shift() {
@@ -189,7 +189,7 @@ class LayeredStateTest extends KeyedStateContract {
                 state.unfreeze();
             } else {
                 rows.write(state.layers().get(0));
-                state.written();
+                state.markWritten();
             }
         }
 
@@ -212,9 +212,9 @@ class LayeredStateTest extends KeyedStateContract {
             }
 
             private <T extends @Nullable Object> T read(Supplier<T> read) {
-                var loaded = state.missing();
+                var loaded = state.newLoadedRows();
                 while (true) {
-                    state.use(loaded);
+                    state.setLoadedRows(loaded);
                     try {
                         return read.get();
                     } catch (NotInMemory missing) {
@@ -222,7 +222,7 @@ class LayeredStateTest extends KeyedStateContract {
                             throw new AssertionError(e);
                         }));
                     } finally {
-                        state.use(null);
+                        state.setLoadedRows(null);
                     }
                 }
             }
@@ -238,8 +238,8 @@ class LayeredStateTest extends KeyedStateContract {
             }
 
             @Override
-            public void need(Collection<byte[]> keys, int length) {
-                map.need(keys, length);
+            public void requireLoaded(Collection<byte[]> keys, int length) {
+                map.requireLoaded(keys, length);
             }
 
             @Override
@@ -260,28 +260,28 @@ class LayeredStateTest extends KeyedStateContract {
                 return new ByteScan() {
                     private byte[] next = from;
                     private Iterator<StoredRow> found = Collections.emptyIterator();
-                    private @Nullable StoredRow present;
+                    private @Nullable StoredRow current;
 
                     @Override
                     public boolean next() {
                         if (!found.hasNext()) {
                             found = read(() -> rows(next)).iterator();
                         }
-                        present = found.hasNext() ? found.next() : null;
-                        if (present != null) {
-                            next = Arrays.copyOf(present.key(), present.key().length + 1);
+                        current = found.hasNext() ? found.next() : null;
+                        if (current != null) {
+                            next = Arrays.copyOf(current.key(), current.key().length + 1);
                         }
-                        return present != null;
+                        return current != null;
                     }
 
                     @Override
                     public byte[] key() {
-                        return Objects.requireNonNull(present).key();
+                        return Objects.requireNonNull(current).key();
                     }
 
                     @Override
                     public byte[] value() {
-                        return Objects.requireNonNull(present).value();
+                        return Objects.requireNonNull(current).value();
                     }
 
                     @Override

@@ -10,22 +10,22 @@ import java.util.function.LongFunction;
 
 /** A simulated client that performs one operation at a time, at random intervals. */
 abstract class Actor {
-    final StreamsWorld world;
-    final DataPath data;
-    private final int paceMicros;
+    final StreamsEnvironment world;
+    final SimulatedConnectionPool data;
+    private final int maxIntervalMicros;
     private boolean busy;
 
-    Actor(StreamsWorld world, int paceMicros) {
+    Actor(StreamsEnvironment world, int maxIntervalMicros) {
         this.world = world;
-        this.data = new DataPath(world);
-        this.paceMicros = paceMicros;
+        this.data = new SimulatedConnectionPool(world);
+        this.maxIntervalMicros = maxIntervalMicros;
     }
 
     final void start() {
-        world.simulation.after(1 + world.random.nextInt(paceMicros), this::act);
+        world.simulation.after(1 + world.random.nextInt(maxIntervalMicros), this::tick);
     }
 
-    private void act() {
+    private void tick() {
         if (!isDone()) {
             if (!busy) {
                 proceed();
@@ -44,9 +44,9 @@ abstract class Actor {
         return world.isFinishing() && !busy && isIdle();
     }
 
-    final void ask(StreamCommand command, Consumer<StreamReply> onReply) {
+    final void request(StreamCommand command, Consumer<StreamReply> onReply) {
         busy = true;
-        world.ask(command, reply -> {
+        world.request(command, reply -> {
             busy = false;
             onReply.accept(reply);
         });

@@ -4,8 +4,8 @@ package io.headrace.testkit.streams;
 import io.headrace.engine.partition.StateMachine;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
-import io.headrace.engine.streams.api.SegmentCalls;
-import io.headrace.engine.streams.api.StreamCalls;
+import io.headrace.engine.streams.api.SegmentCallSender;
+import io.headrace.engine.streams.api.StreamCallSender;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 
@@ -13,21 +13,21 @@ import io.headrace.engine.streams.api.StreamReply;
 class Mutation {
     static final Mutation NONE = new Mutation();
 
-    StateMachine<StreamCommand, StreamReply> streams(StateMachine<StreamCommand, StreamReply> right) {
-        return right;
+    StateMachine<StreamCommand, StreamReply> streams(StateMachine<StreamCommand, StreamReply> original) {
+        return original;
     }
 
-    StateMachine<SegmentCommand, SegmentReply> segments(StateMachine<SegmentCommand, SegmentReply> right) {
-        return right;
+    StateMachine<SegmentCommand, SegmentReply> segments(StateMachine<SegmentCommand, SegmentReply> original) {
+        return original;
     }
 
     /** Wraps the calls from a {@code streams} partition owner to segments. */
-    SegmentCalls segmentCalls(SegmentCalls right) {
-        return right;
+    SegmentCallSender segmentCalls(SegmentCallSender original) {
+        return original;
     }
 
     /** Wraps the calls from a {@code streams} partition owner to {@code streams} partitions. */
-    StreamCalls streamCalls(StreamCalls right) {
-        return right;
+    StreamCallSender streamCalls(StreamCallSender original) {
+        return original;
     }
 }

@@ -13,33 +13,34 @@ final class StreamEvents {
     private static final int KEY_SHIFT = 40;
 
     /** An event parsed from a segment. */
-    record Found(int writer, int key, long number, long offset) {}
+    record ParsedEvent(int writer, int key, long number, long offset) {}
 
     private StreamEvents() {}
 
     static ByteBuf encode(int writer, int key, long number) {
-        long both = (long) key << KEY_SHIFT | number;
-        return Unpooled.wrappedBuffer(SegmentEvents.encode(writer, both, (int) (number * 7 % 23)));
+        long packed = (long) key << KEY_SHIFT | number;
+        return Unpooled.wrappedBuffer(SegmentEvents.encode(writer, packed, (int) (number * 7 % 23)));
     }
 
     /** Returns the total size of the complete events at the start of the readable bytes. */
-    static int wholeEvents(ByteBuf content) {
-        int at = content.readerIndex();
-        while (content.writerIndex() - at >= SegmentEvents.HEADER_BYTES) {
-            int length = SegmentEvents.HEADER_BYTES + content.getInt(at + SegmentEvents.HEADER_BYTES - Integer.BYTES);
-            if (content.writerIndex() - at < length) {
+    static int completeEventBytes(ByteBuf content) {
+        int position = content.readerIndex();
+        while (content.writerIndex() - position >= SegmentEvents.HEADER_BYTES) {
+            int length =
+                    SegmentEvents.HEADER_BYTES + content.getInt(position + SegmentEvents.HEADER_BYTES - Integer.BYTES);
+            if (content.writerIndex() - position < length) {
                 break;
             }
-            at += length;
+            position += length;
         }
-        return at - content.readerIndex();
+        return position - content.readerIndex();
     }
 
-    static List<Found> parse(ByteBuf content, long offset, Simulation simulation) {
-        List<Found> found = new ArrayList<>();
-        for (SegmentEvents.Found event : SegmentEvents.parse(content, offset, simulation)) {
+    static List<ParsedEvent> parse(ByteBuf content, long offset, Simulation simulation) {
+        List<ParsedEvent> found = new ArrayList<>();
+        for (SegmentEvents.ParsedEvent event : SegmentEvents.parse(content, offset, simulation)) {
             int key = (int) (event.number() >> KEY_SHIFT);
-            found.add(new Found(event.writer(), key, event.number() & (1L << KEY_SHIFT) - 1, event.offset()));
+            found.add(new ParsedEvent(event.writer(), key, event.number() & (1L << KEY_SHIFT) - 1, event.offset()));
         }
         return found;
     }

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * events arrive in order and without gaps per writer and key, across scaling.
  */
 final class StreamReader extends Actor {
-    private final StreamCast cast;
-    private final double truncates;
-    private @Nullable StreamLife life;
+    private final SimulatedStreamHandle handle;
+    private final double truncateProbability;
+    private @Nullable StreamIncarnation incarnation;
     private boolean started;
     private boolean fromBeginning;
 
@@ -44,13 +44,14 @@ final class StreamReader extends Actor {
     private final Map<Long, List<Long>> next = new HashMap<>();
 
     private final Map<String, Long> last = new HashMap<>();
-    private final Map<Long, ByteBuf> rests = new HashMap<>();
+    private final Map<Long, ByteBuf> partialEvents = new HashMap<>();
 
-    /** @param truncates probability that the reader truncates the stream at its position at any given step */
-    StreamReader(StreamsWorld world, StreamCast cast, int paceMicros, double truncates) {
-        super(world, paceMicros);
-        this.cast = cast;
-        this.truncates = truncates;
+    /** @param truncateProbability probability that the reader truncates the stream at its position at any given step */
+    StreamReader(
+            StreamsEnvironment world, SimulatedStreamHandle handle, int maxIntervalMicros, double truncateProbability) {
+        super(world, maxIntervalMicros);
+        this.handle = handle;
+        this.truncateProbability = truncateProbability;
     }
 
     @Override
@@ -60,22 +61,25 @@ final class StreamReader extends Actor {
 
     @Override
     void proceed() {
-        StreamLife now = cast.life;
-        if (now == null || now != life || now.deleted) {
-            life = now;
+        StreamIncarnation current = handle.incarnation;
+        if (current == null || current != incarnation || current.deleted) {
+            incarnation = current;
             restart();
             return;
         }
         if (!started) {
-            begin(now);
-        } else if (now.truncates && next.isEmpty() && !now.sealAsked && world.simulation.chance(truncates)) {
-            truncate(now);
+            begin(current);
+        } else if (current.truncates
+                && next.isEmpty()
+                && !current.sealRequested
+                && world.simulation.chance(truncateProbability)) {
+            truncate(current);
         } else if (!ended.isEmpty()) {
-            succeed(now, ended.firstKey());
+            fetchSuccessors(current, ended.firstKey());
         } else if (!offsets.isEmpty()) {
-            read(now);
-        } else if (!now.sealAsked && next.isEmpty()) {
-            throw world.simulation.violation("reader reached the end of unsealed stream " + cast.name);
+            read(current);
+        } else if (!current.sealRequested && next.isEmpty()) {
+            throw world.simulation.violation("reader reached the end of unsealed stream " + handle.name);
         }
     }
 
@@ -86,17 +90,17 @@ final class StreamReader extends Actor {
         passed.clear();
         next.clear();
         last.clear();
-        rests.clear();
+        partialEvents.clear();
     }
 
-    private void begin(StreamLife now) {
-        if (!now.open && !now.sealAsked) {
+    private void begin(StreamIncarnation current) {
+        if (!current.open && !current.sealRequested) {
             return;
         }
-        ask(new StreamCommand.GetHead(cast.name), reply -> {
-            if (reply instanceof Cut cut && now == life) {
+        request(new StreamCommand.GetHead(handle.name), reply -> {
+            if (reply instanceof Cut cut && current == incarnation) {
                 started = true;
-                fromBeginning = !now.truncates;
+                fromBeginning = !current.truncates;
                 cut.cut().offsets().forEach((id, offset) -> {
                     if (offset >= 0) {
                         offsets.put(id, offset);
@@ -106,22 +110,22 @@ final class StreamReader extends Actor {
         });
     }
 
-    private void truncate(StreamLife now) {
+    private void truncate(StreamIncarnation current) {
         SortedMap<Long, Long> cut = new TreeMap<>(ended);
         offsets.forEach((id, offset) -> {
-            ByteBuf rest = rests.get(id);
-            cut.put(id, offset - (rest == null ? 0 : rest.readableBytes()));
+            ByteBuf partial = partialEvents.get(id);
+            cut.put(id, offset - (partial == null ? 0 : partial.readableBytes()));
         });
-        ask(new StreamCommand.TruncateStream(cast.name, new StreamCut(cut)), reply -> {
-            if (reply != UpdateStreamStatus.SUCCESS && !now.sealAsked) {
-                throw world.simulation.violation("failed to truncate " + cast.name + " at " + cut + ": " + reply);
+        request(new StreamCommand.TruncateStream(handle.name, new StreamCut(cut)), reply -> {
+            if (reply != UpdateStreamStatus.SUCCESS && !current.sealRequested) {
+                throw world.simulation.violation("failed to truncate " + handle.name + " at " + cut + ": " + reply);
             }
         });
     }
 
-    private void succeed(StreamLife now, long segment) {
-        ask(new StreamCommand.GetSuccessors(cast.name, segment), reply -> {
-            if (reply instanceof Successors successors && now == life) {
+    private void fetchSuccessors(StreamIncarnation current, long segment) {
+        request(new StreamCommand.GetSuccessors(handle.name, segment), reply -> {
+            if (reply instanceof Successors successors && current == incarnation) {
                 ended.remove(segment);
                 passed.add(segment);
                 successors.successors().forEach(s -> next.put(s.segment().id(), s.predecessors()));
@@ -136,39 +140,39 @@ final class StreamReader extends Actor {
         });
     }
 
-    private void read(StreamLife now) {
+    private void read(StreamIncarnation current) {
         List<Long> ids = List.copyOf(offsets.keySet());
         long id = ids.get(world.random.nextInt(ids.size()));
         long offset = offsets.getOrDefault(id, 0L);
-        String segment = world.nameOf(cast.name, id);
-        int most = 1 + world.random.nextInt(400);
-        boolean[] answered = new boolean[1];
+        String segment = world.nameOf(handle.name, id);
+        int maxLength = 1 + world.random.nextInt(400);
+        boolean[] completed = new boolean[1];
         send(
                 segment,
-                line -> new SegmentCommand.Read(segment, offset, most, line),
+                connectionId -> new SegmentCommand.Read(segment, offset, maxLength, connectionId),
                 reply -> {
-                    answered[0] = true;
-                    if (now != life) {
+                    completed[0] = true;
+                    if (current != incarnation) {
                         return;
                     }
                     if (reply instanceof SegmentReply.Data data) {
                         offsets.put(id, offset + data.data().readableBytes());
-                        take(now, id, offset, data.data());
+                        consume(current, id, offset, data.data());
                         if (data.endOfSegment()) {
                             end(id, offset + data.data().readableBytes());
                         }
-                    } else if (now.truncates || now.sealAsked) {
+                    } else if (current.truncates || current.sealRequested) {
                         restart();
                     } else {
                         throw world.simulation.violation(
                                 "failed to read " + segment + " at offset " + offset + ": " + reply);
                     }
                 },
-                () -> answered[0] = true);
+                () -> completed[0] = true);
         // A tail read may never complete.
         world.simulation.after(20_000 + world.random.nextInt(200_000), () -> {
-            if (!answered[0]) {
-                data.breakOff(segment);
+            if (!completed[0]) {
+                data.disconnect(segment);
             }
         });
     }
@@ -176,30 +180,30 @@ final class StreamReader extends Actor {
     private void end(long id, long offset) {
         offsets.remove(id);
         ended.put(id, offset);
-        ByteBuf rest = rests.remove(id);
-        if (rest != null && rest.isReadable()) {
-            throw world.simulation.violation(cast.name + ": segment " + id + " ends with a partial event");
+        ByteBuf partial = partialEvents.remove(id);
+        if (partial != null && partial.isReadable()) {
+            throw world.simulation.violation(handle.name + ": segment " + id + " ends with a partial event");
         }
     }
 
     /** Consumes and verifies the complete events read so far. */
-    private void take(StreamLife now, long id, long offset, ByteBuf data) {
-        ByteBuf all = rests.computeIfAbsent(id, i -> Unpooled.buffer());
+    private void consume(StreamIncarnation current, long id, long offset, ByteBuf data) {
+        ByteBuf all = partialEvents.computeIfAbsent(id, i -> Unpooled.buffer());
         all.writeBytes(data.duplicate());
-        int whole = StreamEvents.wholeEvents(all);
-        ByteBuf events = all.readSlice(whole);
-        for (StreamEvents.Found event : StreamEvents.parse(events.slice(), offset, world.simulation)) {
-            String line = event.writer() + ":" + event.key();
-            Long before = last.put(line, event.number());
+        int completeBytes = StreamEvents.completeEventBytes(all);
+        ByteBuf events = all.readSlice(completeBytes);
+        for (StreamEvents.ParsedEvent event : StreamEvents.parse(events.slice(), offset, world.simulation)) {
+            String writerKey = event.writer() + ":" + event.key();
+            Long before = last.put(writerKey, event.number());
             long expected = before == null ? 1 : before + 1;
             if (before == null && !fromBeginning) {
                 continue;
             }
-            while (expected < event.number() && now.isDoubtful(event.writer(), event.key(), expected)) {
+            while (expected < event.number() && current.isIndeterminate(event.writer(), event.key(), expected)) {
                 expected++;
             }
             if (event.number() != expected) {
-                throw world.simulation.violation("reader of " + cast.name + " found " + event + " in segment " + id
+                throw world.simulation.violation("reader of " + handle.name + " found " + event + " in segment " + id
                         + ", expected event number " + expected);
             }
         }

@@ -20,76 +20,76 @@ final class StreamScaler extends Actor {
     private static final int MAX_SEGMENTS = 5;
 
     /** Floating-point tolerance for comparing key range bounds. */
-    private static final double ROUNDING = 1e-9;
+    private static final double EPSILON = 1e-9;
 
-    private final StreamCast cast;
+    private final SimulatedStreamHandle handle;
     private List<SegmentRange> current = List.of();
-    private @Nullable StreamLife scaled;
+    private @Nullable StreamIncarnation scaled;
     private StreamCommand.@Nullable Scale accepted;
-    private @Nullable ScaleStarted answer;
+    private @Nullable ScaleStarted scaleReply;
 
-    StreamScaler(StreamsWorld world, StreamCast cast, int paceMicros) {
-        super(world, paceMicros);
-        this.cast = cast;
+    StreamScaler(StreamsEnvironment world, SimulatedStreamHandle handle, int maxIntervalMicros) {
+        super(world, maxIntervalMicros);
+        this.handle = handle;
     }
 
     @Override
     boolean isIdle() {
-        return answer == null;
+        return scaleReply == null;
     }
 
     @Override
     void proceed() {
-        StreamLife life = cast.open();
-        if (answer != null && accepted != null) {
-            follow(accepted, answer);
-        } else if (life == null || world.isFinishing()) {
+        StreamIncarnation incarnation = handle.active();
+        if (scaleReply != null && accepted != null) {
+            retryOrPoll(accepted, scaleReply);
+        } else if (incarnation == null || world.isFinishing()) {
             current = List.of();
         } else if (current.isEmpty()) {
-            ask(new StreamCommand.GetCurrentSegments(cast.name), reply -> {
+            request(new StreamCommand.GetCurrentSegments(handle.name), reply -> {
                 if (reply instanceof Segments segments) {
                     current = segments.segments();
                 }
             });
         } else if (world.random.nextInt(4) == 0) {
-            update(life);
+            update(incarnation);
         } else {
-            scale(life);
+            scale(incarnation);
         }
     }
 
-    private void scale(StreamLife life) {
-        StreamCommand.Scale scale = wish();
+    private void scale(StreamIncarnation incarnation) {
+        StreamCommand.Scale scale = randomScale();
         current = List.of();
-        ask(scale, reply -> {
+        request(scale, reply -> {
             ScaleStarted started = (ScaleStarted) reply;
             if (started.status() == ScaleStatus.STARTED) {
                 check(scale, started);
-                scaled = life;
+                scaled = incarnation;
                 accepted = scale;
-                answer = started;
+                scaleReply = started;
             }
         });
     }
 
     /** Either repeats the scale request, which must return the same reply, or polls for completion. */
-    private void follow(StreamCommand.Scale scale, ScaleStarted started) {
-        StreamLife life = scaled;
-        if (life == null || life.deleted) {
+    private void retryOrPoll(StreamCommand.Scale scale, ScaleStarted started) {
+        StreamIncarnation incarnation = scaled;
+        if (incarnation == null || incarnation.deleted) {
             accepted = null;
-            answer = null;
+            scaleReply = null;
         } else if (world.random.nextInt(3) == 0) {
-            ask(scale, reply -> {
-                if (!life.deleted && !reply.equals(started)) {
+            request(scale, reply -> {
+                if (!incarnation.deleted && !reply.equals(started)) {
                     throw world.simulation.violation(
                             "retry of " + scale + " returned " + reply + ", expected " + started);
                 }
             });
         } else {
-            ask(new StreamCommand.CheckScale(cast.name, started.epoch()), reply -> {
+            request(new StreamCommand.CheckScale(handle.name, started.epoch()), reply -> {
                 if (reply != CheckScaleStatus.IN_PROGRESS) {
                     accepted = null;
-                    answer = null;
+                    scaleReply = null;
                 }
             });
         }
@@ -100,16 +100,17 @@ final class StreamScaler extends Actor {
             throw world.simulation.violation("wrong segment count in reply to " + scale + ": " + started);
         }
         for (int i = 0; i < scale.ranges().size(); i++) {
-            SegmentRange wanted = scale.ranges().get(i);
-            SegmentRange made = started.segments().get(i);
-            if (Math.abs(wanted.low() - made.low()) > ROUNDING || Math.abs(wanted.high() - made.high()) > ROUNDING) {
+            SegmentRange requested = scale.ranges().get(i);
+            SegmentRange created = started.segments().get(i);
+            if (Math.abs(requested.low() - created.low()) > EPSILON
+                    || Math.abs(requested.high() - created.high()) > EPSILON) {
                 throw world.simulation.violation("wrong key range in reply to " + scale + ": " + started);
             }
         }
     }
 
     /** Creates a request that replaces random adjacent segments with one to three new ones. */
-    private StreamCommand.Scale wish() {
+    private StreamCommand.Scale randomScale() {
         int first = world.random.nextInt(current.size());
         int last = first + world.random.nextInt(current.size() - first);
         Set<Long> sealed = new HashSet<>();
@@ -126,17 +127,18 @@ final class StreamScaler extends Actor {
             ranges.add(new SegmentRange(-1, from, to));
             from = to;
         }
-        return new StreamCommand.Scale(cast.name, sealed, ranges);
+        return new StreamCommand.Scale(handle.name, sealed, ranges);
     }
 
-    private void update(StreamLife life) {
+    private void update(StreamIncarnation incarnation) {
         current = List.of();
         ScalingPolicy policy = world.random.nextBoolean()
                 ? ScalingPolicy.fixed(1 + world.random.nextInt(3))
-                : new ScalingPolicy(ScalingPolicy.Type.BY_RATE_IN_EVENTS_PER_SEC, StreamDirector.BUSY, 2, 1);
-        ask(new StreamCommand.UpdateStream(cast.name, cast.configuration(policy)), reply -> {
-            if (reply != UpdateStreamStatus.SUCCESS && life.open) {
-                throw world.simulation.violation("unexpected reply to an update of " + cast.name + ": " + reply);
+                : new ScalingPolicy(
+                        ScalingPolicy.Type.BY_RATE_IN_EVENTS_PER_SEC, StreamLifecycleActor.TARGET_RATE, 2, 1);
+        request(new StreamCommand.UpdateStream(handle.name, handle.configuration(policy)), reply -> {
+            if (reply != UpdateStreamStatus.SUCCESS && incarnation.open) {
+                throw world.simulation.violation("unexpected reply to an update of " + handle.name + ": " + reply);
             }
         });
     }

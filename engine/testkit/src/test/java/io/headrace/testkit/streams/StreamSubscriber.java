@@ -15,42 +15,44 @@ final class StreamSubscriber extends TailActor {
     private static final int MANUAL = 1;
 
     private final String group;
-    private @Nullable StreamLife subscribed;
-    private int lives;
+    private @Nullable StreamIncarnation subscribed;
+    private int groupCount;
     private UUID id = ReaderGroupConfiguration.NO_ID;
 
-    StreamSubscriber(StreamsWorld world, StreamCast cast, int paceMicros) {
-        super(world, cast, paceMicros);
+    StreamSubscriber(StreamsEnvironment world, SimulatedStreamHandle handle, int maxIntervalMicros) {
+        super(world, handle, maxIntervalMicros);
         this.group = "subscriber" + world.nextWriter();
     }
 
     @Override
-    void found(StreamLife now, StreamCut end) {
-        if (now != subscribed) {
-            subscribe(now);
+    void onTailCut(StreamIncarnation current, StreamCut end) {
+        if (current != subscribed) {
+            subscribe(current);
         } else {
-            report(now, end);
+            report(current, end);
         }
     }
 
-    private void subscribe(StreamLife now) {
-        lives++;
-        ReaderGroupConfiguration wish = ReaderGroupConfiguration.over(
-                new UUID(world.random.nextLong(), world.random.nextLong()), MANUAL, cast.name);
-        ask(new StreamCommand.CreateReaderGroup(cast.name.scope(), group + "-" + lives, wish), reply -> {
-            ReaderGroupCreated created = (ReaderGroupCreated) reply;
-            expect(
-                    created.status() == CreateReaderGroupStatus.SUCCESS,
-                    "failed to create group " + group + ": " + reply);
-            id = wish.id();
-            subscribed = now;
-        });
+    private void subscribe(StreamIncarnation current) {
+        groupCount++;
+        ReaderGroupConfiguration configuration = ReaderGroupConfiguration.forStreams(
+                new UUID(world.random.nextLong(), world.random.nextLong()), MANUAL, handle.name);
+        request(
+                new StreamCommand.CreateReaderGroup(handle.name.scope(), group + "-" + groupCount, configuration),
+                reply -> {
+                    ReaderGroupCreated created = (ReaderGroupCreated) reply;
+                    expect(
+                            created.status() == CreateReaderGroupStatus.SUCCESS,
+                            "failed to create group " + group + ": " + reply);
+                    id = configuration.id();
+                    subscribed = current;
+                });
     }
 
-    private void report(StreamLife now, StreamCut end) {
-        String subscriber = cast.name.scope() + "/" + group + "-" + lives;
-        ask(new StreamCommand.UpdateSubscriberCut(cast.name, subscriber, id, 0, end), reply -> {
-            if (now.open) {
+    private void report(StreamIncarnation current, StreamCut end) {
+        String subscriber = handle.name.scope() + "/" + group + "-" + groupCount;
+        request(new StreamCommand.UpdateSubscriberCut(handle.name, subscriber, id, 0, end), reply -> {
+            if (current.open) {
                 expect(
                         reply == UpdateSubscriberStatus.SUCCESS,
                         "failed to advance " + subscriber + " to " + end + ": " + reply);

@@ -16,14 +16,15 @@ final class StreamTransactor extends TransactionActor {
         WATCH
     }
 
-    private final int lingering;
+    private final int maxLingerSteps;
     private Step step = Step.OPEN;
-    private int patience;
+    private int remainingLingerSteps;
 
-    /** @param lingering the maximum number of steps to wait before ending a transaction */
-    StreamTransactor(StreamsWorld world, StreamCast cast, int paceMicros, int lingering) {
-        super(world, cast, paceMicros);
-        this.lingering = lingering;
+    /** @param maxLingerSteps the maximum number of steps to wait before ending a transaction */
+    StreamTransactor(
+            StreamsEnvironment world, SimulatedStreamHandle handle, int maxIntervalMicros, int maxLingerSteps) {
+        super(world, handle, maxIntervalMicros);
+        this.maxLingerSteps = maxLingerSteps;
     }
 
     @Override
@@ -33,47 +34,47 @@ final class StreamTransactor extends TransactionActor {
 
     @Override
     void proceed() {
-        StreamLife now = life;
-        StreamLife.Transaction t = transaction;
-        if (step == Step.OPEN || now == null || t == null) {
-            StreamLife open = cast.open();
+        StreamIncarnation current = incarnation;
+        StreamIncarnation.Transaction t = transaction;
+        if (step == Step.OPEN || current == null || t == null) {
+            StreamIncarnation open = handle.active();
             if (open != null && !world.isFinishing()) {
                 open(open);
             }
-        } else if (now.deleted) {
+        } else if (current.deleted) {
             step = Step.OPEN;
         } else {
             switch (step) {
                 case OPEN -> {}
                 case WRITE -> write(t);
                 case LINGER -> linger(t);
-                case COMMIT -> commit(now, t);
-                case ABORT -> abort(now, t);
-                case WATCH -> watch(now, t);
+                case COMMIT -> commit(current, t);
+                case ABORT -> abort(current, t);
+                case WATCH -> watch(current, t);
             }
         }
     }
 
     @Override
-    void isOpened() {
-        patience = world.random.nextInt(1 + lingering);
+    void onOpened() {
+        remainingLingerSteps = world.random.nextInt(1 + maxLingerSteps);
         step = Step.WRITE;
     }
 
     @Override
-    void allWritten() {
+    void onAllWritten() {
         step = Step.LINGER;
     }
 
     @Override
-    void isAborted() {
+    void onAborted() {
         step = Step.WATCH;
     }
 
-    private void linger(StreamLife.Transaction t) {
-        if (patience-- > 0 && !world.isFinishing()) {
+    private void linger(StreamIncarnation.Transaction t) {
+        if (remainingLingerSteps-- > 0 && !world.isFinishing()) {
             if (world.random.nextInt(4) == 0) {
-                ask(new StreamCommand.PingTransaction(cast.name, t.id, MIN_LEASE_MILLIS), reply -> {});
+                request(new StreamCommand.PingTransaction(handle.name, t.id, MIN_LEASE_MILLIS), reply -> {});
             }
             return;
         }
@@ -85,47 +86,47 @@ final class StreamTransactor extends TransactionActor {
             // Abort or abandon the transaction; either way, its events must never become visible.
             step = end < 18 ? Step.ABORT : Step.OPEN;
             if (step == Step.OPEN) {
-                t.in = false;
+                t.committed = false;
             }
         }
     }
 
-    private void commit(StreamLife now, StreamLife.Transaction t) {
-        ask(new StreamCommand.CommitTransaction(cast.name, t.id, "w" + t.writer, 1), reply -> {
+    private void commit(StreamIncarnation current, StreamIncarnation.Transaction t) {
+        request(new StreamCommand.CommitTransaction(handle.name, t.id, "w" + t.writer, 1), reply -> {
             if (reply == TransactionStatus.SUCCESS) {
-                t.in = true;
-                t.commitTold = Math.min(t.commitTold, world.simulation.micros());
+                t.committed = true;
+                t.commitAcked = Math.min(t.commitAcked, world.simulation.micros());
                 step = world.random.nextInt(4) == 0 ? Step.COMMIT : Step.WATCH;
-            } else if (Boolean.TRUE.equals(t.in) && !now.deleted) {
+            } else if (Boolean.TRUE.equals(t.committed) && !current.deleted) {
                 throw world.simulation.violation("unexpected reply to a repeated commit: " + reply);
             } else {
-                t.in = false;
+                t.committed = false;
                 step = Step.WATCH;
             }
         });
     }
 
-    private void abort(StreamLife now, StreamLife.Transaction t) {
-        ask(new StreamCommand.AbortTransaction(cast.name, t.id), reply -> {
-            if (reply != TransactionStatus.SUCCESS && !now.deleted) {
+    private void abort(StreamIncarnation current, StreamIncarnation.Transaction t) {
+        request(new StreamCommand.AbortTransaction(handle.name, t.id), reply -> {
+            if (reply != TransactionStatus.SUCCESS && !current.deleted) {
                 throw world.simulation.violation("unexpected reply to an abort: " + reply);
             }
-            t.in = false;
+            t.committed = false;
             step = Step.WATCH;
         });
     }
 
     /** Polls until the transaction completes, and verifies the outcome. */
-    private void watch(StreamLife now, StreamLife.Transaction t) {
-        ask(new StreamCommand.GetTransactionState(cast.name, t.id), reply -> {
+    private void watch(StreamIncarnation current, StreamIncarnation.Transaction t) {
+        request(new StreamCommand.GetTransactionState(handle.name, t.id), reply -> {
             TransactionState state = (TransactionState) reply;
             boolean committed = state == TransactionState.COMMITTING || state == TransactionState.COMMITTED;
             boolean aborted = state == TransactionState.ABORTING || state == TransactionState.ABORTED;
-            if (!now.deleted && !(Boolean.TRUE.equals(t.in) ? committed : aborted)) {
-                throw world.simulation.violation("transaction " + t.id + " of " + cast.name + " is " + state
-                        + ", expected " + (Boolean.TRUE.equals(t.in) ? "committed" : "aborted"));
+            if (!current.deleted && !(Boolean.TRUE.equals(t.committed) ? committed : aborted)) {
+                throw world.simulation.violation("transaction " + t.id + " of " + handle.name + " is " + state
+                        + ", expected " + (Boolean.TRUE.equals(t.committed) ? "committed" : "aborted"));
             }
-            if (now.deleted || state == TransactionState.COMMITTED || state == TransactionState.ABORTED) {
+            if (current.deleted || state == TransactionState.COMMITTED || state == TransactionState.ABORTED) {
                 step = Step.OPEN;
             }
         });

@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
 final class StreamWriter extends Actor {
 
     /** An unacknowledged event, with the segment and event number of its last send attempt, if any. */
-    private static final class Pending {
+    private static final class PendingEvent {
         final int key;
         final long number;
         long segmentId = -1;
         long eventNumber;
 
-        Pending(int key, long number) {
+        PendingEvent(int key, long number) {
             this.key = key;
             this.number = number;
         }
@@ -39,17 +39,17 @@ final class StreamWriter extends Actor {
         long last;
     }
 
-    private final StreamCast cast;
-    private @Nullable StreamLife life;
+    private final SimulatedStreamHandle handle;
+    private @Nullable StreamIncarnation incarnation;
     private int number;
     private final UUID id;
     private List<SegmentRange> view = List.of();
     private final Map<Long, Channel> channels = new HashMap<>();
-    private @Nullable Pending pending;
+    private @Nullable PendingEvent pending;
 
-    StreamWriter(StreamsWorld world, StreamCast cast, int paceMicros) {
-        super(world, paceMicros);
-        this.cast = cast;
+    StreamWriter(StreamsEnvironment world, SimulatedStreamHandle handle, int maxIntervalMicros) {
+        super(world, maxIntervalMicros);
+        this.handle = handle;
         this.number = world.nextWriter();
         this.id = new UUID(1, number);
     }
@@ -61,10 +61,10 @@ final class StreamWriter extends Actor {
 
     @Override
     void proceed() {
-        StreamLife now = cast.open();
-        if (now == null || now != life) {
-            giveUp();
-            life = now;
+        StreamIncarnation current = handle.active();
+        if (current == null || current != incarnation) {
+            reset();
+            incarnation = current;
             number = world.nextWriter();
             return;
         }
@@ -72,24 +72,24 @@ final class StreamWriter extends Actor {
             if (world.isFinishing()) {
                 return;
             }
-            int key = world.random.nextInt(StreamLife.KEYS);
-            pending = new Pending(key, now.next(number, key));
+            int key = world.random.nextInt(StreamIncarnation.KEYS);
+            pending = new PendingEvent(key, current.next(number, key));
         }
         if (view.isEmpty()) {
-            ask(new StreamCommand.GetCurrentSegments(cast.name), reply -> {
+            request(new StreamCommand.GetCurrentSegments(handle.name), reply -> {
                 if (reply instanceof Segments segments) {
                     view = segments.segments();
                 }
             });
         } else {
-            write(now, pending, segmentFor(pending.key));
+            write(current, pending, segmentFor(pending.key));
         }
     }
 
     /** Resets the writer after the stream is sealed or deleted. The outcome of the pending event remains unknown. */
-    private void giveUp() {
-        if (pending != null && life != null) {
-            life.doubt(number, pending.key, pending.number);
+    private void reset() {
+        if (pending != null && incarnation != null) {
+            incarnation.markIndeterminate(number, pending.key, pending.number);
         }
         pending = null;
         view = List.of();
@@ -97,7 +97,7 @@ final class StreamWriter extends Actor {
     }
 
     private SegmentRange segmentFor(int key) {
-        double position = StreamLife.position(key);
+        double position = StreamIncarnation.position(key);
         for (SegmentRange segment : view) {
             if (segment.low() <= position && position < segment.high()) {
                 return segment;
@@ -106,63 +106,65 @@ final class StreamWriter extends Actor {
         throw world.simulation.violation("no segment for key " + key + " in " + view);
     }
 
-    private void write(StreamLife now, Pending event, SegmentRange segment) {
-        String name = world.nameOf(cast.name, segment.id());
+    private void write(StreamIncarnation current, PendingEvent event, SegmentRange segment) {
+        String name = world.nameOf(handle.name, segment.id());
         Channel channel = channels.computeIfAbsent(segment.id(), s -> new Channel());
         if (channel.connection == 0 || channel.connection != data.connectionTo(name)) {
-            setUp(now, event, segment, name, channel);
+            setUp(current, event, segment, name, channel);
         } else {
-            append(now, event, segment, name, channel);
+            append(current, event, segment, name, channel);
         }
     }
 
-    private void setUp(StreamLife now, Pending event, SegmentRange segment, String name, Channel channel) {
+    private void setUp(
+            StreamIncarnation current, PendingEvent event, SegmentRange segment, String name, Channel channel) {
         long[] connection = new long[1];
         send(
                 name,
-                line -> {
-                    connection[0] = line;
-                    return new SegmentCommand.SetupAppend(name, id, line);
+                connectionId -> {
+                    connection[0] = connectionId;
+                    return new SegmentCommand.SetupAppend(name, id, connectionId);
                 },
                 reply -> {
                     if (reply instanceof SegmentReply.AppendReady ready) {
                         channel.connection = connection[0];
                         if (event.segmentId == segment.id() && event.eventNumber <= ready.lastEventNumber()) {
-                            now.acknowledge(number, event.key, event.number);
+                            current.acknowledge(number, event.key, event.number);
                             pending = null;
                         }
                     } else {
-                        gone(now, event);
+                        onSegmentMissing(current, event);
                     }
                 },
                 () -> {});
     }
 
-    private void append(StreamLife now, Pending event, SegmentRange segment, String name, Channel channel) {
+    private void append(
+            StreamIncarnation current, PendingEvent event, SegmentRange segment, String name, Channel channel) {
         if (event.segmentId != segment.id()) {
             event.segmentId = segment.id();
             event.eventNumber = ++channel.last;
         }
         send(
                 name,
-                line -> new SegmentCommand.Append(
+                connectionId -> new SegmentCommand.Append(
                         name,
                         id,
-                        line,
+                        connectionId,
                         event.eventNumber,
                         1,
                         SegmentCommand.UNCONDITIONAL,
                         StreamEvents.encode(number, event.key, event.number)),
                 reply -> {
                     if (reply instanceof SegmentReply.Appended) {
-                        now.acknowledge(number, event.key, event.number);
+                        current.acknowledge(number, event.key, event.number);
                         pending = null;
                     } else if (reply instanceof SegmentReply.Sealed) {
-                        follow(now, segment);
+                        fetchSuccessors(current, segment);
                     } else if (reply instanceof SegmentReply.InvalidEventNumber) {
-                        data.breakOff(name);
+                        data.disconnect(name);
                     } else {
-                        gone(now, event);
+                        onSegmentMissing(current, event);
                     }
                 },
                 () -> {});
@@ -171,23 +173,24 @@ final class StreamWriter extends Actor {
     /**
      * Handles a current segment that was removed by truncation. The last event sent may or may not have been written.
      */
-    private void gone(StreamLife now, Pending event) {
-        if (!now.truncates && !now.sealAsked) {
-            throw world.simulation.violation(cast.name + " is missing one of the segments " + view);
+    private void onSegmentMissing(StreamIncarnation current, PendingEvent event) {
+        if (!current.truncates && !current.sealRequested) {
+            throw world.simulation.violation(handle.name + " is missing one of the segments " + view);
         }
-        now.doubt(number, event.key, event.number);
+        current.markIndeterminate(number, event.key, event.number);
         pending = null;
         view = List.of();
     }
 
-    private void follow(StreamLife now, SegmentRange sealed) {
-        ask(new StreamCommand.GetSuccessors(cast.name, sealed.id()), reply -> {
+    private void fetchSuccessors(StreamIncarnation current, SegmentRange sealed) {
+        request(new StreamCommand.GetSuccessors(handle.name, sealed.id()), reply -> {
             if (!(reply instanceof Successors successors)) {
                 return;
             }
             if (successors.successors().isEmpty()) {
-                if (!now.sealAsked) {
-                    throw world.simulation.violation(cast.name + " is not sealed, but has no successors for " + sealed);
+                if (!current.sealRequested) {
+                    throw world.simulation.violation(
+                            handle.name + " is not sealed, but has no successors for " + sealed);
                 }
                 return;
             }
@@ -199,11 +202,11 @@ final class StreamWriter extends Actor {
                 next.add(successor.segment());
             }
             // Update only the changed ranges; if gaps remain, refetch the current segments.
-            view = covers(next) ? next : List.of();
+            view = coversKeySpace(next) ? next : List.of();
         });
     }
 
-    private static boolean covers(List<SegmentRange> segments) {
+    private static boolean coversKeySpace(List<SegmentRange> segments) {
         double width = 0;
         for (SegmentRange segment : segments) {
             width += segment.high() - segment.low();

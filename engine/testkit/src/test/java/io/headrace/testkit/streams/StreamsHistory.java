@@ -37,18 +37,18 @@ final class StreamsHistory {
     private static final long NEVER = Long.MAX_VALUE;
 
     private final Simulation simulation;
-    private final Map<StreamName, Facts> streams = new HashMap<>();
+    private final Map<StreamName, ObservedStream> streams = new HashMap<>();
 
     /** Number of replies checked. */
-    long answers;
+    long replies;
 
     /** Number of checkpoints retried with different transactions. */
-    long repeated;
+    long repeatedCheckpoints;
 
     /** Number of timestamps reported by writers. */
-    long notes;
+    long timestamps;
 
-    /** See {@link StreamsView.Signs}. */
+    /** See {@link StreamsView.BackgroundActivity}. */
     long watermarked;
 
     long retained;
@@ -58,51 +58,51 @@ final class StreamsHistory {
         this.simulation = simulation;
     }
 
-    void add(StreamsView.Signs signs) {
+    void add(StreamsView.BackgroundActivity signs) {
         watermarked += signs.watermarked();
         retained += signs.retained();
         decisions += signs.decisions();
     }
 
     /** Records a command when it is sent, after which its effect may be observed. */
-    Facts asked(StreamCommand command) {
+    ObservedStream recordCommand(StreamCommand command) {
         if (command instanceof StreamCommand.DeleteScopeRecursive delete) {
-            streams.forEach((name, facts) -> {
+            streams.forEach((name, observed) -> {
                 if (name.scope().equals(delete.scope())) {
-                    facts.sealAsked = true;
-                    facts.deleteAsked = true;
+                    observed.sealRequested = true;
+                    observed.deleteRequested = true;
                 }
             });
         }
         if (!(command instanceof StreamCommand.OfStream ofStream)) {
-            return new Facts("");
+            return new ObservedStream("");
         }
-        Facts facts = of(ofStream.stream());
+        ObservedStream observed = of(ofStream.stream());
         if (command instanceof StreamCommand.SealStream) {
-            facts.sealAsked = true;
+            observed.sealRequested = true;
         } else if (command instanceof StreamCommand.DeleteStream) {
-            facts.deleteAsked = true;
+            observed.deleteRequested = true;
         } else if (command instanceof StreamCommand.CommitTransaction c) {
-            facts.transaction(c.transaction()).commitAsked = true;
+            observed.transaction(c.transaction()).commitRequested = true;
         } else if (command instanceof StreamCommand.CommitTransactions c) {
-            c.transactions().forEach(id -> facts.transaction(id).commitAsked = true);
-        } else if (command instanceof StreamCommand.TruncateStream c && !facts.cuts.contains(c.cut())) {
-            facts.cuts.add(c.cut());
+            c.transactions().forEach(id -> observed.transaction(id).commitRequested = true);
+        } else if (command instanceof StreamCommand.TruncateStream c && !observed.cuts.contains(c.cut())) {
+            observed.cuts.add(c.cut());
         }
-        return facts;
+        return observed;
     }
 
-    private Facts of(StreamName stream) {
-        return streams.computeIfAbsent(stream, name -> new Facts(name.toString()));
+    private ObservedStream of(StreamName stream) {
+        return streams.computeIfAbsent(stream, name -> new ObservedStream(name.toString()));
     }
 
     /** Resets the history before a stream is created or recreated under this name. */
-    void begin(StreamName stream) {
-        streams.put(stream, new Facts(stream.toString()));
+    void reset(StreamName stream) {
+        streams.put(stream, new ObservedStream(stream.toString()));
     }
 
-    private static final class TransactionFacts {
-        boolean commitAsked;
+    private static final class ObservedTransaction {
+        boolean commitRequested;
         long opened = NEVER;
         long committing = NEVER;
         long aborting = NEVER;
@@ -110,98 +110,102 @@ final class StreamsHistory {
     }
 
     /** The observed state of one stream incarnation. Each timestamp marks the first observation. */
-    final class Facts {
+    final class ObservedStream {
         private final String name;
-        private boolean sealAsked;
-        private boolean deleteAsked;
+        private boolean sealRequested;
+        private boolean deleteRequested;
         private long created = NEVER;
         private long sealed = NEVER;
-        private long epochTold = NEVER;
+        private long epochObservedAt = NEVER;
         private int epoch;
 
         /** The requested truncation cuts. {@code head} is the index of the cut last observed as the stream's head. */
         private final List<StreamCut> cuts = new ArrayList<>();
 
         private int head = -1;
-        private long headTold = NEVER;
+        private long headObservedAt = NEVER;
         private final Map<Long, List<SegmentRange>> successors = new HashMap<>();
-        private final Map<UUID, TransactionFacts> transactions = new HashMap<>();
+        private final Map<UUID, ObservedTransaction> transactions = new HashMap<>();
 
-        Facts(String name) {
+        ObservedStream(String name) {
             this.name = name;
         }
 
-        private TransactionFacts transaction(UUID id) {
-            return transactions.computeIfAbsent(id, i -> new TransactionFacts());
+        private ObservedTransaction transaction(UUID id) {
+            return transactions.computeIfAbsent(id, i -> new ObservedTransaction());
         }
 
         /** Verifies a reply as it leaves the partition. */
-        void told(StreamCommand command, StreamReply reply, long sent) {
-            answers++;
-            if (name.isEmpty() || deleteAsked) {
+        void checkReply(StreamCommand command, StreamReply reply, long sent) {
+            replies++;
+            if (name.isEmpty() || deleteRequested) {
                 return;
             }
-            if (isOfFormerLife(command, reply)) {
+            if (isFromPreviousIncarnation(command, reply)) {
                 return;
             } else if (isMissing(reply)) {
                 require(created >= sent, command, reply, "stream was already created");
             } else if (reply instanceof CreateStreamStatus) {
                 created = Math.min(created, now());
             } else if (reply == UpdateStreamStatus.STREAM_SEALED) {
-                sealed(command, reply);
+                checkSealed(command, reply);
             } else if (command instanceof StreamCommand.SealStream && reply == UpdateStreamStatus.SUCCESS) {
-                sealed(command, reply);
+                checkSealed(command, reply);
             } else if (reply instanceof Segments segments && command instanceof StreamCommand.GetCurrentSegments) {
-                current(command, segments, sent);
+                checkCurrentSegments(command, segments, sent);
             } else if (reply instanceof Segments segments && command instanceof StreamCommand.GetEpochSegments) {
-                tile(command, segments.segments());
+                checkKeySpaceCoverage(command, segments.segments());
             } else if (reply instanceof Cut cut) {
-                head(command, reply, cuts.indexOf(cut.cut()), sent);
+                checkHead(command, reply, cuts.indexOf(cut.cut()), sent);
             } else if (command instanceof StreamCommand.TruncateStream c && reply == UpdateStreamStatus.SUCCESS) {
-                head(command, reply, cuts.indexOf(c.cut()), sent);
+                checkHead(command, reply, cuts.indexOf(c.cut()), sent);
             } else if (reply instanceof Successors found) {
-                successors((StreamCommand.GetSuccessors) command, found);
+                checkSuccessors((StreamCommand.GetSuccessors) command, found);
             } else {
                 transaction(command, reply, sent);
             }
         }
 
-        private void sealed(StreamCommand command, StreamReply reply) {
-            require(sealAsked, command, reply, "no seal was requested");
+        private void checkSealed(StreamCommand command, StreamReply reply) {
+            require(sealRequested, command, reply, "no seal was requested");
             sealed = Math.min(sealed, now());
         }
 
-        private void current(StreamCommand command, Segments reply, long sent) {
+        private void checkCurrentSegments(StreamCommand command, Segments reply, long sent) {
             if (reply.segments().isEmpty()) {
-                sealed(command, reply);
+                checkSealed(command, reply);
                 return;
             }
             require(sealed >= sent, command, reply, "stream was already sealed");
-            tile(command, reply.segments());
+            checkKeySpaceCoverage(command, reply.segments());
             int newest = reply.segments().stream()
                     .mapToInt(s -> SegmentName.epochOf(s.id()))
                     .max()
                     .orElse(0);
-            require(newest >= epoch || epochTold >= sent, command, reply, "stream had already reached epoch " + epoch);
+            require(
+                    newest >= epoch || epochObservedAt >= sent,
+                    command,
+                    reply,
+                    "stream had already reached epoch " + epoch);
             if (newest > epoch) {
                 epoch = newest;
-                epochTold = now();
+                epochObservedAt = now();
             }
         }
 
-        private void head(StreamCommand command, StreamReply reply, int place, long sent) {
+        private void checkHead(StreamCommand command, StreamReply reply, int cutIndex, long sent) {
             require(
-                    place >= head || headTold >= sent,
+                    cutIndex >= head || headObservedAt >= sent,
                     command,
                     reply,
                     "stream head moved backwards; truncation cuts: " + cuts);
-            if (place > head) {
-                head = place;
-                headTold = now();
+            if (cutIndex > head) {
+                head = cutIndex;
+                headObservedAt = now();
             }
         }
 
-        private void tile(StreamCommand command, List<SegmentRange> segments) {
+        private void checkKeySpaceCoverage(StreamCommand command, List<SegmentRange> segments) {
             double covered = 0;
             List<SegmentRange> sorted = new ArrayList<>(segments);
             sorted.sort(Comparator.comparingDouble(SegmentRange::low));
@@ -216,7 +220,7 @@ final class StreamsHistory {
          * Verifies that a segment's successors never change once known. An empty list does not imply that the stream is
          * sealed.
          */
-        private void successors(StreamCommand.GetSuccessors command, Successors reply) {
+        private void checkSuccessors(StreamCommand.GetSuccessors command, Successors reply) {
             List<SegmentRange> found = reply.successors().stream()
                     .map(StreamReply.Successor::segment)
                     .toList();
@@ -231,33 +235,33 @@ final class StreamsHistory {
         private void transaction(StreamCommand command, StreamReply reply, long sent) {
             if (reply instanceof TransactionCreated created) {
                 transaction(created.transaction()).opened = now();
-                tile(command, created.segments());
+                checkKeySpaceCoverage(command, created.segments());
             } else if (command instanceof StreamCommand.CommitTransaction c) {
-                TransactionFacts t = transaction(c.transaction());
+                ObservedTransaction t = transaction(c.transaction());
                 if (reply == TransactionStatus.SUCCESS) {
-                    committing(t, command, reply);
+                    checkCommitting(t, command, reply);
                 } else {
                     require(t.committing >= sent, command, reply, "commit was already accepted");
                 }
             } else if (command instanceof StreamCommand.CommitTransactions c
                     && reply.equals(new TransactionsCommitted(true))) {
-                c.transactions().forEach(id -> committing(transaction(id), command, reply));
+                c.transactions().forEach(id -> checkCommitting(transaction(id), command, reply));
             } else if (reply.equals(new TransactionsCommitted(false))) {
-                repeated++;
+                repeatedCheckpoints++;
             } else if (command instanceof StreamCommand.AbortTransaction c) {
-                TransactionFacts t = transaction(c.transaction());
+                ObservedTransaction t = transaction(c.transaction());
                 if (reply == TransactionStatus.SUCCESS) {
-                    aborting(t, command, reply);
+                    checkAborting(t, command, reply);
                 } else {
                     require(t.aborting >= sent, command, reply, "abort was already accepted");
                 }
             } else if (command instanceof StreamCommand.GetTransactionState c) {
-                state(transaction(c.transaction()), command, (TransactionState) reply, sent);
+                checkState(transaction(c.transaction()), command, (TransactionState) reply, sent);
             }
         }
 
-        private void state(TransactionFacts t, StreamCommand command, TransactionState state, long sent) {
-            if (t.opened == NEVER && !t.commitAsked) {
+        private void checkState(ObservedTransaction t, StreamCommand command, TransactionState state, long sent) {
+            if (t.opened == NEVER && !t.commitRequested) {
                 // The transaction belongs to a previous incarnation of the stream.
                 return;
             }
@@ -269,29 +273,29 @@ final class StreamsHistory {
                 }
                 case COMMITTING -> {
                     require(t.ended >= sent, command, state, "transaction had already completed");
-                    committing(t, command, state);
+                    checkCommitting(t, command, state);
                 }
                 case COMMITTED -> {
-                    committing(t, command, state);
+                    checkCommitting(t, command, state);
                     t.ended = Math.min(t.ended, now());
                 }
                 case ABORTING -> {
                     require(t.ended >= sent, command, state, "transaction had already completed");
-                    aborting(t, command, state);
+                    checkAborting(t, command, state);
                 }
                 case ABORTED -> {
-                    aborting(t, command, state);
+                    checkAborting(t, command, state);
                     t.ended = Math.min(t.ended, now());
                 }
             }
         }
 
-        private void committing(TransactionFacts t, StreamCommand command, StreamReply reply) {
-            require(t.commitAsked && t.aborting == NEVER, command, reply, "transaction was expected to abort");
+        private void checkCommitting(ObservedTransaction t, StreamCommand command, StreamReply reply) {
+            require(t.commitRequested && t.aborting == NEVER, command, reply, "transaction was expected to abort");
             t.committing = Math.min(t.committing, now());
         }
 
-        private void aborting(TransactionFacts t, StreamCommand command, StreamReply reply) {
+        private void checkAborting(ObservedTransaction t, StreamCommand command, StreamReply reply) {
             require(t.committing == NEVER, command, reply, "transaction was expected to commit");
             t.aborting = Math.min(t.aborting, now());
         }
@@ -300,15 +304,16 @@ final class StreamsHistory {
             return simulation.micros();
         }
 
-        private void require(boolean condition, StreamCommand command, StreamReply reply, String why) {
+        private void require(boolean condition, StreamCommand command, StreamReply reply, String reason) {
             if (!condition) {
-                throw simulation.violation("stream " + name + " replied to " + command + " with " + reply + "; " + why);
+                throw simulation.violation(
+                        "stream " + name + " replied to " + command + " with " + reply + "; " + reason);
             }
         }
     }
 
     /** A writer may request the successors of a segment from a previous incarnation of the stream. */
-    private static boolean isOfFormerLife(StreamCommand command, StreamReply reply) {
+    private static boolean isFromPreviousIncarnation(StreamCommand command, StreamReply reply) {
         return command instanceof StreamCommand.GetSuccessors
                 && reply instanceof Failed failed
                 && failed.message().contains("never had");

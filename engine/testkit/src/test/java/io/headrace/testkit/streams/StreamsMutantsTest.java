@@ -13,8 +13,8 @@ import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.InternalCommand;
-import io.headrace.engine.streams.api.SegmentCalls;
-import io.headrace.engine.streams.api.StreamCalls;
+import io.headrace.engine.streams.api.SegmentCallSender;
+import io.headrace.engine.streams.api.StreamCallSender;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.testkit.sim.ForwardingMachine;
@@ -40,29 +40,29 @@ class StreamsMutantsTest {
     private static final int SEEDS = 150;
 
     /** The row type that stores the commit numbers of prepared-transaction owners. */
-    private static final int NUMBERS_ROW = 24;
+    private static final int COMMIT_NUMBERS_ROW = 24;
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
     /** A run aborted by a violation does not release its buffers. */
     @BeforeEach
-    void leaksDoNotMatter() {
+    void disableLeakDetection() {
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
     @AfterEach
-    void leaksMatterAgain() {
+    void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
     @Test
-    void answersThatDoNotWaitAreNoticed() {
-        assertNoticed(() -> turns(HastyTurn::new));
+    void detectsReplyBeforeCommit() {
+        assertDetected(() -> wrapTurns(EarlyReplyTurn::new));
     }
 
     @Test
-    void callsThatDoNotWaitAreNoticed() {
-        assertNoticed(() -> turns(turn -> new ForwardingTurn<>(turn) {
+    void detectsCallBeforeCommit() {
+        assertDetected(() -> wrapTurns(turn -> new ForwardingTurn<>(turn) {
             @Override
             public void afterCommit(Runnable output) {
                 output.run();
@@ -71,8 +71,8 @@ class StreamsMutantsTest {
     }
 
     @Test
-    void answersOfOwnersOfOldAreNoticed() {
-        assertNoticed(() -> turns(turn -> new ForwardingTurn<>(turn) {
+    void detectsReplyFromStaleOwner() {
+        assertDetected(() -> wrapTurns(turn -> new ForwardingTurn<>(turn) {
             @Override
             public void replyConfirmed(ReplyTo<? super StreamReply> replyTo, StreamReply reply) {
                 reply(replyTo, reply);
@@ -81,11 +81,11 @@ class StreamsMutantsTest {
     }
 
     @Test
-    void workThatIsForgottenByTheNextOwnerIsNoticed() {
-        assertNoticed(() -> new Mutation() {
+    void detectsWorkflowNotResumedAfterFailover() {
+        assertDetected(() -> new Mutation() {
             @Override
-            StateMachine<StreamCommand, StreamReply> streams(StateMachine<StreamCommand, StreamReply> right) {
-                return new ForwardingMachine<>(right) {
+            StateMachine<StreamCommand, StreamReply> streams(StateMachine<StreamCommand, StreamReply> original) {
+                return new ForwardingMachine<>(original) {
                     @Override
                     public void recovered(Turn<StreamCommand, StreamReply> turn) {}
                 };
@@ -94,11 +94,11 @@ class StreamsMutantsTest {
     }
 
     @Test
-    void leasesThatNeverEndAreNoticed() {
-        assertNoticed(() -> new Mutation() {
+    void detectsMissingLeaseExpiry() {
+        assertDetected(() -> new Mutation() {
             @Override
-            StateMachine<StreamCommand, StreamReply> streams(StateMachine<StreamCommand, StreamReply> right) {
-                return new ForwardingMachine<>(right) {
+            StateMachine<StreamCommand, StreamReply> streams(StateMachine<StreamCommand, StreamReply> original) {
+                return new ForwardingMachine<>(original) {
                     private long started;
 
                     @Override
@@ -118,14 +118,14 @@ class StreamsMutantsTest {
 
     /** This mutant commits a checkpoint twice when a job retries it. */
     @Test
-    void numbersOfCommitsThatAreForgottenAreNoticed() {
-        assertNoticed(() -> new Mutation() {
+    void detectsLostCommitNumbers() {
+        assertDetected(() -> new Mutation() {
             @Override
-            StateMachine<StreamCommand, StreamReply> streams(StateMachine<StreamCommand, StreamReply> right) {
-                return new ForwardingMachine<>(right) {
+            StateMachine<StreamCommand, StreamReply> streams(StateMachine<StreamCommand, StreamReply> original) {
+                return new ForwardingMachine<>(original) {
                     @Override
                     public void apply(int type, ByteBuf body, long frame, int offset) {
-                        if (body.getByte(body.readerIndex()) != NUMBERS_ROW) {
+                        if (body.getByte(body.readerIndex()) != COMMIT_NUMBERS_ROW) {
                             super.apply(type, body, frame, offset);
                         }
                     }
@@ -135,31 +135,31 @@ class StreamsMutantsTest {
     }
 
     @Test
-    void aCommitOfHalfTheSegmentsIsNoticed() {
-        assertNoticed(() -> answering(
+    void detectsPartialCommit() {
+        assertDetected(() -> stubCalls(
                 command -> command instanceof SegmentCommand.MergeBatch && segmentNumber(command) % 2 == 1,
                 command -> new SegmentReply.Merged(Collections.nCopies(
                         ((SegmentCommand.MergeBatch) command).sources().size(), 0L))));
     }
 
     @Test
-    void aTransactionOfWhichHalfIsDroppedIsNoticed() {
-        assertNoticed(() -> new Mutation() {
+    void detectsPartiallyDroppedTransaction() {
+        assertDetected(() -> new Mutation() {
             @Override
-            SegmentCalls segmentCalls(SegmentCalls right) {
+            SegmentCallSender segmentCalls(SegmentCallSender original) {
                 return (call, replyTo) -> {
                     if (commandOf(call) instanceof SegmentCommand.MergeBatch merge && segmentNumber(merge) % 2 == 1) {
-                        merge.sources().forEach(s -> right.call(new SegmentCommand.Delete(s), new Ignored<>()));
+                        merge.sources().forEach(s -> original.call(new SegmentCommand.Delete(s), new NoOpReplyTo<>()));
                     }
-                    right.call(call, replyTo);
+                    original.call(call, replyTo);
                 };
             }
         });
     }
 
     @Test
-    void aCommitInTheWrongOrderIsNoticed() {
-        assertNoticed(() -> changing(command -> {
+    void detectsOutOfOrderCommit() {
+        assertDetected(() -> rewriteCalls(command -> {
             if (command instanceof SegmentCommand.MergeBatch merge) {
                 List<String> sources = new ArrayList<>(merge.sources());
                 Collections.reverse(sources);
@@ -170,34 +170,34 @@ class StreamsMutantsTest {
     }
 
     @Test
-    void segmentsThatAreNotSealedAreNoticed() {
-        assertNoticed(
-                () -> answering(command -> command instanceof SegmentCommand.Seal, c -> SegmentReply.Ok.INSTANCE));
+    void detectsSkippedSegmentSeal() {
+        assertDetected(
+                () -> stubCalls(command -> command instanceof SegmentCommand.Seal, c -> SegmentReply.Ok.INSTANCE));
     }
 
     @Test
-    void segmentsThatAreNotDeletedAreNoticed() {
-        assertNoticed(() -> answering(
+    void detectsSkippedSegmentDeletion() {
+        assertDetected(() -> stubCalls(
                 command -> command instanceof SegmentCommand.Delete
                         && command.segment().contains("#transaction."),
                 c -> SegmentReply.Ok.INSTANCE));
     }
 
     @Test
-    void segmentsThatAreNotCreatedAreNoticed() {
-        assertNoticed(() -> answering(
+    void detectsSkippedSegmentCreation() {
+        assertDetected(() -> stubCalls(
                 command -> command instanceof SegmentCommand.Create && segmentNumber(command) == 3,
                 c -> SegmentReply.Ok.INSTANCE));
     }
 
     /** This mutant seals the old segments as soon as the first successor is created. */
     @Test
-    void sealingBeforeSuccessorsAreKnownIsNoticed() {
-        assertNoticed(() -> new Mutation() {
+    void detectsSealBeforeSuccessorsAreKnown() {
+        assertDetected(() -> new Mutation() {
             private final Set<String> created = new HashSet<>();
 
             @Override
-            SegmentCalls segmentCalls(SegmentCalls right) {
+            SegmentCallSender segmentCalls(SegmentCallSender original) {
                 return (call, replyTo) -> {
                     SegmentCommand command = commandOf(call);
                     boolean plain = command instanceof SegmentCommand.Create
@@ -207,26 +207,26 @@ class StreamsMutantsTest {
                         for (String other : created) {
                             SegmentName before = SegmentName.parse(other).orElseThrow();
                             if (before.scopedStream().equals(name.scopedStream()) && before.epoch() < name.epoch()) {
-                                right.call(new SegmentCommand.Seal(other), new Ignored<>());
+                                original.call(new SegmentCommand.Seal(other), new NoOpReplyTo<>());
                             }
                         }
                     }
-                    right.call(call, replyTo);
+                    original.call(call, replyTo);
                 };
             }
         });
     }
 
     @Test
-    void callsThatAreNeverRepeatedAreNoticed() {
-        assertNoticed(() -> new Mutation() {
-            private final Set<SegmentCommand> made = Collections.newSetFromMap(new IdentityHashMap<>());
+    void detectsMissingRetries() {
+        assertDetected(() -> new Mutation() {
+            private final Set<SegmentCommand> sent = Collections.newSetFromMap(new IdentityHashMap<>());
 
             @Override
-            SegmentCalls segmentCalls(SegmentCalls right) {
+            SegmentCallSender segmentCalls(SegmentCallSender original) {
                 return (call, replyTo) -> {
-                    if (made.add(commandOf(call))) {
-                        right.call(call, replyTo);
+                    if (sent.add(commandOf(call))) {
+                        original.call(call, replyTo);
                     }
                 };
             }
@@ -234,68 +234,69 @@ class StreamsMutantsTest {
     }
 
     @Test
-    void lateCallsToSegmentsThatHaveAnEffectAreNoticed() {
-        assertNoticed(() -> new Mutation() {
+    void detectsExecutionOfOutdatedSegmentCalls() {
+        assertDetected(() -> new Mutation() {
             @Override
-            SegmentCalls segmentCalls(SegmentCalls right) {
-                return (call, replyTo) -> right.call(commandOf(call), replyTo);
+            SegmentCallSender segmentCalls(SegmentCallSender original) {
+                return (call, replyTo) -> original.call(commandOf(call), replyTo);
             }
         });
     }
 
     @Test
-    void lateCallsToStreamsThatHaveAnEffectAreNoticed() {
-        assertNoticed(() -> new Mutation() {
+    void detectsExecutionOfOutdatedStreamCalls() {
+        assertDetected(() -> new Mutation() {
             @Override
-            StreamCalls streamCalls(StreamCalls right) {
-                return (call, replyTo) -> right.call(((InternalCommand.Called) call).command(), replyTo);
+            StreamCallSender streamCalls(StreamCallSender original) {
+                return (call, replyTo) -> original.call(((InternalCommand.WorkflowCall) call).command(), replyTo);
             }
         });
     }
 
     @Test
-    void callsThatDoNotTellWhatIsDoneAreNoticed() {
-        assertNoticed(() -> new Mutation() {
+    void detectsMissingCallProgress() {
+        assertDetected(() -> new Mutation() {
             @Override
-            SegmentCalls segmentCalls(SegmentCalls right) {
+            SegmentCallSender segmentCalls(SegmentCallSender original) {
                 return (call, replyTo) -> {
-                    CallStamp stamp = ((SegmentCommand.Called) call).stamp();
-                    CallStamp less =
+                    CallStamp stamp = ((SegmentCommand.WorkflowCall) call).stamp();
+                    CallStamp withoutProgress =
                             new CallStamp(stamp.caller(), stamp.owner(), stamp.number(), new Progress(0, List.of()));
-                    right.call(new SegmentCommand.Called(less, commandOf(call)), replyTo);
+                    original.call(new SegmentCommand.WorkflowCall(withoutProgress, commandOf(call)), replyTo);
                 };
             }
         });
     }
 
     @Test
-    void truncationThatGoesTooFarIsNoticed() {
-        assertNoticed(() -> changing(command -> command instanceof SegmentCommand.Truncate truncate
+    void detectsExcessiveTruncation() {
+        assertDetected(() -> rewriteCalls(command -> command instanceof SegmentCommand.Truncate truncate
                 ? new SegmentCommand.Truncate(truncate.segment(), truncate.offset() + 1)
                 : command));
     }
 
     @Test
-    void truncationThatIsLeftOutIsNoticed() {
-        assertNoticed(() -> answering(
+    void detectsSkippedTruncation() {
+        assertDetected(() -> stubCalls(
                 command -> command instanceof SegmentCommand.Delete
                         && !SegmentName.isTransactionSegment(command.segment()),
                 c -> SegmentReply.Ok.INSTANCE));
     }
 
     private static SegmentCommand commandOf(SegmentCommand call) {
-        return call instanceof SegmentCommand.Called called ? called.command() : call;
+        return call instanceof SegmentCommand.WorkflowCall called ? called.command() : call;
     }
 
     private static int segmentNumber(SegmentCommand command) {
         return SegmentName.parse(command.segment()).orElseThrow().number();
     }
 
-    private static Mutation turns(Function<Turn<StreamCommand, StreamReply>, Turn<StreamCommand, StreamReply>> change) {
+    private static Mutation wrapTurns(
+            Function<Turn<StreamCommand, StreamReply>, Turn<StreamCommand, StreamReply>> change) {
         return new Mutation() {
             @Override
-            StateMachine<StreamCommand, StreamReply> streams(StateMachine<StreamCommand, StreamReply> right) {
-                return new ForwardingMachine<>(right) {
+            StateMachine<StreamCommand, StreamReply> streams(StateMachine<StreamCommand, StreamReply> original) {
+                return new ForwardingMachine<>(original) {
                     @Override
                     public void execute(
                             StreamCommand command,
@@ -319,15 +320,16 @@ class StreamsMutantsTest {
     }
 
     /** Returns a mutation that replies to matching calls without executing them. */
-    private static Mutation answering(Predicate<SegmentCommand> which, Function<SegmentCommand, SegmentReply> answer) {
+    private static Mutation stubCalls(
+            Predicate<SegmentCommand> filter, Function<SegmentCommand, SegmentReply> stubReply) {
         return new Mutation() {
             @Override
-            SegmentCalls segmentCalls(SegmentCalls right) {
+            SegmentCallSender segmentCalls(SegmentCallSender original) {
                 return (call, replyTo) -> {
-                    if (which.test(commandOf(call))) {
-                        replyTo.reply(answer.apply(commandOf(call)));
+                    if (filter.test(commandOf(call))) {
+                        replyTo.reply(stubReply.apply(commandOf(call)));
                     } else {
-                        right.call(call, replyTo);
+                        original.call(call, replyTo);
                     }
                 };
             }
@@ -335,31 +337,31 @@ class StreamsMutantsTest {
     }
 
     /** Returns a mutation that rewrites commands before they are executed. */
-    private static Mutation changing(Function<SegmentCommand, SegmentCommand> change) {
+    private static Mutation rewriteCalls(Function<SegmentCommand, SegmentCommand> change) {
         return new Mutation() {
             @Override
-            SegmentCalls segmentCalls(SegmentCalls right) {
-                return (call, replyTo) -> right.call(
-                        new SegmentCommand.Called(
-                                ((SegmentCommand.Called) call).stamp(), change.apply(commandOf(call))),
+            SegmentCallSender segmentCalls(SegmentCallSender original) {
+                return (call, replyTo) -> original.call(
+                        new SegmentCommand.WorkflowCall(
+                                ((SegmentCommand.WorkflowCall) call).stamp(), change.apply(commandOf(call))),
                         replyTo);
             }
         };
     }
 
-    private static void assertNoticed(Supplier<Mutation> mutant) {
-        List<String> noticed = new ArrayList<>();
-        for (long seed = 1; seed <= SEEDS && noticed.isEmpty(); seed++) {
+    private static void assertDetected(Supplier<Mutation> mutant) {
+        List<String> violations = new ArrayList<>();
+        for (long seed = 1; seed <= SEEDS && violations.isEmpty(); seed++) {
             try {
                 new StreamsSimulation(seed, mutant.get()).run();
             } catch (AssertionError violation) {
-                noticed.add("seed " + seed + ": " + violation.getMessage());
+                violations.add("seed " + seed + ": " + violation.getMessage());
             }
         }
-        assertThat(noticed).as("violations within %d seeds", SEEDS).isNotEmpty();
+        assertThat(violations).as("violations within %d seeds", SEEDS).isNotEmpty();
     }
 
-    private static final class Ignored<R> implements ReplyTo<R> {
+    private static final class NoOpReplyTo<R> implements ReplyTo<R> {
         @Override
         public void reply(R reply) {}
 
@@ -368,8 +370,8 @@ class StreamsMutantsTest {
     }
 
     /** Sends replies without waiting for a commit. */
-    private static final class HastyTurn extends ForwardingTurn<StreamCommand, StreamReply> {
-        HastyTurn(Turn<StreamCommand, StreamReply> turn) {
+    private static final class EarlyReplyTurn extends ForwardingTurn<StreamCommand, StreamReply> {
+        EarlyReplyTurn(Turn<StreamCommand, StreamReply> turn) {
             super(turn);
         }
 

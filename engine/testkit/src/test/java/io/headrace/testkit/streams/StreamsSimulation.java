@@ -2,12 +2,12 @@
 package io.headrace.testkit.streams;
 
 import io.headrace.codecs.name.Slots;
+import io.headrace.engine.streams.RowCheckingMachine;
 import io.headrace.engine.streams.StreamsView;
-import io.headrace.engine.streams.WatchedRows;
 import io.headrace.engine.streams.api.RetentionPolicy;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.testkit.sim.Faults;
-import io.headrace.testkit.sim.Misfortune;
+import io.headrace.testkit.sim.OwnerFaultInjector;
 import io.headrace.testkit.sim.SimulatedPartition;
 import io.headrace.testkit.sim.Simulation;
 import java.util.ArrayList;
@@ -22,15 +22,15 @@ final class StreamsSimulation {
     private static final long SETTLE_MICROS = 5_000_000;
 
     /** Longer than any lease. */
-    private static final long LEASES_MICROS = 700_000_000L;
+    private static final long LEASE_EXPIRY_MICROS = 700_000_000L;
 
     final Simulation simulation;
-    final StreamsWorld world;
+    final StreamsEnvironment world;
     private final RandomGenerator random;
-    private final List<StreamCast> casts = new ArrayList<>();
-    private final List<GroupDirector> groups = new ArrayList<>();
+    private final List<SimulatedStreamHandle> handles = new ArrayList<>();
+    private final List<ReaderGroupActor> groups = new ArrayList<>();
     private final List<Actor> actors = new ArrayList<>();
-    private final List<Misfortune> misfortunes = new ArrayList<>();
+    private final List<OwnerFaultInjector> faultInjectors = new ArrayList<>();
 
     StreamsSimulation(long seed) {
         this(seed, Mutation.NONE);
@@ -39,24 +39,25 @@ final class StreamsSimulation {
     StreamsSimulation(long seed, Mutation mutation) {
         simulation = new Simulation(seed);
         random = simulation.random();
-        world = new StreamsWorld(simulation, 1 + random.nextInt(2), 2 + random.nextInt(2), mutation);
-        world.setRoom(false);
-        int pace = 50_000 + random.nextInt(2_000_000);
+        world = new StreamsEnvironment(simulation, 1 + random.nextInt(2), 2 + random.nextInt(2), mutation);
+        world.setAmpleCapacity(false);
+        int maxIntervalMicros = 50_000 + random.nextInt(2_000_000);
         for (SimulatedPartition<?, ?> partition : world.partitions()) {
-            misfortunes.add(new Misfortune(simulation, partition, pace, this::changeFaults));
+            faultInjectors.add(new OwnerFaultInjector(simulation, partition, maxIntervalMicros, this::changeFaults));
         }
         int streams = 1 + random.nextInt(3);
         for (int i = 0; i < streams; i++) {
-            cast(new StreamName(scope(random.nextInt(world.streams.size())), "stream" + i));
+            addStream(new StreamName(scope(random.nextInt(world.streams.size())), "stream" + i));
         }
         for (int i = random.nextInt(3); i > 0; i--) {
-            GroupDirector group = new GroupDirector(world, scope(random.nextInt(world.streams.size())), "g" + i, casts);
+            ReaderGroupActor group =
+                    new ReaderGroupActor(world, scope(random.nextInt(world.streams.size())), "g" + i, handles);
             groups.add(group);
             actors.add(group);
         }
         if (random.nextBoolean()) {
             int partition = random.nextInt(world.streams.size());
-            actors.add(new ScopeDirector(world, scope(partition) + "x", casts.get(0).name));
+            actors.add(new ScopeLifecycleActor(world, scope(partition) + "x", handles.get(0).name));
         }
     }
 
@@ -70,35 +71,35 @@ final class StreamsSimulation {
         }
     }
 
-    private void cast(StreamName name) {
+    private void addStream(StreamName name) {
         boolean retains = random.nextInt(3) == 0;
         boolean truncates = !retains && random.nextBoolean();
-        StreamCast cast = new StreamCast(name, retains ? retention() : null);
-        casts.add(cast);
-        double ends = random.nextInt(3) == 0 ? 0.02 : 0;
-        int pace = 5_000 + random.nextInt(60_000);
-        actors.add(new StreamDirector(world, cast, ends, truncates || retains));
+        SimulatedStreamHandle handle = new SimulatedStreamHandle(name, retains ? retention() : null);
+        handles.add(handle);
+        double sealProbability = random.nextInt(3) == 0 ? 0.02 : 0;
+        int maxIntervalMicros = 5_000 + random.nextInt(60_000);
+        actors.add(new StreamLifecycleActor(world, handle, sealProbability, truncates || retains));
         for (int i = random.nextInt(3); i > 0; i--) {
-            actors.add(new StreamWriter(world, cast, pace));
+            actors.add(new StreamWriter(world, handle, maxIntervalMicros));
         }
         for (int i = random.nextInt(4); i > 0; i--) {
-            actors.add(new StreamTransactor(world, cast, pace, random.nextInt(30)));
+            actors.add(new StreamTransactor(world, handle, maxIntervalMicros, random.nextInt(30)));
         }
         for (int i = random.nextInt(2) * random.nextInt(3); i > 0; i--) {
-            actors.add(new StreamJob(world, cast, pace));
+            actors.add(new CheckpointingJobActor(world, handle, maxIntervalMicros));
         }
         if (random.nextInt(4) > 0) {
-            actors.add(new StreamScaler(world, cast, 50_000 + random.nextInt(1_000_000)));
+            actors.add(new StreamScaler(world, handle, 50_000 + random.nextInt(1_000_000)));
         }
         for (int i = retains ? random.nextInt(3) : 0; i > 0; i--) {
-            actors.add(new StreamSubscriber(world, cast, 20_000 + random.nextInt(200_000)));
+            actors.add(new StreamSubscriber(world, handle, 20_000 + random.nextInt(200_000)));
         }
         for (int i = random.nextInt(2) * random.nextInt(4); i > 0; i--) {
-            actors.add(new StreamNoter(world, cast, 10_000 + random.nextInt(100_000)));
+            actors.add(new WriterTimestampActor(world, handle, 10_000 + random.nextInt(100_000)));
         }
-        actors.add(new StreamReader(world, cast, pace, truncates ? 0.02 : 0));
+        actors.add(new StreamReader(world, handle, maxIntervalMicros, truncates ? 0.02 : 0));
         if (random.nextBoolean()) {
-            actors.add(new StreamReader(world, cast, pace, 0));
+            actors.add(new StreamReader(world, handle, maxIntervalMicros, 0));
         }
     }
 
@@ -111,66 +112,66 @@ final class StreamsSimulation {
 
     void run() {
         changeFaults();
-        misfortunes.forEach(Misfortune::start);
+        faultInjectors.forEach(OwnerFaultInjector::start);
         actors.forEach(Actor::start);
         long end = simulation.micros() + 1_000_000 + random.nextInt(10_000_000);
         simulation.after(end - simulation.micros(), () -> {});
-        until(() -> simulation.micros() >= end, "fault injection phase ends");
+        runUntil(() -> simulation.micros() >= end, "fault injection phase ends");
         List<? extends SimulatedPartition<?, ?>.Owner> last = heal();
         world.finish();
-        StreamsAudit audit = new StreamsAudit(world);
-        until(() -> serves(last) && actors.stream().allMatch(Actor::isDone), "clients finish");
-        until(() -> serves(last) && !isBusy(), "workflows complete");
-        world.partitions().forEach(partition -> partition.tickSlowly(200));
-        simulation.runFor(LEASES_MICROS);
-        until(() -> serves(last) && !isBusy(), "aborts complete");
-        world.partitions().forEach(partition -> partition.tickSlowly(1));
+        StreamsAuditor audit = new StreamsAuditor(world);
+        runUntil(() -> allServing(last) && actors.stream().allMatch(Actor::isDone), "clients finish");
+        runUntil(() -> allServing(last) && !isBusy(), "workflows complete");
+        world.partitions().forEach(partition -> partition.setTickFactor(200));
+        simulation.runFor(LEASE_EXPIRY_MICROS);
+        runUntil(() -> allServing(last) && !isBusy(), "aborts complete");
+        world.partitions().forEach(partition -> partition.setTickFactor(1));
         audit.begin();
-        until(() -> serves(last) && audit.isComplete(), "audit completes");
-        judge(audit);
+        runUntil(() -> allServing(last) && audit.isComplete(), "audit completes");
+        verify(audit);
         world.partitions().forEach(SimulatedPartition::crashAll);
         simulation.runUntilIdle(MAX_STEPS);
-        world.partitions().forEach(SimulatedPartition::checkAnswered);
+        world.partitions().forEach(SimulatedPartition::checkAllCompleted);
     }
 
-    private void until(BooleanSupplier goal, String what) {
+    private void runUntil(BooleanSupplier condition, String description) {
         simulation.runUntil(
                 () -> {
                     if (simulation.steps() % 16 == 0) {
                         world.partitions().forEach(SimulatedPartition::checkRecoverable);
                     }
-                    return goal.getAsBoolean();
+                    return condition.getAsBoolean();
                 },
                 MAX_STEPS,
-                what);
+                description);
     }
 
     private void changeFaults() {
         world.logs.faults(Faults.swarm(random));
         world.checkpoints.faults(Faults.swarm(random));
-        world.network.faults(Network.Faults.swarm(random));
+        world.network.faults(UnreliableNetwork.Faults.swarm(random));
     }
 
     /** Stops all faults and starts a final owner for each partition. These owners must not fail. */
     private List<? extends SimulatedPartition<?, ?>.Owner> heal() {
-        misfortunes.forEach(Misfortune::end);
+        faultInjectors.forEach(OwnerFaultInjector::stop);
         world.logs.faults(Faults.NONE);
         world.checkpoints.faults(Faults.NONE);
-        world.network.faults(Network.Faults.NONE);
+        world.network.faults(UnreliableNetwork.Faults.NONE);
         // Let in-progress failovers finish so that they cannot fence the final owners.
-        world.partitions().forEach(partition -> partition.tickSlowly(20));
+        world.partitions().forEach(partition -> partition.setTickFactor(20));
         simulation.runFor(SETTLE_MICROS);
-        world.partitions().forEach(partition -> partition.tickSlowly(1));
-        world.setRoom(true);
+        world.partitions().forEach(partition -> partition.setTickFactor(1));
+        world.setAmpleCapacity(true);
         List<SimulatedPartition<?, ?>.Owner> last = new ArrayList<>();
         world.partitions().forEach(partition -> last.add(partition.start()));
         return last;
     }
 
-    private boolean serves(List<? extends SimulatedPartition<?, ?>.Owner> last) {
+    private boolean allServing(List<? extends SimulatedPartition<?, ?>.Owner> last) {
         boolean all = true;
         for (SimulatedPartition<?, ?>.Owner owner : last) {
-            if (owner.isGone()) {
+            if (owner.isStopped()) {
                 throw simulation.violation(owner + " failed without an injected fault: " + owner.cause());
             }
             all &= owner.isServing();
@@ -199,23 +200,23 @@ final class StreamsSimulation {
     }
 
     /** Returns the state of each {@code streams} partition, obtained by replaying its log. */
-    static List<StreamsView> views(StreamsWorld world) {
+    static List<StreamsView> views(StreamsEnvironment world) {
         List<StreamsView> views = new ArrayList<>();
         for (var partition : world.streams) {
-            WatchedRows rows = WatchedRows.over(new NothingMachine(), world.simulation::violation);
+            RowCheckingMachine rows = RowCheckingMachine.wrap(new NoOpStateMachine(), world.simulation::violation);
             partition.replayInto(rows);
             views.add(rows.view());
         }
         return views;
     }
 
-    private void judge(StreamsAudit audit) {
+    private void verify(StreamsAuditor audit) {
         List<StreamsView> views = views();
         for (StreamsView view : views) {
             if (!view.unfinished().isEmpty()) {
                 throw simulation.violation("unfinished workflows: " + view.unfinished());
             }
-            world.told.add(view.signs());
+            world.streamsHistory.add(view.backgroundActivity());
             view.streams().forEach(stream -> {
                 if (!stream.transactions().isEmpty()) {
                     throw simulation.violation(
@@ -225,18 +226,18 @@ final class StreamsSimulation {
         }
         audit.checkSegments(views);
         groups.forEach(group -> group.check(views));
-        for (StreamCast cast : casts) {
-            StreamLife life = cast.life;
-            StreamsView.Stream stream = find(views, cast.name);
-            if (life == null || life.deleted != (stream == null)) {
+        for (SimulatedStreamHandle handle : handles) {
+            StreamIncarnation incarnation = handle.incarnation;
+            StreamsView.Stream stream = find(views, handle.name);
+            if (incarnation == null || incarnation.deleted != (stream == null)) {
                 throw simulation.violation(
-                        "stream " + cast.name + " should " + (stream == null ? "" : "not ") + "exist");
+                        "stream " + handle.name + " should " + (stream == null ? "" : "not ") + "exist");
             }
             if (stream != null) {
-                audit.checkEvents(life, stream);
+                audit.checkEvents(incarnation, stream);
             }
         }
-        if (world.told.answers == 0 || world.history.answers == 0) {
+        if (world.streamsHistory.replies == 0 || world.history.replies == 0) {
             throw simulation.violation("the run made no progress");
         }
     }

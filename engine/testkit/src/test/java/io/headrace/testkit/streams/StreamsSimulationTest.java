@@ -3,26 +3,26 @@ package io.headrace.testkit.streams;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.testkit.sim.Seeds;
+import io.headrace.testkit.sim.SimulationRunner;
 import org.junit.jupiter.api.Test;
 
 class StreamsSimulationTest {
 
     @Test
-    void streamsKeepTheirPromises() {
+    void preservesStreamInvariantsUnderFaults() {
         long[] totals = new long[9];
-        Seeds.run(250, seed -> {
+        SimulationRunner.run(250, seed -> {
             StreamsSimulation run = new StreamsSimulation(seed);
             run.run();
-            totals[0] += run.world.told.answers;
+            totals[0] += run.world.streamsHistory.replies;
             totals[1] += run.world.history.appends;
             totals[2] += run.world.history.readBytes;
             totals[3] += run.world.history.merges;
-            totals[4] += run.world.told.notes;
-            totals[5] += run.world.told.watermarked;
-            totals[6] += run.world.told.retained;
-            totals[7] += run.world.told.decisions;
-            totals[8] += run.world.told.repeated;
+            totals[4] += run.world.streamsHistory.timestamps;
+            totals[5] += run.world.streamsHistory.watermarked;
+            totals[6] += run.world.streamsHistory.retained;
+            totals[7] += run.world.streamsHistory.decisions;
+            totals[8] += run.world.streamsHistory.repeatedCheckpoints;
         });
         assertThat(totals)
                 .as("replies, appends, bytes read, merges, writer timestamps, streams with watermarks and"
@@ -32,8 +32,8 @@ class StreamsSimulationTest {
 
     /** Uses several seeds to verify that a run does not depend on earlier runs in the same process. */
     @Test
-    void theSameSeedGivesTheSameRun() {
-        Seeds.counting(() -> {
+    void producesIdenticalRunForSameSeed() {
+        SimulationRunner.runWithLeakCheck(() -> {
             for (long seed = 3; seed <= 6; seed++) {
                 StreamsSimulation first = new StreamsSimulation(seed);
                 first.run();

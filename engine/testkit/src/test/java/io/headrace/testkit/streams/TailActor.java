@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
 
 /** Repeatedly determines a stream's tail cut and passes it to the subclass. Successive cuts never move backwards. */
 abstract class TailActor extends Actor {
-    final StreamCast cast;
-    private @Nullable StreamLife life;
-    private final Deque<Long> left = new ArrayDeque<>();
+    final SimulatedStreamHandle handle;
+    private @Nullable StreamIncarnation incarnation;
+    private final Deque<Long> remaining = new ArrayDeque<>();
     private SortedMap<Long, Long> tail = new TreeMap<>();
-    private @Nullable StreamLife known;
-    private final Map<Long, Long> longest = new HashMap<>();
+    private @Nullable StreamIncarnation known;
+    private final Map<Long, Long> maxLengths = new HashMap<>();
 
-    TailActor(StreamsWorld world, StreamCast cast, int paceMicros) {
-        super(world, paceMicros);
-        this.cast = cast;
+    TailActor(StreamsEnvironment world, SimulatedStreamHandle handle, int maxIntervalMicros) {
+        super(world, maxIntervalMicros);
+        this.handle = handle;
     }
 
     @Override
@@ -36,57 +36,57 @@ abstract class TailActor extends Actor {
 
     @Override
     void proceed() {
-        StreamLife now = cast.open();
-        if (now == null || world.isFinishing()) {
-            life = null;
-        } else if (now != life) {
-            begin(now);
-        } else if (left.isEmpty()) {
-            life = null;
-            found(now, new StreamCut(tail));
+        StreamIncarnation current = handle.active();
+        if (current == null || world.isFinishing()) {
+            incarnation = null;
+        } else if (current != incarnation) {
+            begin(current);
+        } else if (remaining.isEmpty()) {
+            incarnation = null;
+            onTailCut(current, new StreamCut(tail));
         } else {
-            measure(left.getFirst());
+            fetchLength(remaining.getFirst());
         }
     }
 
-    private void begin(StreamLife now) {
-        ask(new StreamCommand.GetCurrentSegments(cast.name), reply -> {
+    private void begin(StreamIncarnation current) {
+        request(new StreamCommand.GetCurrentSegments(handle.name), reply -> {
             if (reply instanceof Segments segments && !segments.segments().isEmpty()) {
-                if (known != now) {
-                    known = now;
-                    longest.clear();
+                if (known != current) {
+                    known = current;
+                    maxLengths.clear();
                 }
-                life = now;
-                left.clear();
+                incarnation = current;
+                remaining.clear();
                 tail = new TreeMap<>();
-                segments.segments().stream().map(SegmentRange::id).forEach(left::add);
+                segments.segments().stream().map(SegmentRange::id).forEach(remaining::add);
             }
         });
     }
 
-    private void measure(long id) {
-        String segment = world.nameOf(cast.name, id);
+    private void fetchLength(long id) {
+        String segment = world.nameOf(handle.name, id);
         send(
                 segment,
-                line -> new SegmentCommand.GetInfo(segment),
+                connectionId -> new SegmentCommand.GetInfo(segment),
                 reply -> {
                     if (reply instanceof SegmentReply.Info info) {
                         // A stale owner may report a shorter length than previously observed.
-                        tail.put(id, longest.merge(id, info.length(), Math::max));
-                        left.removeFirst();
+                        tail.put(id, maxLengths.merge(id, info.length(), Math::max));
+                        remaining.removeFirst();
                     } else {
-                        life = null;
+                        incarnation = null;
                     }
                 },
                 () -> {});
     }
 
     /** Handles a recent tail cut, sending at most one command. */
-    abstract void found(StreamLife now, StreamCut end);
+    abstract void onTailCut(StreamIncarnation current, StreamCut end);
 
-    final void expect(boolean condition, String what) {
+    final void expect(boolean condition, String message) {
         if (!condition) {
-            throw world.simulation.violation(cast.name + ": " + what);
+            throw world.simulation.violation(handle.name + ": " + message);
         }
     }
 }

@@ -20,72 +20,73 @@ abstract class TransactionActor extends Actor {
     static final long MIN_LEASE_MILLIS = 10_000;
     private static final int MAX_EVENTS = 6;
 
-    final StreamCast cast;
+    final SimulatedStreamHandle handle;
 
     @Nullable
-    StreamLife life;
+    StreamIncarnation incarnation;
 
-    StreamLife.@Nullable Transaction transaction;
+    StreamIncarnation.@Nullable Transaction transaction;
     private final Deque<Integer> toWrite = new ArrayDeque<>();
     private final Map<String, Long> sentTo = new HashMap<>();
     private List<SegmentRange> segments = List.of();
 
-    TransactionActor(StreamsWorld world, StreamCast cast, int paceMicros) {
-        super(world, paceMicros);
-        this.cast = cast;
+    TransactionActor(StreamsEnvironment world, SimulatedStreamHandle handle, int maxIntervalMicros) {
+        super(world, maxIntervalMicros);
+        this.handle = handle;
     }
 
     /** Called when a transaction has been opened. */
-    abstract void isOpened();
+    abstract void onOpened();
 
     /** Called when all events have been written to the transaction. */
-    abstract void allWritten();
+    abstract void onAllWritten();
 
     /** Called when the transaction was aborted during writing. */
-    abstract void isAborted();
+    abstract void onAborted();
 
-    final void open(StreamLife open) {
+    final void open(StreamIncarnation open) {
         long lease = MIN_LEASE_MILLIS * (world.random.nextInt(4) == 0 ? 60 : 1);
-        ask(new StreamCommand.CreateTransaction(cast.name, lease), reply -> {
+        request(new StreamCommand.CreateTransaction(handle.name, lease), reply -> {
             if (reply instanceof TransactionCreated created) {
-                StreamLife.Transaction begun = new StreamLife.Transaction(created.transaction(), world.nextWriter());
-                life = open;
-                transaction = begun;
-                open.transactions.put(begun.writer, begun);
+                StreamIncarnation.Transaction started =
+                        new StreamIncarnation.Transaction(created.transaction(), world.nextWriter());
+                incarnation = open;
+                transaction = started;
+                open.transactions.put(started.writer, started);
                 segments = created.segments();
                 sentTo.clear();
                 toWrite.clear();
                 for (int i = world.random.nextInt(MAX_EVENTS + 1); i > 0; i--) {
-                    toWrite.add(world.random.nextInt(StreamLife.KEYS));
+                    toWrite.add(world.random.nextInt(StreamIncarnation.KEYS));
                 }
-                isOpened();
+                onOpened();
             }
         });
     }
 
-    final void write(StreamLife.Transaction t) {
+    final void write(StreamIncarnation.Transaction t) {
         Integer key = toWrite.peek();
         if (key == null) {
-            allWritten();
+            onAllWritten();
             return;
         }
-        String segment = SegmentName.transactionSegment(world.nameOf(cast.name, segmentFor(key)), t.id);
+        String segment = SegmentName.transactionSegment(world.nameOf(handle.name, segmentFor(key)), t.id);
         UUID writer = new UUID(2, t.writer);
         long sent = sentTo.getOrDefault(segment, 0L);
         // Repeat the setup for each event, because its reply contains the last stored event number.
         long[] connection = new long[1];
         send(
                 segment,
-                line -> {
-                    connection[0] = line;
-                    return new SegmentCommand.SetupAppend(segment, writer, line);
+                connectionId -> {
+                    connection[0] = connectionId;
+                    return new SegmentCommand.SetupAppend(segment, writer, connectionId);
                 },
                 reply -> {
                     if (!(reply instanceof SegmentReply.AppendReady ready)) {
-                        refused(t);
+                        onRejected(t);
                     } else if (ready.lastEventNumber() > sent) {
                         // The reply to the last append was lost.
-                        written(t, key, segment);
+                        onWritten(t, key, segment);
                     } else {
                         append(t, key, segment, writer, connection[0]);
                     }
@@ -93,7 +94,7 @@ abstract class TransactionActor extends Actor {
                 () -> {});
     }
 
-    private void append(StreamLife.Transaction t, int key, String segment, UUID writer, long connection) {
+    private void append(StreamIncarnation.Transaction t, int key, String segment, UUID writer, long connection) {
         long sent = sentTo.getOrDefault(segment, 0L);
         long number = t.keys.stream().filter(k -> k == key).count() + 1;
         if (data.connectionTo(segment) != connection) {
@@ -101,43 +102,43 @@ abstract class TransactionActor extends Actor {
         }
         send(
                 segment,
-                line -> new SegmentCommand.Append(
+                connectionId -> new SegmentCommand.Append(
                         segment,
                         writer,
-                        line,
+                        connectionId,
                         sent + 1,
                         1,
                         SegmentCommand.UNCONDITIONAL,
                         StreamEvents.encode(t.writer, key, number)),
                 reply -> {
                     if (reply instanceof SegmentReply.Appended) {
-                        written(t, key, segment);
+                        onWritten(t, key, segment);
                     } else if (reply instanceof SegmentReply.InvalidEventNumber) {
-                        data.breakOff(segment);
+                        data.disconnect(segment);
                     } else {
-                        refused(t);
+                        onRejected(t);
                     }
                 },
                 () -> {});
     }
 
-    private void written(StreamLife.Transaction t, int key, String segment) {
+    private void onWritten(StreamIncarnation.Transaction t, int key, String segment) {
         t.keys.add(key);
         sentTo.merge(segment, 1L, Long::sum);
         toWrite.remove();
         if (toWrite.isEmpty()) {
-            allWritten();
+            onAllWritten();
         }
     }
 
     /** Handles missing transaction segments, which imply an abort due to lease expiry or a stream seal. */
-    private void refused(StreamLife.Transaction t) {
-        t.in = false;
-        isAborted();
+    private void onRejected(StreamIncarnation.Transaction t) {
+        t.committed = false;
+        onAborted();
     }
 
     private long segmentFor(int key) {
-        double position = StreamLife.position(key);
+        double position = StreamIncarnation.position(key);
         for (SegmentRange segment : segments) {
             if (segment.low() <= position && position < segment.high()) {
                 return segment.id();

@@ -4,8 +4,8 @@ package io.headrace.testkit.streams;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.streams.api.StreamCommand;
-import io.headrace.testkit.sim.Seeds;
-import io.headrace.testkit.streams.CalmWorld.Victim;
+import io.headrace.testkit.sim.SimulationRunner;
+import io.headrace.testkit.streams.SingleCrashSimulation.Victim;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -29,16 +29,16 @@ class WorkflowCrashTest {
 
     @ParameterizedTest
     @EnumSource(Workflow.class)
-    void crashOfStreamsAfterAnyFrame(Workflow workflow) {
-        Seeds.counting(
+    void survivesStreamsOwnerCrashAfterAnyFrame(Workflow workflow) {
+        SimulationRunner.runWithLeakCheck(
                 () -> assertThat(sweep(workflow, Victim.STREAMS)).as("frames").isPositive());
     }
 
     /** Reader group updates are excluded because they do not involve segments. */
     @ParameterizedTest
     @EnumSource(value = Workflow.class, mode = EnumSource.Mode.EXCLUDE, names = "UPDATE_GROUP")
-    void crashOfSegmentsAfterAnyFrame(Workflow workflow) {
-        Seeds.counting(
+    void survivesSegmentsOwnerCrashAfterAnyFrame(Workflow workflow) {
+        SimulationRunner.runWithLeakCheck(
                 () -> assertThat(sweep(workflow, Victim.SEGMENTS)).as("frames").isPositive());
     }
 
@@ -60,38 +60,38 @@ class WorkflowCrashTest {
 
     /** Returns the observable final state, or an empty list if the crash frame was never reached. */
     private static List<Object> outcome(Workflow workflow, @Nullable Victim victim, int frame, long delay) {
-        CalmWorld world = new CalmWorld();
-        WorkflowScript script = new WorkflowScript(world);
+        SingleCrashSimulation simulation = new SingleCrashSimulation();
+        WorkflowScript script = new WorkflowScript(simulation);
         script.prepare(workflow);
         if (victim != null) {
-            world.crashAfter(victim, frame, delay);
+            simulation.crashAfter(victim, frame, delay);
         }
         script.run(workflow);
-        if (victim != null && !world.hasCrashed()) {
-            world.close();
+        if (victim != null && !simulation.hasCrashed()) {
+            simulation.close();
             return List.of();
         }
         if (workflow == Workflow.OPEN_TRANSACTION) {
-            world.letLeasesEnd();
+            simulation.expireLeases();
         }
-        List<Object> seen = observe(world, script.transaction);
-        seen.add(world.audit());
-        world.close();
-        return seen;
+        List<Object> observed = observe(simulation, script.transaction);
+        observed.add(simulation.audit());
+        simulation.close();
+        return observed;
     }
 
-    private static List<Object> observe(CalmWorld world, UUID transaction) {
-        List<Object> seen = new ArrayList<>();
+    private static List<Object> observe(SingleCrashSimulation simulation, UUID transaction) {
+        List<Object> observed = new ArrayList<>();
         for (var stream : List.of(WorkflowScript.STREAM, WorkflowScript.OTHER)) {
-            seen.add(world.ask(new StreamCommand.GetStreamConfiguration(stream)));
-            seen.add(world.ask(new StreamCommand.GetCurrentSegments(stream)));
-            seen.add(world.ask(new StreamCommand.GetHead(stream)));
-            seen.add(world.ask(new StreamCommand.GetTransactionState(stream, transaction)));
-            seen.add(world.ask(new StreamCommand.ListSubscribers(stream)));
-            seen.add(world.ask(new StreamCommand.ListStreams(stream.scope(), "", 100)));
-            seen.add(world.ask(new StreamCommand.GetReaderGroup(stream.scope(), "group")));
+            observed.add(simulation.request(new StreamCommand.GetStreamConfiguration(stream)));
+            observed.add(simulation.request(new StreamCommand.GetCurrentSegments(stream)));
+            observed.add(simulation.request(new StreamCommand.GetHead(stream)));
+            observed.add(simulation.request(new StreamCommand.GetTransactionState(stream, transaction)));
+            observed.add(simulation.request(new StreamCommand.ListSubscribers(stream)));
+            observed.add(simulation.request(new StreamCommand.ListStreams(stream.scope(), "", 100)));
+            observed.add(simulation.request(new StreamCommand.GetReaderGroup(stream.scope(), "group")));
         }
-        world.views().forEach(view -> seen.add(view.streams().toString()));
-        return seen;
+        simulation.views().forEach(view -> observed.add(view.streams().toString()));
+        return observed;
     }
 }

@@ -28,7 +28,7 @@ final class WorkflowScript {
     private static final UUID GROUP = new UUID(4, 4);
     private static final Preparation CHECKPOINT = new Preparation("job", 1);
 
-    private final CalmWorld world;
+    private final SingleCrashSimulation simulation;
 
     /** The transaction that the workflow operates on, if any. */
     UUID transaction = new UUID(0, 0);
@@ -36,133 +36,136 @@ final class WorkflowScript {
     /** A second transaction, committed together with the first. */
     private UUID other = new UUID(0, 0);
 
-    WorkflowScript(CalmWorld world) {
-        this.world = world;
+    WorkflowScript(SingleCrashSimulation simulation) {
+        this.simulation = simulation;
     }
 
     void prepare(Workflow workflow) {
-        world.ask(new StreamCommand.CreateScope(STREAM.scope()));
-        world.ask(new StreamCommand.CreateScope(OTHER.scope()));
+        simulation.request(new StreamCommand.CreateScope(STREAM.scope()));
+        simulation.request(new StreamCommand.CreateScope(OTHER.scope()));
         switch (workflow) {
             case CREATE -> {}
             case UPDATE, RESPLIT, SCALE, OPEN_TRANSACTION -> create(2);
             case COMMIT, ABORT -> {
                 create(2);
-                transaction = world.transaction(STREAM);
+                transaction = simulation.transaction(STREAM);
             }
             case COMMIT_TOGETHER -> {
                 create(2);
-                transaction = prepared();
-                other = prepared();
+                transaction = prepareTransaction();
+                other = prepareTransaction();
             }
             case ROLLING_COMMIT -> {
                 create(2);
-                transaction = world.transaction(STREAM);
+                transaction = simulation.transaction(STREAM);
                 scale();
-                world.write(STREAM);
+                simulation.write(STREAM);
             }
             case TRUNCATE -> {
                 create(1);
                 split(1);
-                world.write(STREAM);
+                simulation.write(STREAM);
             }
             case SEAL -> {
                 create(2);
-                transaction = world.transaction(STREAM);
-                world.ask(new StreamCommand.CommitTransaction(STREAM, transaction, "w", 1));
-                transaction = world.transaction(STREAM);
+                transaction = simulation.transaction(STREAM);
+                simulation.request(new StreamCommand.CommitTransaction(STREAM, transaction, "w", 1));
+                transaction = simulation.transaction(STREAM);
             }
             case DELETE -> {
                 create(2);
                 scale();
-                world.write(STREAM);
-                world.ask(new StreamCommand.SealStream(STREAM));
+                simulation.write(STREAM);
+                simulation.request(new StreamCommand.SealStream(STREAM));
             }
             case CREATE_AGAIN -> {
                 create(2);
-                world.ask(new StreamCommand.SealStream(STREAM));
-                world.ask(new StreamCommand.DeleteStream(STREAM));
+                simulation.request(new StreamCommand.SealStream(STREAM));
+                simulation.request(new StreamCommand.DeleteStream(STREAM));
             }
             case CREATE_GROUP -> createBoth();
             case UPDATE_GROUP, DELETE_GROUP -> {
                 createBoth();
-                group();
+                createGroup();
             }
             case DELETE_SCOPE -> {
                 createBoth();
-                group();
-                world.transaction(STREAM);
-                world.ask(new StreamCommand.CreateTable(STREAM.scope(), "table", new TableConfiguration(2, 4, 0, 0)));
+                createGroup();
+                simulation.transaction(STREAM);
+                simulation.request(
+                        new StreamCommand.CreateTable(STREAM.scope(), "table", new TableConfiguration(2, 4, 0, 0)));
             }
         }
-        world.rest();
+        simulation.awaitIdle();
     }
 
     void run(Workflow workflow) {
         switch (workflow) {
-            case CREATE -> world.ask(creation(STREAM, 3));
+            case CREATE -> simulation.request(createCommand(STREAM, 3));
             case UPDATE -> update(new ScalingPolicy(ScalingPolicy.Type.BY_RATE_IN_EVENTS_PER_SEC, 100_000, 2, 2));
             case RESPLIT -> update(ScalingPolicy.fixed(3));
             case SCALE -> scale();
-            case OPEN_TRANSACTION -> world.ask(new StreamCommand.CreateTransaction(STREAM, 10_000));
+            case OPEN_TRANSACTION -> simulation.request(new StreamCommand.CreateTransaction(STREAM, 10_000));
             case COMMIT, ROLLING_COMMIT -> {
-                world.ask(new StreamCommand.CommitTransaction(STREAM, transaction, "w", 1));
-                world.awaitState(STREAM, transaction, TransactionState.COMMITTED);
+                simulation.request(new StreamCommand.CommitTransaction(STREAM, transaction, "w", 1));
+                simulation.awaitState(STREAM, transaction, TransactionState.COMMITTED);
             }
             case COMMIT_TOGETHER -> {
-                world.ask(new StreamCommand.CommitTransactions(STREAM, List.of(other, transaction), CHECKPOINT));
-                world.awaitState(STREAM, transaction, TransactionState.COMMITTED);
-                world.awaitState(STREAM, other, TransactionState.COMMITTED);
+                simulation.request(
+                        new StreamCommand.CommitTransactions(STREAM, List.of(other, transaction), CHECKPOINT));
+                simulation.awaitState(STREAM, transaction, TransactionState.COMMITTED);
+                simulation.awaitState(STREAM, other, TransactionState.COMMITTED);
             }
             case ABORT -> {
-                world.ask(new StreamCommand.AbortTransaction(STREAM, transaction));
-                world.awaitState(STREAM, transaction, TransactionState.ABORTED);
+                simulation.request(new StreamCommand.AbortTransaction(STREAM, transaction));
+                simulation.awaitState(STREAM, transaction, TransactionState.ABORTED);
             }
             case TRUNCATE -> {
-                StreamCut cut = StreamCut.of(Map.of(id(1, 1), 2 * CalmWorld.EVENT_BYTES, id(2, 1), 0L));
-                world.ask(new StreamCommand.TruncateStream(STREAM, cut));
+                StreamCut cut = StreamCut.of(Map.of(id(1, 1), 2 * SingleCrashSimulation.EVENT_BYTES, id(2, 1), 0L));
+                simulation.request(new StreamCommand.TruncateStream(STREAM, cut));
             }
-            case SEAL -> world.ask(new StreamCommand.SealStream(STREAM));
-            case DELETE -> world.ask(new StreamCommand.DeleteStream(STREAM));
-            case CREATE_AGAIN -> world.ask(creation(STREAM, 2));
-            case CREATE_GROUP -> group();
+            case SEAL -> simulation.request(new StreamCommand.SealStream(STREAM));
+            case DELETE -> simulation.request(new StreamCommand.DeleteStream(STREAM));
+            case CREATE_AGAIN -> simulation.request(createCommand(STREAM, 2));
+            case CREATE_GROUP -> createGroup();
             case UPDATE_GROUP ->
-                world.ask(new StreamCommand.UpdateReaderGroup(
-                        STREAM.scope(), "group", ReaderGroupConfiguration.over(GROUP, 2, OTHER)));
-            case DELETE_GROUP -> world.ask(new StreamCommand.DeleteReaderGroup(STREAM.scope(), "group", GROUP));
-            case DELETE_SCOPE -> world.ask(new StreamCommand.DeleteScopeRecursive(STREAM.scope()));
+                simulation.request(new StreamCommand.UpdateReaderGroup(
+                        STREAM.scope(), "group", ReaderGroupConfiguration.forStreams(GROUP, 2, OTHER)));
+            case DELETE_GROUP ->
+                simulation.request(new StreamCommand.DeleteReaderGroup(STREAM.scope(), "group", GROUP));
+            case DELETE_SCOPE -> simulation.request(new StreamCommand.DeleteScopeRecursive(STREAM.scope()));
         }
-        world.rest();
+        simulation.awaitIdle();
     }
 
-    private static StreamCommand creation(StreamName name, int segments) {
+    private static StreamCommand createCommand(StreamName name, int segments) {
         return new StreamCommand.CreateStream(name, StreamConfiguration.of(ScalingPolicy.fixed(segments)));
     }
 
     /** Creates the stream and writes one event per key. */
     private void create(int segments) {
-        world.ask(creation(STREAM, segments));
-        world.write(STREAM);
+        simulation.request(createCommand(STREAM, segments));
+        simulation.write(STREAM);
     }
 
-    private UUID prepared() {
-        UUID id = world.transaction(STREAM);
-        world.ask(new StreamCommand.PrepareTransaction(STREAM, id, CHECKPOINT, "", 0));
+    private UUID prepareTransaction() {
+        UUID id = simulation.transaction(STREAM);
+        simulation.request(new StreamCommand.PrepareTransaction(STREAM, id, CHECKPOINT, "", 0));
         return id;
     }
 
     private void createBoth() {
         create(1);
-        world.ask(creation(OTHER, 1));
+        simulation.request(createCommand(OTHER, 1));
     }
 
     private void update(ScalingPolicy policy) {
-        world.ask(new StreamCommand.UpdateStream(STREAM, StreamConfiguration.of(policy)));
+        simulation.request(new StreamCommand.UpdateStream(STREAM, StreamConfiguration.of(policy)));
     }
 
-    private void group() {
-        world.ask(new StreamCommand.CreateReaderGroup(
-                STREAM.scope(), "group", ReaderGroupConfiguration.over(GROUP, 2, STREAM, OTHER)));
+    private void createGroup() {
+        simulation.request(new StreamCommand.CreateReaderGroup(
+                STREAM.scope(), "group", ReaderGroupConfiguration.forStreams(GROUP, 2, STREAM, OTHER)));
     }
 
     /** Splits the lower of two segments, then rescales a range that spans parts of both. */
@@ -179,12 +182,12 @@ final class WorkflowScript {
     }
 
     private void scale(Set<Long> sealed, SegmentRange... created) {
-        world.ask(new StreamCommand.Scale(STREAM, sealed, List.of(created)));
+        simulation.request(new StreamCommand.Scale(STREAM, sealed, List.of(created)));
     }
 
     private void awaitEpoch(int epoch) {
-        while (world.ask(new StreamCommand.CheckScale(STREAM, epoch - 1)) != CheckScaleStatus.SUCCESS) {
-            world.pause();
+        while (simulation.request(new StreamCommand.CheckScale(STREAM, epoch - 1)) != CheckScaleStatus.SUCCESS) {
+            simulation.pause();
         }
     }
 

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli.session;
 
-import io.headrace.server.settings.Variables;
+import io.headrace.server.settings.EnvVariables;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -28,30 +28,30 @@ public final class CommandLogin {
     }
 
     /** Adds the options that {@link #of} reads. */
-    public static CommandSpec with(CommandSpec command) {
-        return command.addOption(option(USER, "NAME", "Username for authentication (env: " + Variables.USER + ")."))
+    public static CommandSpec addOptions(CommandSpec command) {
+        return command.addOption(option(USER, "NAME", "Username for authentication (env: " + EnvVariables.USER + ")."))
                 .addOption(option(
                         PASSWORD_FILE,
                         "FILE",
-                        "File whose first line is the password (env: " + Variables.PASSWORD_FILE
+                        "File whose first line is the password (env: " + EnvVariables.PASSWORD_FILE
                                 + "). Default: prompt."))
                 .addOption(option(
                         CERTIFICATE,
                         "FILE",
                         "PEM file with a client certificate and private key, used instead of a password" + " (env: "
-                                + Variables.CERTIFICATE + ")."))
+                                + EnvVariables.CERTIFICATE + ")."))
                 .addOption(option(
                         TRUST,
                         "FILE",
                         "PEM file with the server or CA certificate, for servers with --security on" + " (env: "
-                                + Variables.TRUST + ")."));
+                                + EnvVariables.TRUST + ")."));
     }
 
-    private static OptionSpec option(String name, String label, String about) {
+    private static OptionSpec option(String name, String label, String description) {
         return OptionSpec.builder(name)
                 .type(String.class)
                 .paramLabel(label)
-                .description(about)
+                .description(description)
                 .build();
     }
 
@@ -70,8 +70,8 @@ public final class CommandLogin {
     }
 
     /** Creates an anonymous login that trusts the given CA. */
-    public static CommandLogin trusting(Path authority) {
-        return new CommandLogin(new Identity("", "", "", authority.toString()));
+    public static CommandLogin trusting(Path caFile) {
+        return new CommandLogin(new Identity("", "", "", caFile.toString()));
     }
 
     /** Removes the {@code tls://} prefix from an address, if present. */
@@ -90,7 +90,7 @@ public final class CommandLogin {
     }
 
     /** Creates an SSL context for TLS connections. */
-    public SSLContext tls() {
-        return identity.tls();
+    public SSLContext sslContext() {
+        return identity.sslContext();
     }
 }

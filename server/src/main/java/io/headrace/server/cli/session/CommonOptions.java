@@ -2,8 +2,8 @@
 package io.headrace.server.cli.session;
 
 import io.headrace.server.cli.text.Console;
-import io.headrace.server.cli.text.Output;
-import io.headrace.server.cli.text.Printer;
+import io.headrace.server.cli.text.OutputFormat;
+import io.headrace.server.cli.text.OutputPrinter;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -21,7 +21,7 @@ public class CommonOptions {
             names = {"-o", "--output"},
             paramLabel = "table|json",
             description = "Output format; json prints one object per line. Default: table.")
-    Output output = Output.TABLE;
+    OutputFormat output = OutputFormat.TABLE;
 
     @Option(
             names = {"-h", "--help"},
@@ -39,7 +39,7 @@ public class CommonOptions {
                 .root();
     }
 
-    public final Printer printer() {
-        return new Printer(console(), output);
+    public final OutputPrinter printer() {
+        return new OutputPrinter(console(), output);
     }
 }

@@ -5,8 +5,8 @@ import io.headrace.client.ClientOptions;
 import io.headrace.client.Credentials;
 import io.headrace.security.Pem;
 import io.headrace.server.cli.text.CommandException;
-import io.headrace.server.settings.FileProblem;
-import io.headrace.server.settings.Variables;
+import io.headrace.server.settings.EnvVariables;
+import io.headrace.server.settings.IoErrorMessages;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,10 +33,10 @@ public record Identity(String user, String passwordFile, String certificate, Str
     /** Reads an identity from environment variables. */
     static Identity of(Map<String, String> environment) {
         return new Identity(
-                environment.getOrDefault(Variables.USER, ""),
-                environment.getOrDefault(Variables.PASSWORD_FILE, ""),
-                environment.getOrDefault(Variables.CERTIFICATE, ""),
-                environment.getOrDefault(Variables.TRUST, ""));
+                environment.getOrDefault(EnvVariables.USER, ""),
+                environment.getOrDefault(EnvVariables.PASSWORD_FILE, ""),
+                environment.getOrDefault(EnvVariables.CERTIFICATE, ""),
+                environment.getOrDefault(EnvVariables.TRUST, ""));
     }
 
     /**
@@ -44,22 +44,22 @@ public record Identity(String user, String passwordFile, String certificate, Str
      * inherits the credentials of a different principal.
      */
     Identity or(Identity defaults) {
-        boolean isOther =
-                namesSomebody() && defaults.namesSomebody() && (user.isEmpty() || !user.equals(defaults.user));
-        Identity own = isOther ? NONE : defaults;
+        boolean isOtherPrincipal =
+                hasPrincipal() && defaults.hasPrincipal() && (user.isEmpty() || !user.equals(defaults.user));
+        Identity inherited = isOtherPrincipal ? NONE : defaults;
         return new Identity(
-                or(user, own.user),
-                or(passwordFile, own.passwordFile),
-                or(certificate, own.certificate),
+                or(user, inherited.user),
+                or(passwordFile, inherited.passwordFile),
+                or(certificate, inherited.certificate),
                 or(trust, defaults.trust));
     }
 
-    boolean namesSomebody() {
+    boolean hasPrincipal() {
         return !user.isEmpty() || !certificate.isEmpty();
     }
 
-    private static String or(String said, String otherwise) {
-        return said.isEmpty() ? otherwise : said;
+    private static String or(String value, String fallback) {
+        return value.isEmpty() ? fallback : value;
     }
 
     /**
@@ -68,31 +68,32 @@ public record Identity(String user, String passwordFile, String certificate, Str
      * @throws CommandException if a file cannot be read
      */
     public ClientOptions addTo(ClientOptions options) {
-        ClientOptions known = trust.isEmpty() ? options : options.withTrust(readable(trust));
-        ClientOptions certified = certificate.isEmpty() ? known : known.withCertificate(readable(certificate));
-        return user.isEmpty() ? certified : certified.withCredentials(credentials());
+        ClientOptions withTrust = trust.isEmpty() ? options : options.withTrust(requireReadable(trust));
+        ClientOptions withCertificate =
+                certificate.isEmpty() ? withTrust : withTrust.withCertificate(requireReadable(certificate));
+        return user.isEmpty() ? withCertificate : withCertificate.withCredentials(credentials());
     }
 
     /**
      * Fails fast if a certificate is unreadable. The client reads it only on connect and would retry until its
      * deadline.
      */
-    private static Path readable(String file) {
+    private static Path requireReadable(String file) {
         return read(file, bytes -> Path.of(file));
     }
 
     public Credentials credentials() {
-        return Credentials.password(user, password(passwordFile, "Password for " + user + ": "));
+        return Credentials.password(user, readPassword(passwordFile, "Password for " + user + ": "));
     }
 
     /** Reads a password from a file, or prompts on the terminal if {@code file} is empty. */
     @SuppressWarnings("SystemConsoleNull") // JDK 22+ falls back to standard input, which is acceptable.
-    public static String password(String file, String prompt) {
+    public static String readPassword(String file, String prompt) {
         if (!file.isEmpty()) {
             try {
                 return Files.readAllLines(Path.of(file)).stream().findFirst().orElse("");
             } catch (IOException e) {
-                throw CommandException.failed("cannot read password file " + file + ": " + FileProblem.of(e));
+                throw CommandException.failed("cannot read password file " + file + ": " + IoErrorMessages.describe(e));
             }
         }
         java.io.Console terminal = System.console();
@@ -104,23 +105,23 @@ public record Identity(String user, String passwordFile, String certificate, Str
     }
 
     /** Creates an SSL context for HTTPS connections. */
-    public SSLContext tls() {
+    public SSLContext sslContext() {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
-            KeyManager[] own = null;
+            KeyManager[] keyManagers = null;
             if (!certificate.isEmpty()) {
                 KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-                factory.init(read(certificate, Pem::own), new char[0]);
-                own = factory.getKeyManagers();
+                factory.init(read(certificate, Pem::keyStore), new char[0]);
+                keyManagers = factory.getKeyManagers();
             }
             TrustManager[] trusted = null;
             if (!trust.isEmpty()) {
                 TrustManagerFactory factory =
                         TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-                factory.init(read(trust, Pem::trusted));
+                factory.init(read(trust, Pem::trustStore));
                 trusted = factory.getTrustManagers();
             }
-            context.init(own, trusted, null);
+            context.init(keyManagers, trusted, null);
             return context;
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("cannot initialize TLS in this JVM", e);
@@ -135,7 +136,7 @@ public record Identity(String user, String passwordFile, String certificate, Str
         try {
             return reader.read(Files.readAllBytes(Path.of(file)));
         } catch (IOException e) {
-            throw CommandException.failed("cannot load certificate " + file + ": " + FileProblem.of(e));
+            throw CommandException.failed("cannot load certificate " + file + ": " + IoErrorMessages.describe(e));
         }
     }
 }

@@ -2,7 +2,7 @@
 package io.headrace.server.cli.session;
 
 import io.headrace.server.cli.text.CommandException;
-import io.headrace.verticles.net.Reach;
+import io.headrace.verticles.net.TcpProbe;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -23,10 +23,10 @@ public record ServerContext(String name, String controllers, String http, Identi
     private static final String TLS = "tls://";
     private static final String DEFAULT_CONTROLLER = "127.0.0.1:9090";
     private static final int HTTP_PORT = 10_081;
-    private static final int PROBE_MILLIS = 2_000;
+    private static final int PROBE_TIMEOUT_MILLIS = 2_000;
 
     /** A local server on the default ports. */
-    public static final ServerContext HERE = new ServerContext("", DEFAULT_CONTROLLER, "", Identity.NONE);
+    public static final ServerContext LOCAL = new ServerContext("", DEFAULT_CONTROLLER, "", Identity.NONE);
 
     /**
      * Validates the addresses.
@@ -40,7 +40,7 @@ public record ServerContext(String name, String controllers, String http, Identi
         }
     }
 
-    public ServerContext as(Identity other) {
+    public ServerContext withIdentity(Identity other) {
         return new ServerContext(name, controllers, http, other);
     }
 
@@ -68,10 +68,10 @@ public record ServerContext(String name, String controllers, String http, Identi
         List<String> problems = new ArrayList<>();
         for (URI controller : controllerUris()) {
             try (Socket socket = new Socket()) {
-                socket.connect(new InetSocketAddress(controller.getHost(), controller.getPort()), PROBE_MILLIS);
+                socket.connect(new InetSocketAddress(controller.getHost(), controller.getPort()), PROBE_TIMEOUT_MILLIS);
                 return;
             } catch (IOException e) {
-                problems.add(Reach.reason(e, PROBE_MILLIS));
+                problems.add(TcpProbe.describeFailure(e, PROBE_TIMEOUT_MILLIS));
             }
         }
         throw CommandException.failed("cannot connect to " + controllers

@@ -5,7 +5,7 @@ import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.HeadraceException;
 import io.headrace.server.cli.text.Console;
-import io.headrace.server.settings.Variables;
+import io.headrace.server.settings.EnvVariables;
 import java.net.URI;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -15,21 +15,21 @@ import picocli.CommandLine.Option;
 public final class ServerOptions extends CommonOptions {
 
     /** An action that runs in an open session. */
-    public interface Work {
-        void run(Session session) throws InterruptedException;
+    public interface Action {
+        void run(CommandSession session) throws InterruptedException;
     }
 
     @Option(
             names = "--controller",
             paramLabel = "HOST:PORT,...",
-            description = "Controller addresses (env: " + Variables.CONTROLLER + "). Default: 127.0.0.1:9090.")
+            description = "Controller addresses (env: " + EnvVariables.CONTROLLER + "). Default: 127.0.0.1:9090.")
     @Nullable
     String controller;
 
     @Option(
             names = "--http",
             paramLabel = "HOST:PORT",
-            description = "HTTP address (env: " + Variables.HTTP
+            description = "HTTP address (env: " + EnvVariables.HTTP
                     + ", ignored with --controller or --context). Default: port 10081 on the controller host.")
     @Nullable
     String http;
@@ -37,7 +37,7 @@ public final class ServerOptions extends CommonOptions {
     @Option(
             names = "--context",
             paramLabel = "NAME",
-            description = "Context to use (env: " + Variables.CONTEXT + "). See headrace context.")
+            description = "Context to use (env: " + EnvVariables.CONTEXT + "). See headrace context.")
     @Nullable
     String context;
 
@@ -45,7 +45,7 @@ public final class ServerOptions extends CommonOptions {
             names = "--user",
             defaultValue = "",
             paramLabel = "NAME",
-            description = "Username for authentication (env: " + Variables.USER + ").")
+            description = "Username for authentication (env: " + EnvVariables.USER + ").")
     String user = "";
 
     @Option(
@@ -53,7 +53,7 @@ public final class ServerOptions extends CommonOptions {
             defaultValue = "",
             paramLabel = "FILE",
             description =
-                    "File whose first line is the password (env: " + Variables.PASSWORD_FILE + "). Default: prompt.")
+                    "File whose first line is the password (env: " + EnvVariables.PASSWORD_FILE + "). Default: prompt.")
     String passwordFile = "";
 
     @Option(
@@ -61,14 +61,14 @@ public final class ServerOptions extends CommonOptions {
             defaultValue = "",
             paramLabel = "FILE",
             description = "PEM file with a client certificate and private key, used instead of a password (env: "
-                    + Variables.CERTIFICATE + ").")
+                    + EnvVariables.CERTIFICATE + ").")
     String certificate = "";
 
     @Option(
             names = "--trust",
             defaultValue = "",
             paramLabel = "FILE",
-            description = "PEM file with the certificate of a tls:// server or its CA (env: " + Variables.TRUST
+            description = "PEM file with the certificate of a tls:// server or its CA (env: " + EnvVariables.TRUST
                     + "). Default: the JVM's trust store.")
     String trust = "";
 
@@ -76,12 +76,12 @@ public final class ServerOptions extends CommonOptions {
     Duration timeout = Duration.ofSeconds(30);
 
     /** Connects, runs the action, and closes the connection. */
-    public void run(Work work) throws InterruptedException {
-        run(null, work);
+    public void run(Action action) throws InterruptedException {
+        run(null, action);
     }
 
-    /** Same as {@link #run(Work)}, but suggests a similar name if the subject does not exist. */
-    public void run(@Nullable Subject subject, Work work) throws InterruptedException {
+    /** Same as {@link #run(Action)}, but suggests a similar name if the subject does not exist. */
+    public void run(@Nullable CommandSubject subject, Action action) throws InterruptedException {
         Console console = console();
         ServerContext server = server();
         server.checkReachable();
@@ -89,23 +89,23 @@ public final class ServerOptions extends CommonOptions {
                 .withLoops(1)
                 .withDeadline(timeout);
         try (HeadraceClient client = HeadraceClient.connect(server.identity().addTo(options))) {
-            Session session = new Session(client, console, printer());
+            CommandSession session = new CommandSession(client, console, printer());
             try {
-                work.run(session);
+                action.run(session);
             } catch (HeadraceException e) {
-                throw Advice.on(e, client, subject);
+                throw ErrorAdvisor.translate(e, client, subject);
             }
         }
     }
 
     /** Returns a client for operations that are available only over HTTP. */
-    public HttpQueries http() {
+    public CliHttpClient http() {
         ServerContext server = server();
-        return new HttpQueries(server.httpUri(), server.identity(), timeout);
+        return new CliHttpClient(server.httpUri(), server.identity(), timeout);
     }
 
     private ServerContext server() {
-        return Contexts.of(console())
+        return ContextStore.of(console())
                 .resolve(controller, http, context, new Identity(user, passwordFile, certificate, trust));
     }
 }

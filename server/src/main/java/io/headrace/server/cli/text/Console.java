@@ -33,14 +33,14 @@ public record Console(InputStream in, PrintStream out, PrintStream err, Map<Stri
      */
     public void checkOpen() {
         if (out.checkError()) {
-            throw leadsToProgram()
+            throw isPipeOrSocket()
                     ? new ClosedOutputException()
                     : CommandException.failed("cannot write to standard output; check whether the disk is full");
         }
     }
 
     /** Returns whether standard output is a pipe or socket, which the consumer may close early. */
-    private static boolean leadsToProgram() {
+    private static boolean isPipeOrSocket() {
         try {
             int type = (int) Files.getAttribute(Path.of("/dev/stdout"), "unix:mode") & FILE_TYPE;
             return type == PIPE || type == SOCKET;

@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli.text;
 
-import io.headrace.server.cli.text.RoutingKeys.Keyed;
-import io.headrace.server.settings.FileProblem;
-import io.headrace.verticles.gateway.data.format.EventLines;
+import io.headrace.server.cli.text.RoutingKeyOptions.KeyedEvent;
+import io.headrace.server.settings.IoErrorMessages;
+import io.headrace.verticles.gateway.data.format.EventLineReader;
 import io.reactivex.rxjava3.core.Emitter;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.schedulers.Schedulers;
@@ -35,8 +35,8 @@ public final class EventInput {
     private final InputStream standardInput;
     private final boolean wholeFiles;
     private final boolean skipsBlankLines;
-    private final Function<byte[], Keyed> keys;
-    private final AtomicLong read = new AtomicLong();
+    private final Function<byte[], KeyedEvent> keys;
+    private final AtomicLong eventCount = new AtomicLong();
 
     /** Name of the current input. */
     private String source = "";
@@ -44,7 +44,7 @@ public final class EventInput {
     private InputStream input = InputStream.nullInputStream();
 
     /** Remaining lines of {@code input}, or null in whole-file mode. */
-    private @Nullable EventLines lines;
+    private @Nullable EventLineReader lines;
 
     /**
      * Validates all files up front, so that a wrong name is detected before any event is written.
@@ -52,12 +52,12 @@ public final class EventInput {
      * @param files the files to read in order; {@code -} or an empty list selects standard input
      * @throws CommandException if a file is unreadable or the routing key options conflict
      */
-    public EventInput(List<Path> files, InputStream standardInput, RoutingKeys keys, boolean wholeFiles) {
+    public EventInput(List<Path> files, InputStream standardInput, RoutingKeyOptions keys, boolean wholeFiles) {
         this.files = new ArrayDeque<>(files.isEmpty() ? List.of(STANDARD_INPUT) : files);
         this.standardInput = standardInput;
         this.wholeFiles = wholeFiles;
         // Blank lines have no key and should not fail the command.
-        this.skipsBlankLines = keys.areGiven();
+        this.skipsBlankLines = keys.isConfigured();
         this.keys = keys.extractor();
         files.stream().filter(file -> !file.equals(STANDARD_INPUT)).forEach(this::check);
     }
@@ -77,7 +77,7 @@ public final class EventInput {
     }
 
     private static CommandException unreadable(Object file, IOException cause) {
-        return CommandException.failed("cannot read " + file + ": " + FileProblem.of(cause));
+        return CommandException.failed("cannot read " + file + ": " + IoErrorMessages.describe(cause));
     }
 
     private static CommandException tooLarge(Object file) {
@@ -86,22 +86,22 @@ public final class EventInput {
 
     /** Returns the number of events read so far. */
     public long count() {
-        return read.get();
+        return eventCount.get();
     }
 
     /** Returns the events. May be subscribed to only once. Blocking reads run on an I/O thread. */
-    public Flowable<Keyed> flow() {
-        return Flowable.<Keyed>generate(this::next).subscribeOn(Schedulers.io());
+    public Flowable<KeyedEvent> flow() {
+        return Flowable.<KeyedEvent>generate(this::next).subscribeOn(Schedulers.io());
     }
 
-    private void next(Emitter<Keyed> emitter) {
+    private void next(Emitter<KeyedEvent> emitter) {
         try {
             byte[] event = wholeFiles ? nextFile() : nextLine();
             if (event == null) {
                 emitter.onComplete();
             } else {
-                Keyed keyed = keyed(event);
-                read.incrementAndGet();
+                KeyedEvent keyed = keyed(event);
+                eventCount.incrementAndGet();
                 emitter.onNext(keyed);
             }
         } catch (IOException e) {
@@ -109,12 +109,12 @@ public final class EventInput {
         }
     }
 
-    private Keyed keyed(byte[] event) {
+    private KeyedEvent keyed(byte[] event) {
         try {
             return keys.apply(event);
         } catch (IllegalArgumentException e) {
             String text = new String(event, StandardCharsets.UTF_8);
-            throw CommandException.failed((lines == null ? "" : "line " + lines.number() + " of ") + source + " "
+            throw CommandException.failed((lines == null ? "" : "line " + lines.lineNumber() + " of ") + source + " "
                     + e.getMessage() + ": "
                     + (text.length() > MAX_EXCERPT ? text.substring(0, MAX_EXCERPT) + "..." : text));
         }
@@ -122,7 +122,7 @@ public final class EventInput {
 
     /** Returns the contents of the next file, or null if no files remain. */
     private byte @Nullable [] nextFile() throws IOException {
-        if (!open()) {
+        if (!openNext()) {
             return null;
         }
         byte[] event = input.readNBytes(MAX_BYTES + 1);
@@ -135,20 +135,20 @@ public final class EventInput {
     /** Returns the next line, or null at the end of the last file. */
     private byte @Nullable [] nextLine() throws IOException {
         while (true) {
-            EventLines from = lines;
-            byte[] line = from == null ? null : skipsBlankLines ? from.nextFilled() : from.next();
+            EventLineReader from = lines;
+            byte[] line = from == null ? null : skipsBlankLines ? from.nextNonBlank() : from.next();
             if (line != null) {
                 return line;
             }
-            if (!open()) {
+            if (!openNext()) {
                 return null;
             }
-            lines = new EventLines(input, MAX_BYTES);
+            lines = new EventLineReader(input, MAX_BYTES);
         }
     }
 
     /** Closes the current file and opens the next. Returns false if no files remain. */
-    private boolean open() throws IOException {
+    private boolean openNext() throws IOException {
         input.close();
         Path file = files.poll();
         if (file != null) {

@@ -2,7 +2,7 @@
 package io.headrace.server.cli.text;
 
 import io.headrace.client.Event;
-import io.headrace.verticles.gateway.data.format.Places;
+import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -27,11 +27,11 @@ public final class EventOutput {
         BASE64
     }
 
-    private static final int HELD_BYTES = 32 << 10;
+    private static final int BUFFER_BYTES = 32 << 10;
 
     private final Console console;
     private final Format format;
-    private final ByteArrayOutputStream held = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
 
     public EventOutput(Console console, Format format) {
         this.console = console;
@@ -46,9 +46,9 @@ public final class EventOutput {
                     case BASE64 -> ascii(Base64.getEncoder().encodeToString(event.value()));
                     case JSON -> json(event).encode().getBytes(StandardCharsets.UTF_8);
                 };
-        held.writeBytes(line);
-        held.write('\n');
-        if (held.size() >= HELD_BYTES) {
+        buffer.writeBytes(line);
+        buffer.write('\n');
+        if (buffer.size() >= BUFFER_BYTES) {
             flush();
         }
     }
@@ -59,15 +59,15 @@ public final class EventOutput {
      * @throws ClosedOutputException if the consumer has closed the pipe
      */
     public void flush() {
-        console.out().write(held.toByteArray(), 0, held.size());
-        held.reset();
+        console.out().write(buffer.toByteArray(), 0, buffer.size());
+        buffer.reset();
         console.checkOpen();
     }
 
     private static JsonObject json(Event<byte[]> event) {
         return put(new JsonObject(), "text", event.value())
                 .put("pointer", event.pointer().toString())
-                .put("position", Places.of(event.position()));
+                .put("position", ReadPositionFormat.format(event.position()));
     }
 
     /** Adds the bytes as text under {@code name} if they are valid UTF-8, otherwise under {@code base64}. */

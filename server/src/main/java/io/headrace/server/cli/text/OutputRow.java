@@ -38,7 +38,7 @@ public final class OutputRow {
     }
 
     /** Adds a value to the JSON output only, for information that would be redundant in a table. */
-    public OutputRow forPrograms(String name, @Nullable Object value) {
+    public OutputRow withJsonOnly(String name, @Nullable Object value) {
         cells.put(name, new Cell(value, null, null));
         return this;
     }

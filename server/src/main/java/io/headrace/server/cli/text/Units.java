@@ -36,7 +36,7 @@ public final class Units {
             "tib",
             1L << 40);
 
-    private static final String[] LARGER = {"kB", "MB", "GB", "TB", "PB", "EB"};
+    private static final String[] SIZE_SUFFIXES = {"kB", "MB", "GB", "TB", "PB", "EB"};
     private static final double STEP = 1000;
 
     private Units() {}
@@ -46,8 +46,8 @@ public final class Units {
      *
      * @throws IllegalArgumentException if the text is not an integer followed by ms, s, m, min, h, d or w
      */
-    public static Duration duration(String text) {
-        return Duration.ofMillis(read(
+    public static Duration parseDuration(String text) {
+        return Duration.ofMillis(parse(
                 text,
                 MILLIS,
                 "invalid duration \"" + text + "\"; expected a value such as 500ms, 30s, 5min, 12h or 7d"));
@@ -60,29 +60,29 @@ public final class Units {
      *     GiB or TiB
      */
     public static long bytes(String text) {
-        return read(text, BYTES, "invalid size \"" + text + "\"; expected a value such as 500KB, 64MiB or 10GB");
+        return parse(text, BYTES, "invalid size \"" + text + "\"; expected a value such as 500KB, 64MiB or 10GB");
     }
 
-    private static long read(String text, Map<String, Long> units, String complaint) {
+    private static long parse(String text, Map<String, Long> units, String errorMessage) {
         Matcher matcher = NUMBER_AND_UNIT.matcher(text.strip());
         Long unit = matcher.matches() ? units.get(matcher.group(2).toLowerCase(Locale.ROOT)) : null;
         if (unit == null) {
-            throw new IllegalArgumentException(complaint);
+            throw new IllegalArgumentException(errorMessage);
         }
         try {
             return Math.multiplyExact(Long.parseLong(matcher.group(1)), unit);
         } catch (ArithmeticException e) {
-            throw new IllegalArgumentException(complaint, e);
+            throw new IllegalArgumentException(errorMessage, e);
         }
     }
 
     /** Formats a duration using the largest unit that divides it evenly. */
-    public static String text(Duration time) {
+    public static String formatDuration(Duration time) {
         long millis = time.toMillis();
         for (String unit : new String[] {"d", "h", "min", "s"}) {
-            long of = MILLIS.getOrDefault(unit, 1L);
-            if (millis != 0 && millis % of == 0) {
-                return millis / of + " " + unit;
+            long unitMillis = MILLIS.getOrDefault(unit, 1L);
+            if (millis != 0 && millis % unitMillis == 0) {
+                return millis / unitMillis + " " + unit;
             }
         }
         return millis + " ms";
@@ -97,13 +97,13 @@ public final class Units {
         if (bytes < STEP) {
             return String.format(Locale.ROOT, "%.0f B", bytes);
         }
-        double left = bytes / STEP;
+        double scaled = bytes / STEP;
         int unit = 0;
-        while (left >= STEP && unit < LARGER.length - 1) {
-            left /= STEP;
+        while (scaled >= STEP && unit < SIZE_SUFFIXES.length - 1) {
+            scaled /= STEP;
             unit++;
         }
-        return String.format(Locale.ROOT, "%.1f %s", left, LARGER[unit]);
+        return String.format(Locale.ROOT, "%.1f %s", scaled, SIZE_SUFFIXES[unit]);
     }
 
     /** Formats a number with thousands separators, such as {@code 12,345}. */

@@ -16,19 +16,19 @@ final class IdentityTest {
     private static final Identity ROBOT = new Identity("", "", "robot.pem", "authority.pem");
 
     @Test
-    void whoShowsACertificateIsNotTheUserOfTheContext() {
+    void ignoresDefaultUserWhenCertificateIsSet() {
         assertThat(new Identity("", "", "robot.pem", "").or(ADMIN)).isEqualTo(ROBOT);
     }
 
     @Test
-    void anotherUserGetsNeitherItsPasswordNorItsCertificate() {
+    void doesNotInheritCredentialsOfAnotherUser() {
         Identity sensor = new Identity("sensor", "", "", "authority.pem");
         assertThat(new Identity("sensor", "", "", "").or(ADMIN)).isEqualTo(sensor);
         assertThat(new Identity("sensor", "", "", "").or(ROBOT)).isEqualTo(sensor);
     }
 
     @Test
-    void thePartsOfOneLoginMayComeFromDifferentPlaces() {
+    void mergesCredentialsFromMultipleSources() {
         Identity name = new Identity("admin", "", "", "");
         Identity password = new Identity("", "admin-password", "", "authority.pem");
         assertThat(name.or(ADMIN)).isEqualTo(ADMIN);
@@ -38,7 +38,7 @@ final class IdentityTest {
     }
 
     @Test
-    void aMissingCertificateIsReportedAtOnce() {
+    void failsFastOnMissingCertificate() {
         ClientOptions options = ClientOptions.of(URI.create("tls://127.0.0.1:1"));
         for (Identity identity : List.of(new Identity("", "", "none.pem", ""), new Identity("", "", "", "none.pem"))) {
             assertThatThrownBy(() -> identity.addTo(options))

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class ChunkMerge {
     private final HdfsChunkStorage storage;
     private final DistributedFileSystem hdfs;
-    private final Tree tree;
+    private final HdfsDirectoryTree tree;
     private final ChunkName target;
     private final List<ChunkName> sources;
     private final List<Long> lengths;
@@ -82,7 +82,7 @@ final class ChunkMerge {
                 storage.seal(source);
                 FileStatus file = storage.file(source);
                 if (file.getLen() < length) {
-                    throw HdfsChunkStorage.beyond(source, length, file.getLen());
+                    throw HdfsChunkStorage.invalidOffset(source, length, file.getLen());
                 }
                 parts.add(new Part(file, length));
             }
@@ -106,7 +106,7 @@ final class ChunkMerge {
     }
 
     private void copy(List<Part> parts, @Nullable FileStatus emptyTarget) throws IOException {
-        Path temporary = tree.newTemporary();
+        Path temporary = tree.newTemporaryPath();
         try {
             HdfsChunk copy = new HdfsChunk(hdfs, temporary, tree.create(temporary, tree.blockSizeFor(total)));
             try {

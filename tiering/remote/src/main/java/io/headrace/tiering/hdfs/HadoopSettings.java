@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * precedence.
  */
 final class HadoopSettings {
-    private static final Map<String, String> INSTEAD_OF_DEFAULTS = Map.of(
+    private static final Map<String, String> DEFAULT_OVERRIDES = Map.of(
             // Renew tickets before they expire, not only after a connection has been rejected.
             "hadoop.kerberos.keytab.login.autorenewal.enabled",
             "true",
@@ -41,8 +41,8 @@ final class HadoopSettings {
     static Configuration load(@Nullable Path directory) {
         Configuration configuration = new HdfsConfiguration();
         if (directory != null) {
-            boolean core = addIfThere(configuration, directory.resolve("core-site.xml"));
-            boolean hdfs = addIfThere(configuration, directory.resolve("hdfs-site.xml"));
+            boolean core = addIfReadable(configuration, directory.resolve("core-site.xml"));
+            boolean hdfs = addIfReadable(configuration, directory.resolve("hdfs-site.xml"));
             if (!core && !hdfs) {
                 throw new StorageException(
                         Kind.BAD_REQUEST,
@@ -50,7 +50,7 @@ final class HadoopSettings {
                                 + " configuration directory");
             }
         }
-        INSTEAD_OF_DEFAULTS.forEach((name, value) -> {
+        DEFAULT_OVERRIDES.forEach((name, value) -> {
             if (isDefault(configuration, name)) {
                 configuration.set(name, value);
             }
@@ -60,7 +60,7 @@ final class HadoopSettings {
         return configuration;
     }
 
-    private static boolean addIfThere(Configuration configuration, Path file) {
+    private static boolean addIfReadable(Configuration configuration, Path file) {
         boolean found = Files.isReadable(file);
         if (found) {
             configuration.addResource(new org.apache.hadoop.fs.Path(file.toUri()));

@@ -8,7 +8,7 @@ import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.StorageTraits;
 import io.headrace.tiering.worker.BlockingChunkStorage;
-import io.headrace.tiering.worker.DirectoryWalk;
+import io.headrace.tiering.worker.DirectoryWalker;
 import io.headrace.tiering.worker.OpenChunk;
 import io.netty.buffer.ByteBuf;
 import java.io.EOFException;
@@ -40,15 +40,15 @@ import org.slf4j.LoggerFactory;
 final class HdfsChunkStorage extends BlockingChunkStorage {
     private static final Logger LOG = LoggerFactory.getLogger(HdfsChunkStorage.class);
     /** Each open chunk uses one thread in this process and one on each of its DataNodes. */
-    private static final int OPEN_CHUNKS = 256;
+    private static final int MAX_OPEN_CHUNKS = 256;
 
-    private static final StorageTraits TRAITS = new StorageTraits(true, OPEN_CHUNKS, 1, true, true);
-    private static final Duration LEFT_BEHIND = Duration.ofDays(1);
-    private static final int ATTEMPTS = 10;
+    private static final StorageTraits TRAITS = new StorageTraits(true, MAX_OPEN_CHUNKS, 1, true, true);
+    private static final Duration TEMPORARY_FILE_TTL = Duration.ofDays(1);
+    private static final int MAX_ATTEMPTS = 10;
 
     private final DistributedFileSystem hdfs;
     private final Path root;
-    private final Tree tree;
+    private final HdfsDirectoryTree tree;
     private final LeaseRecovery leases;
     private final long openBlockBytes;
 
@@ -56,7 +56,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
         super(hdfs.getUri() + root.toString(), options);
         this.hdfs = hdfs;
         this.root = root;
-        this.tree = new Tree(hdfs, root);
+        this.tree = new HdfsDirectoryTree(hdfs, root);
         this.leases = new LeaseRecovery(hdfs);
         this.openBlockBytes = openBlockBytes;
     }
@@ -74,8 +74,9 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
             if (opened instanceof DistributedFileSystem hdfs) {
                 HdfsChunkStorage storage =
                         new HdfsChunkStorage(hdfs, new Path(directory.getPath()), openBlockBytes, options);
-                storage.inBackground(
-                        "deleting abandoned temporary files", () -> storage.tree.dropTemporary(LEFT_BEHIND));
+                storage.runInBackground(
+                        "deleting abandoned temporary files",
+                        () -> storage.tree.deleteStaleTemporaryFiles(TEMPORARY_FILE_TTL));
                 return storage;
             }
             opened.close();
@@ -99,7 +100,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected void put(ChunkName chunk, ByteBuf bytes) throws IOException {
-        Path temporary = tree.newTemporary();
+        Path temporary = tree.newTemporaryPath();
         try {
             HdfsChunk open =
                     new HdfsChunk(hdfs, temporary, tree.create(temporary, tree.blockSizeFor(bytes.readableBytes())));
@@ -126,21 +127,21 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
                 return;
             } catch (FileNotFoundException e) {
                 // Retry, because the directory may be deleted concurrently with its last chunk.
-                if (attempt == ATTEMPTS) {
+                if (attempt == MAX_ATTEMPTS) {
                     throw e;
                 }
-                makeDirectory(chunk);
+                createParentDirectory(chunk);
             } catch (IOException e) {
-                throw inTheWay(chunk, e);
+                throw translateCreateFailure(chunk, e);
             }
         }
     }
 
-    private void makeDirectory(ChunkName chunk) throws IOException {
+    private void createParentDirectory(ChunkName chunk) throws IOException {
         try {
             hdfs.mkdirs(tree.file(chunk).getParent());
         } catch (IOException e) {
-            throw inTheWay(chunk, e);
+            throw translateCreateFailure(chunk, e);
         }
     }
 
@@ -150,7 +151,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
         try {
             return new HdfsChunk(hdfs, file, tree.create(file, tree.blockSizeFor(openBlockBytes)));
         } catch (IOException e) {
-            throw inTheWay(chunk, e);
+            throw translateCreateFailure(chunk, e);
         }
     }
 
@@ -158,13 +159,13 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
      * Throws a {@link StorageException} if chunk creation failed because of a name conflict; otherwise returns the
      * original exception.
      */
-    private IOException inTheWay(ChunkName chunk, IOException e) throws IOException {
+    private IOException translateCreateFailure(ChunkName chunk, IOException e) throws IOException {
         FileStatus status = status(chunk);
-        if (status != null && status.isFile() && HdfsErrors.isThere(e)) {
+        if (status != null && status.isFile() && HdfsErrors.isAlreadyExists(e)) {
             throw new StorageException(
                     Kind.ALREADY_EXISTS, "chunk " + chunk.name() + " already exists; use a different name", e);
         }
-        if ((status != null && status.isDirectory()) || tree.isBelowAFile(chunk)) {
+        if ((status != null && status.isDirectory()) || tree.hasFileAncestor(chunk)) {
             throw new StorageException(
                     Kind.BAD_REQUEST,
                     "cannot create chunk " + chunk.name()
@@ -179,16 +180,16 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
         int length = into.writableBytes();
         try (FSDataInputStream in = open(chunk)) {
             try {
-                long at = offset;
+                long position = offset;
                 for (ByteBuffer part : into.nioBuffers(into.writerIndex(), length)) {
                     int count = part.remaining();
-                    in.readFully(at, part);
-                    at += count;
+                    in.readFully(position, part);
+                    position += count;
                 }
                 into.writerIndex(into.writerIndex() + length);
             } catch (EOFException e) {
                 long size = ((HdfsDataInputStream) in).getVisibleLength();
-                throw beyond(chunk, offset + length, size);
+                throw invalidOffset(chunk, offset + length, size);
             } catch (BlockMissingException e) {
                 // Unavailable DataNodes cause the same exception, so check for corruption explicitly.
                 if (Stream.of(hdfs.getFileBlockLocations(tree.file(chunk), offset, length))
@@ -209,7 +210,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
             return hdfs.open(tree.file(chunk));
         } catch (IOException e) {
             if (isAbsent(chunk, e)) {
-                throw absent(chunk);
+                throw notFound(chunk);
             }
             throw e;
         }
@@ -226,7 +227,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
             leases.recover(tree.file(chunk));
         } catch (IOException e) {
             if (isAbsent(chunk, e)) {
-                throw absent(chunk);
+                throw notFound(chunk);
             }
             throw e;
         }
@@ -244,7 +245,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected ChunkPage list(List<String> prefix, @Nullable String from, int limit) throws IOException {
-        return DirectoryWalk.page(tree, prefix, from, limit);
+        return DirectoryWalker.page(tree, prefix, from, limit);
     }
 
     @Override
@@ -253,7 +254,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     }
 
     @Override
-    protected void closeNow() {
+    protected void closeBackend() {
         try {
             // Any files that are still open belong to stuck workers.
             hdfs.getClient().closeAllFilesBeingWritten(true);
@@ -264,15 +265,15 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     }
 
     @Override
-    protected StorageException failure(String what, IOException cause) {
-        return HdfsErrors.of(what, cause, hdfs.getUri() + root.toString());
+    protected StorageException translateException(String operation, IOException cause) {
+        return HdfsErrors.translate(operation, cause, hdfs.getUri() + root.toString());
     }
 
     DistributedFileSystem hdfs() {
         return hdfs;
     }
 
-    Tree tree() {
+    HdfsDirectoryTree tree() {
         return tree;
     }
 
@@ -284,7 +285,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     FileStatus file(ChunkName chunk) throws IOException {
         FileStatus status = status(chunk);
         if (status == null || !status.isFile()) {
-            throw absent(chunk);
+            throw notFound(chunk);
         }
         return status;
     }
@@ -303,17 +304,18 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     }
 
     private boolean isAbsent(ChunkName chunk, IOException e) throws IOException {
-        return HdfsErrors.isAbsent(e) || (HdfsErrors.isDenied(e) && tree.isBelowAFile(chunk));
+        return HdfsErrors.isAbsent(e) || (HdfsErrors.isDenied(e) && tree.hasFileAncestor(chunk));
     }
 
-    private StorageException absent(ChunkName chunk) {
+    private StorageException notFound(ChunkName chunk) {
         return new StorageException(
                 Kind.NOT_FOUND,
                 "chunk " + chunk.name() + " does not exist in " + root + "; check whether it was deleted externally");
     }
 
-    static StorageException beyond(ChunkName chunk, long wanted, long size) {
+    static StorageException invalidOffset(ChunkName chunk, long required, long size) {
         return new StorageException(
-                Kind.INVALID_OFFSET, "chunk " + chunk.name() + " has " + size + " bytes, expected at least " + wanted);
+                Kind.INVALID_OFFSET,
+                "chunk " + chunk.name() + " has " + size + " bytes, expected at least " + required);
     }
 }

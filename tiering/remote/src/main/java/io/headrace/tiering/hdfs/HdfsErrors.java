@@ -20,18 +20,18 @@ import org.jspecify.annotations.Nullable;
 final class HdfsErrors {
     private HdfsErrors() {}
 
-    static StorageException of(String what, IOException e, String storage) {
+    static StorageException translate(String operation, IOException e, String storage) {
         if (isUnauthenticated(e)) {
             return new StorageException(
                     Kind.UNAVAILABLE,
-                    what + " failed: Kerberos authentication failed (" + firstLine(e)
+                    operation + " failed: Kerberos authentication failed (" + firstLine(e)
                             + "); check conf, principal and keytab in the HDFS address, the KDC, and the clocks",
                     e);
         }
-        if (find(e, DSQuotaExceededException.class) != null) {
+        if (findCause(e, DSQuotaExceededException.class) != null) {
             return new StorageException(
                     Kind.FULL,
-                    what + " failed: the space quota of " + storage + " is exhausted (" + firstLine(e)
+                    operation + " failed: the space quota of " + storage + " is exhausted (" + firstLine(e)
                             + "). Each open chunk reserves a whole block per replica; raise the quota, lower block-mib"
                             + " in the HDFS address, or delete data if `hdfs dfs -du` shows that it fills the quota",
                     e);
@@ -39,75 +39,78 @@ final class HdfsErrors {
         if (isFull(e)) {
             return new StorageException(
                     Kind.FULL,
-                    what + " failed: no space left in " + storage + " (" + firstLine(e)
+                    operation + " failed: no space left in " + storage + " (" + firstLine(e)
                             + "); raise the quota or reduce stream retention",
                     e);
         }
-        if (find(e, ChecksumException.class) != null) {
+        if (findCause(e, ChecksumException.class) != null) {
             return new StorageException(
                     Kind.CORRUPT,
-                    what + " failed: all replicas are corrupt (" + firstLine(e)
+                    operation + " failed: all replicas are corrupt (" + firstLine(e)
                             + "); inspect the block with hdfs fsck, and do not delete any files",
                     e);
         }
-        if (isFromNameNode(e, "SnapshotException")) {
+        if (isRemoteException(e, "SnapshotException")) {
             return new StorageException(
                     Kind.REFUSED,
-                    what + " is not allowed while the files are in a snapshot (" + firstLine(e)
+                    operation + " is not allowed while the files are in a snapshot (" + firstLine(e)
                             + "); delete the snapshot",
                     e);
         }
-        if (isFromNameNode(e, "IllegalArgumentException")) {
-            return new StorageException(Kind.BAD_REQUEST, what + " is not allowed by HDFS (" + firstLine(e) + ")", e);
+        if (isRemoteException(e, "IllegalArgumentException")) {
+            return new StorageException(
+                    Kind.BAD_REQUEST, operation + " is not allowed by HDFS (" + firstLine(e) + ")", e);
         }
         if (isDenied(e)) {
             return new StorageException(
                     Kind.UNAVAILABLE,
-                    what + " failed: access denied (" + firstLine(e)
+                    operation + " failed: access denied (" + firstLine(e)
                             + "); make the server's user the owner of the directory",
                     e);
         }
         return new StorageException(
                 Kind.UNAVAILABLE,
-                what + " failed (" + firstLine(e) + ") and the outcome is unknown; check " + storage + " and retry",
+                operation + " failed (" + firstLine(e) + ") and the outcome is unknown; check " + storage
+                        + " and retry",
                 e);
     }
 
     static boolean isFull(IOException e) {
-        return find(e, ClusterStorageCapacityExceededException.class) != null;
+        return findCause(e, ClusterStorageCapacityExceededException.class) != null;
     }
 
     /** Hadoop reports mismatched authentication methods with the same exception as missing permissions. */
     private static boolean isUnauthenticated(IOException e) {
         String message = firstLine(e);
-        return find(e, SaslException.class) != null
-                || find(e, KerberosAuthException.class) != null
+        return findCause(e, SaslException.class) != null
+                || findCause(e, KerberosAuthException.class) != null
                 || message.contains("authentication is not enabled")
                 || message.contains("Client cannot authenticate via");
     }
 
     /** Returns whether the NameNode confirmed that the file does not exist. */
     static boolean isAbsent(IOException e) {
-        return find(e, FileNotFoundException.class) != null;
+        return findCause(e, FileNotFoundException.class) != null;
     }
 
     /**
      * Returns whether access was denied. The NameNode also reports this error when an ancestor of the path is a file.
      */
     static boolean isDenied(IOException e) {
-        return find(e, AccessControlException.class) != null;
+        return findCause(e, AccessControlException.class) != null;
     }
 
-    static boolean isThere(IOException e) {
-        return find(e, FileAlreadyExistsException.class) != null || find(e, AlreadyBeingCreatedException.class) != null;
+    static boolean isAlreadyExists(IOException e) {
+        return findCause(e, FileAlreadyExistsException.class) != null
+                || findCause(e, AlreadyBeingCreatedException.class) != null;
     }
 
     /** Matches NameNode exceptions that can only be identified by class name. */
-    private static boolean isFromNameNode(IOException e, String name) {
+    private static boolean isRemoteException(IOException e, String name) {
         return e instanceof RemoteException remote && remote.getClassName().endsWith(name);
     }
 
-    private static <T extends IOException> @Nullable T find(IOException e, Class<T> type) {
+    private static <T extends IOException> @Nullable T findCause(IOException e, Class<T> type) {
         Throwable cause = e;
         while (cause != null) {
             Throwable unwrapped = cause instanceof RemoteException remote ? remote.unwrapRemoteException() : cause;

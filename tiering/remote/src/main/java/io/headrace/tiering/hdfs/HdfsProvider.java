@@ -43,17 +43,17 @@ public final class HdfsProvider implements ChunkStorageProvider {
         String authority = address.getAuthority();
         String path = address.getPath();
         if (authority == null || path == null || path.length() < 2) {
-            throw StorageAddress.wrong(
+            throw StorageAddress.invalid(
                     address, "specify a NameNode and a directory, as in hdfs://namenode:8020/headrace");
         }
         String conf = parameters.getOrDefault(CONF, System.getenv("HADOOP_CONF_DIR"));
         URI directory = URI.create("hdfs://" + authority + address.getRawPath());
         String blockMib = parameters.getOrDefault(BLOCK_MIB, DEFAULT_BLOCK_MIB);
         if (!blockMib.matches("[1-9][0-9]{0,3}")) {
-            throw StorageAddress.wrong(address, BLOCK_MIB + " must be a number from 1 to 9999, got " + blockMib);
+            throw StorageAddress.invalid(address, BLOCK_MIB + " must be a number from 1 to 9999, got " + blockMib);
         }
         Configuration settings = HadoopSettings.load(conf == null ? null : Path.of(conf));
-        KerberosLogin.ensure(settings, keytab(address, parameters));
+        KerberosLogin.ensureLoggedIn(settings, keytab(address, parameters));
         return HdfsChunkStorage.open(directory, settings, Long.parseLong(blockMib) << 20, options);
     }
 
@@ -61,7 +61,7 @@ public final class HdfsProvider implements ChunkStorageProvider {
         String principal = parameters.getOrDefault(PRINCIPAL, "");
         String file = parameters.getOrDefault(KEYTAB, "");
         if (principal.isEmpty() != file.isEmpty()) {
-            throw StorageAddress.wrong(address, "specify both principal and keytab, or neither");
+            throw StorageAddress.invalid(address, "specify both principal and keytab, or neither");
         }
         return file.isEmpty() ? null : new Keytab(principal, Path.of(file));
     }

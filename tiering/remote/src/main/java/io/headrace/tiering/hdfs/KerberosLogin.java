@@ -33,11 +33,11 @@ final class KerberosLogin {
      * @param keytab null to use the ticket cache of the operating system user
      * @throws StorageException BAD_REQUEST if the settings are inconsistent, UNAVAILABLE if the login fails
      */
-    static synchronized void ensure(Configuration configuration, @Nullable Keytab keytab) {
+    static synchronized void ensureLoggedIn(Configuration configuration, @Nullable Keytab keytab) {
         try {
             if (SecurityUtil.getAuthenticationMethod(configuration) != AuthenticationMethod.KERBEROS) {
                 if (keytab != null) {
-                    throw failed(
+                    throw loginFailure(
                             Kind.BAD_REQUEST,
                             "a keytab is specified, but hadoop.security.authentication is not kerberos;"
                                     + " set conf=DIRECTORY to the directory with the cluster's core-site.xml");
@@ -49,7 +49,7 @@ final class KerberosLogin {
             if (keytab != null) {
                 logIn(keytab);
             } else if (!UserGroupInformation.getLoginUser().hasKerberosCredentials()) {
-                throw failed(
+                throw loginFailure(
                         Kind.BAD_REQUEST,
                         "no ticket found; add principal=NAME&keytab=FILE to the HDFS address, or run" + " kinit");
             }
@@ -65,7 +65,7 @@ final class KerberosLogin {
 
     private static void logIn(Keytab keytab) throws IOException {
         if (!Files.isReadable(keytab.file())) {
-            throw failed(
+            throw loginFailure(
                     Kind.BAD_REQUEST,
                     "the keytab " + keytab.file() + " is not readable; check its path and permissions");
         }
@@ -74,14 +74,14 @@ final class KerberosLogin {
         if (!current.isFromKeytab()) {
             UserGroupInformation.loginUserFromKeytab(principal, keytab.file().toString());
         } else if (!current.getUserName().equals(principal)) {
-            throw failed(
+            throw loginFailure(
                     Kind.BAD_REQUEST,
                     "this process is already logged in as " + current.getUserName() + ", not " + principal
                             + "; use the same principal in all HDFS addresses");
         }
     }
 
-    private static StorageException failed(Kind kind, String reason) {
+    private static StorageException loginFailure(Kind kind, String reason) {
         return new StorageException(kind, "Kerberos login failed: " + reason);
     }
 }

@@ -9,8 +9,8 @@ import org.apache.hadoop.hdfs.DistributedFileSystem;
 
 /** Closes files abandoned by their writers. */
 final class LeaseRecovery {
-    private static final long FIRST_WAIT_MILLIS = 50;
-    private static final long LONGEST_WAIT_MILLIS = 1_000;
+    private static final long INITIAL_BACKOFF_MILLIS = 50;
+    private static final long MAX_BACKOFF_MILLIS = 1_000;
 
     private final DistributedFileSystem hdfs;
 
@@ -23,14 +23,14 @@ final class LeaseRecovery {
      * heartbeats. Returns immediately if the file is closed. Interruptible.
      */
     void recover(Path file) throws IOException {
-        long wait = FIRST_WAIT_MILLIS;
+        long backoffMillis = INITIAL_BACKOFF_MILLIS;
         while (!hdfs.recoverLease(file)) {
-            pause(wait);
-            wait = Math.min(2 * wait, LONGEST_WAIT_MILLIS);
+            sleep(backoffMillis);
+            backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
         }
     }
 
-    private static void pause(long millis) throws IOException {
+    private static void sleep(long millis) throws IOException {
         try {
             TimeUnit.MILLISECONDS.sleep(millis);
         } catch (InterruptedException e) {

@@ -15,7 +15,7 @@ import software.amazon.awssdk.core.async.AsyncRequestBody;
  * the buffer after {@link #close}.
  */
 final class ByteBufBody implements AsyncRequestBody, AutoCloseable {
-    private static final int PIECE_BYTES = 128 << 10;
+    private static final int COPY_BYTES = 128 << 10;
 
     private final ByteBuf bytes;
     private final int index;
@@ -39,7 +39,7 @@ final class ByteBufBody implements AsyncRequestBody, AutoCloseable {
     /** May be called more than once, to compute a checksum or to retry the request. */
     @Override
     public void subscribe(Subscriber<? super ByteBuffer> subscriber) {
-        subscriber.onSubscribe(new Pieces(subscriber));
+        subscriber.onSubscribe(new BodySubscription(subscriber));
     }
 
     @Override
@@ -51,12 +51,12 @@ final class ByteBufBody implements AsyncRequestBody, AutoCloseable {
         if (closed) {
             return null;
         }
-        byte[] piece = new byte[Math.min(PIECE_BYTES, length - from)];
-        bytes.getBytes(index + from, piece);
-        return ByteBuffer.wrap(piece);
+        byte[] data = new byte[Math.min(COPY_BYTES, length - from)];
+        bytes.getBytes(index + from, data);
+        return ByteBuffer.wrap(data);
     }
 
-    private final class Pieces implements Subscription {
+    private final class BodySubscription implements Subscription {
         private final Subscriber<? super ByteBuffer> subscriber;
 
         /** Guarded by this. */
@@ -64,9 +64,9 @@ final class ByteBufBody implements AsyncRequestBody, AutoCloseable {
 
         private long demand;
         private boolean emitting;
-        private boolean ended;
+        private boolean terminated;
 
-        Pieces(Subscriber<? super ByteBuffer> subscriber) {
+        BodySubscription(Subscriber<? super ByteBuffer> subscriber) {
             this.subscriber = subscriber;
         }
 
@@ -84,7 +84,7 @@ final class ByteBufBody implements AsyncRequestBody, AutoCloseable {
 
         @Override
         public synchronized void cancel() {
-            ended = true;
+            terminated = true;
         }
 
         private void emit() {
@@ -95,27 +95,27 @@ final class ByteBufBody implements AsyncRequestBody, AutoCloseable {
         }
 
         private boolean emitOne() {
-            ByteBuffer piece;
+            ByteBuffer data;
             boolean complete;
             synchronized (this) {
                 complete = position == length;
-                if (ended || (demand == 0 && !complete)) {
+                if (terminated || (demand == 0 && !complete)) {
                     emitting = false;
                     return false;
                 }
-                piece = complete ? null : copy(position);
-                ended = piece == null;
+                data = complete ? null : copy(position);
+                terminated = data == null;
                 demand--;
-                position += piece == null ? 0 : piece.remaining();
+                position += data == null ? 0 : data.remaining();
             }
-            if (piece != null) {
-                subscriber.onNext(piece);
+            if (data != null) {
+                subscriber.onNext(data);
             } else if (complete) {
                 subscriber.onComplete();
             } else {
                 subscriber.onError(new IllegalStateException("request was cancelled"));
             }
-            return piece != null;
+            return data != null;
         }
     }
 }

@@ -54,8 +54,8 @@ final class ByteBufSink implements AsyncResponseTransformer<GetObjectResponse, G
     }
 
     @Override
-    public synchronized void onResponse(GetObjectResponse answer) {
-        response = answer;
+    public synchronized void onResponse(GetObjectResponse newResponse) {
+        response = newResponse;
     }
 
     @Override
@@ -65,18 +65,18 @@ final class ByteBufSink implements AsyncResponseTransformer<GetObjectResponse, G
 
     @Override
     public void onStream(SdkPublisher<ByteBuffer> body) {
-        Receiver receiver;
+        BodySubscriber receiver;
         synchronized (this) {
-            receiver = new Receiver(attempt, result);
+            receiver = new BodySubscriber(attempt, result);
         }
         body.subscribe(receiver);
     }
 
-    private synchronized boolean add(int ofAttempt, ByteBuffer piece) {
-        if (closed || ofAttempt != attempt || piece.remaining() > bytes.writableBytes()) {
+    private synchronized boolean add(int attemptNumber, ByteBuffer data) {
+        if (closed || attemptNumber != attempt || data.remaining() > bytes.writableBytes()) {
             return false;
         }
-        bytes.writeBytes(piece);
+        bytes.writeBytes(data);
         return true;
     }
 
@@ -84,25 +84,25 @@ final class ByteBufSink implements AsyncResponseTransformer<GetObjectResponse, G
         return response;
     }
 
-    private final class Receiver implements Subscriber<ByteBuffer> {
-        private final int ofAttempt;
+    private final class BodySubscriber implements Subscriber<ByteBuffer> {
+        private final int attemptNumber;
         private final CompletableFuture<GetObjectResponse> received;
         private @Nullable Subscription subscription;
 
-        Receiver(int ofAttempt, CompletableFuture<GetObjectResponse> received) {
-            this.ofAttempt = ofAttempt;
+        BodySubscriber(int attemptNumber, CompletableFuture<GetObjectResponse> received) {
+            this.attemptNumber = attemptNumber;
             this.received = received;
         }
 
         @Override
-        public void onSubscribe(Subscription to) {
-            subscription = to;
-            to.request(Long.MAX_VALUE);
+        public void onSubscribe(Subscription newSubscription) {
+            subscription = newSubscription;
+            newSubscription.request(Long.MAX_VALUE);
         }
 
         @Override
-        public void onNext(ByteBuffer piece) {
-            if (!add(ofAttempt, piece)) {
+        public void onNext(ByteBuffer data) {
+            if (!add(attemptNumber, data)) {
                 if (subscription != null) {
                     subscription.cancel();
                 }

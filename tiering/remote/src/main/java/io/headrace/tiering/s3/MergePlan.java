@@ -55,15 +55,15 @@ record MergePlan(List<Part> parts) {
         long bytes = 0;
         for (int source = 0; source < lengths.size(); source++) {
             long offset = 0;
-            long left = lengths.get(source);
-            while (left > 0) {
-                long length = bytes == 0 && left >= minimum
-                        ? copied(left, minimum, maximum)
-                        : Math.min(left, minimum - bytes);
+            long remaining = lengths.get(source);
+            while (remaining > 0) {
+                long length = bytes == 0 && remaining >= minimum
+                        ? nextCopyLength(remaining, minimum, maximum)
+                        : Math.min(remaining, minimum - bytes);
                 collected.add(new Range(source, offset, length));
                 bytes += length;
                 offset += length;
-                left -= length;
+                remaining -= length;
                 if (bytes >= minimum) {
                     parts.add(new Part(collected));
                     collected.clear();
@@ -80,10 +80,10 @@ record MergePlan(List<Part> parts) {
     /**
      * Returns the size of the next copied part, chosen so that the remainder is empty or large enough for another part.
      */
-    private static long copied(long left, long minimum, long maximum) {
-        if (left <= maximum) {
-            return left;
+    private static long nextCopyLength(long remaining, long minimum, long maximum) {
+        if (remaining <= maximum) {
+            return remaining;
         }
-        return left - maximum >= minimum ? maximum : maximum - minimum;
+        return remaining - maximum >= minimum ? maximum : maximum - minimum;
     }
 }

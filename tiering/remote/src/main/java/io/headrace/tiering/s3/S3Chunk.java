@@ -13,34 +13,34 @@ import org.jspecify.annotations.Nullable;
  * A chunk written as a multipart upload, in which each write adds parts. The object is not visible until it is sealed.
  */
 final class S3Chunk implements OpenChunk {
-    private final S3Requests requests;
+    private final S3BucketClient requests;
     private final String key;
-    private @Nullable Upload upload;
+    private @Nullable S3MultipartUpload upload;
 
     /** Whether the previous write was below the minimum part size, which S3 allows only for the final part. */
-    private boolean last;
+    private boolean finalPartWritten;
 
-    S3Chunk(S3Requests requests, String key) {
+    S3Chunk(S3BucketClient requests, String key) {
         this.requests = requests;
         this.key = key;
     }
 
     @Override
     public void append(long offset, ByteBuf bytes) throws IOException {
-        if (last) {
+        if (finalPartWritten) {
             throw new StorageException(
                     Kind.BAD_REQUEST,
-                    "cannot append to " + key + " after a write of less than " + Upload.MINIMUM_PART_BYTES
+                    "cannot append to " + key + " after a write of less than " + S3MultipartUpload.MIN_PART_BYTES
                             + " bytes; seal the chunk and use larger writes for the next one");
         }
-        Upload to = upload == null ? new Upload(requests, key) : upload;
-        upload = to;
-        if (to.partCount() + Upload.partsOf(bytes.readableBytes()) > Upload.MAX_PARTS) {
+        S3MultipartUpload current = upload == null ? new S3MultipartUpload(requests, key) : upload;
+        upload = current;
+        if (current.partCount() + S3MultipartUpload.partCountFor(bytes.readableBytes()) > S3MultipartUpload.MAX_PARTS) {
             throw new StorageException(
                     Kind.BAD_REQUEST, key + " has reached the S3 part limit; seal the chunk and write to another one");
         }
-        to.add(bytes);
-        last = bytes.readableBytes() < Upload.MINIMUM_PART_BYTES;
+        current.add(bytes);
+        finalPartWritten = bytes.readableBytes() < S3MultipartUpload.MIN_PART_BYTES;
     }
 
     @Override

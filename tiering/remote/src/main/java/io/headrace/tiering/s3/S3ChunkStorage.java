@@ -32,10 +32,11 @@ import software.amazon.awssdk.services.s3.model.S3Object;
  */
 final class S3ChunkStorage extends BlockingChunkStorage {
     private static final Logger LOG = LoggerFactory.getLogger(S3ChunkStorage.class);
-    private static final StorageTraits TRAITS = new StorageTraits(false, 256, Upload.MINIMUM_PART_BYTES, true, false);
+    private static final StorageTraits TRAITS =
+            new StorageTraits(false, 256, S3MultipartUpload.MIN_PART_BYTES, true, false);
 
     /** Objects up to this size are uploaded with a single request. */
-    private static final int SINGLE_PUT_BYTES = 32 << 20;
+    private static final int MAX_SINGLE_PUT_BYTES = 32 << 20;
 
     /** S3 allows larger copies, but sends no data while copying, so the idle connection would time out. */
     private static final long MAX_COPY_BYTES = 256 << 20;
@@ -45,14 +46,14 @@ final class S3ChunkStorage extends BlockingChunkStorage {
     private final S3Connection connection;
     private final S3AsyncClient client;
     private final S3Location location;
-    private final S3Requests requests;
+    private final S3BucketClient requests;
 
     private S3ChunkStorage(S3Connection connection, S3Location location, StorageOptions options) {
         super(location.toString(), options);
         this.connection = connection;
         this.client = connection.client();
         this.location = location;
-        this.requests = new S3Requests(client, location);
+        this.requests = new S3BucketClient(client, location);
     }
 
     /**
@@ -62,7 +63,7 @@ final class S3ChunkStorage extends BlockingChunkStorage {
      * @throws StorageException BAD_REQUEST if a client cannot be created for the location
      */
     public static S3ChunkStorage open(S3Location location, StorageOptions options) {
-        return new S3ChunkStorage(S3Connection.to(location, options), location, options);
+        return new S3ChunkStorage(S3Connection.open(location, options), location, options);
     }
 
     @Override
@@ -72,12 +73,12 @@ final class S3ChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected void put(ChunkName chunk, ByteBuf bytes) throws IOException {
-        requests.verifyCreateOnce();
-        if (bytes.readableBytes() <= SINGLE_PUT_BYTES) {
+        requests.verifyConditionalWrites();
+        if (bytes.readableBytes() <= MAX_SINGLE_PUT_BYTES) {
             requests.put(key(chunk), bytes);
             return;
         }
-        Upload upload = new Upload(requests, key(chunk));
+        S3MultipartUpload upload = new S3MultipartUpload(requests, key(chunk));
         try {
             upload.add(bytes);
             upload.complete();
@@ -88,9 +89,9 @@ final class S3ChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected OpenChunk create(ChunkName chunk) throws IOException {
-        requests.verifyCreateOnce();
+        requests.verifyConditionalWrites();
         if (requests.head(key(chunk)) != null) {
-            throw exists(chunk);
+            throw alreadyExists(chunk);
         }
         return new S3Chunk(requests, key(chunk));
     }
@@ -103,7 +104,7 @@ final class S3ChunkStorage extends BlockingChunkStorage {
     private void read(String key, ChunkName chunk, long offset, ByteBuf into) throws IOException {
         int length = into.writableBytes();
         try (ByteBufSink sink = new ByteBufSink(into)) {
-            GetObjectResponse answer = requests.await(client.getObject(
+            GetObjectResponse response = requests.await(client.getObject(
                     request -> request.bucket(location.bucket())
                             .key(key)
                             .range("bytes=" + offset + "-" + (offset + length - 1)),
@@ -111,14 +112,15 @@ final class S3ChunkStorage extends BlockingChunkStorage {
             if (sink.isFull()) {
                 return;
             }
-            throw beyond(chunk, "ends before offset " + (offset + length) + " (" + answer.contentRange() + ")");
-        } catch (S3Failure e) {
-            if (e.status() == S3Failure.RANGE_NOT_SATISFIABLE) {
-                throw beyond(chunk, "ends before offset " + offset);
+            throw invalidOffset(
+                    chunk, "ends before offset " + (offset + length) + " (" + response.contentRange() + ")");
+        } catch (S3RequestException e) {
+            if (e.status() == S3RequestException.RANGE_NOT_SATISFIABLE) {
+                throw invalidOffset(chunk, "ends before offset " + offset);
             }
-            if (e.status() == S3Failure.NOT_FOUND && !e.code().equals("NoSuchBucket")) {
+            if (e.status() == S3RequestException.NOT_FOUND && !e.code().equals("NoSuchBucket")) {
                 requests.verifyBucket();
-                throw absent(chunk);
+                throw notFound(chunk);
             }
             throw e;
         }
@@ -128,7 +130,7 @@ final class S3ChunkStorage extends BlockingChunkStorage {
     protected long length(ChunkName chunk) throws IOException {
         HeadObjectResponse object = requests.head(key(chunk));
         if (object == null) {
-            throw absent(chunk);
+            throw notFound(chunk);
         }
         return object.contentLength();
     }
@@ -149,9 +151,9 @@ final class S3ChunkStorage extends BlockingChunkStorage {
         }
         try {
             requests.abortAll(key);
-        } catch (S3Failure e) {
+        } catch (S3RequestException e) {
             // The object does not exist and incomplete uploads are invisible, so aborting them is optional.
-            if (e.status() != S3Failure.NOT_IMPLEMENTED && e.status() != S3Failure.FORBIDDEN) {
+            if (e.status() != S3RequestException.NOT_IMPLEMENTED && e.status() != S3RequestException.FORBIDDEN) {
                 throw e;
             }
             LOG.debug("Aborting incomplete uploads is not permitted or not supported by {}", location, e);
@@ -160,14 +162,14 @@ final class S3ChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected ChunkPage list(List<String> prefix, @Nullable String from, int limit) throws IOException {
-        String keys = location.key(prefix.isEmpty() ? "" : String.join("/", prefix) + "/");
+        String keyPrefix = location.key(prefix.isEmpty() ? "" : String.join("/", prefix) + "/");
         String after = from == null ? null : key(ChunkName.of(from));
         List<ChunkInfo> found = new ArrayList<>();
         boolean more = true;
         while (more && found.size() <= limit) {
-            ListObjectsV2Response page = objects(keys, after, Math.min(limit + 1, MAX_KEYS));
+            ListObjectsV2Response page = listObjects(keyPrefix, after, Math.min(limit + 1, MAX_KEYS));
             for (S3Object object : page.contents()) {
-                add(found, object);
+                addIfChunk(found, object);
                 after = object.key();
             }
             more = Boolean.TRUE.equals(page.isTruncated());
@@ -178,7 +180,7 @@ final class S3ChunkStorage extends BlockingChunkStorage {
         return new ChunkPage(found.subList(0, limit), found.get(limit - 1).chunk());
     }
 
-    private ListObjectsV2Response objects(String prefix, @Nullable String after, int limit) throws IOException {
+    private ListObjectsV2Response listObjects(String prefix, @Nullable String after, int limit) throws IOException {
         return requests.await(client.listObjectsV2(request -> request.bucket(location.bucket())
                 .prefix(prefix)
                 .startAfter(after)
@@ -186,7 +188,7 @@ final class S3ChunkStorage extends BlockingChunkStorage {
     }
 
     /** Adds an object if it is a chunk. */
-    private void add(List<ChunkInfo> found, S3Object object) {
+    private void addIfChunk(List<ChunkInfo> found, S3Object object) {
         String path = location.path(object.key());
         if (path == null) {
             return;
@@ -204,37 +206,37 @@ final class S3ChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected void merge(ChunkName target, List<ChunkName> sources, List<Long> lengths) throws IOException {
-        requests.verifyCreateOnce();
+        requests.verifyConditionalWrites();
         long total = lengths.stream().mapToLong(Long::longValue).sum();
-        HeadObjectResponse there = requests.head(key(target));
-        if (there != null) {
-            if (there.contentLength() == total) {
+        HeadObjectResponse existing = requests.head(key(target));
+        if (existing != null) {
+            if (existing.contentLength() == total) {
                 return;
             }
-            throw exists(target);
+            throw alreadyExists(target);
         }
         for (int i = 0; i < sources.size(); i++) {
             long length = length(sources.get(i));
             if (length < lengths.get(i)) {
-                throw beyond(sources.get(i), "has " + length + " bytes, expected at least " + lengths.get(i));
+                throw invalidOffset(sources.get(i), "has " + length + " bytes, expected at least " + lengths.get(i));
             }
         }
         if (total == 0) {
             requests.put(key(target), Unpooled.EMPTY_BUFFER);
             return;
         }
-        join(target, sources, MergePlan.of(lengths, Upload.MINIMUM_PART_BYTES, MAX_COPY_BYTES));
+        executeMerge(target, sources, MergePlan.of(lengths, S3MultipartUpload.MIN_PART_BYTES, MAX_COPY_BYTES));
     }
 
-    private void join(ChunkName target, List<ChunkName> sources, MergePlan plan) throws IOException {
-        if (plan.parts().size() > Upload.MAX_PARTS) {
+    private void executeMerge(ChunkName target, List<ChunkName> sources, MergePlan plan) throws IOException {
+        if (plan.parts().size() > S3MultipartUpload.MAX_PARTS) {
             throw new StorageException(
                     Kind.BAD_REQUEST, "merge into " + target.name() + " exceeds the S3 part limit; merge fewer chunks");
         }
-        Upload upload = new Upload(requests, key(target));
+        S3MultipartUpload upload = new S3MultipartUpload(requests, key(target));
         try {
             for (MergePlan.Part part : plan.parts()) {
-                if (part.isCopied(Upload.MINIMUM_PART_BYTES)) {
+                if (part.isCopied(S3MultipartUpload.MIN_PART_BYTES)) {
                     MergePlan.Range range = part.ranges().get(0);
                     upload.copy(key(sources.get(range.source())), range.offset(), range.length());
                 } else {
@@ -247,7 +249,7 @@ final class S3ChunkStorage extends BlockingChunkStorage {
         }
     }
 
-    private void assemble(Upload upload, List<ChunkName> sources, MergePlan.Part part) throws IOException {
+    private void assemble(S3MultipartUpload upload, List<ChunkName> sources, MergePlan.Part part) throws IOException {
         int total = Math.toIntExact(
                 part.ranges().stream().mapToLong(MergePlan.Range::length).sum());
         ByteBuf bytes = PooledByteBufAllocator.DEFAULT.directBuffer(total, total);
@@ -265,32 +267,32 @@ final class S3ChunkStorage extends BlockingChunkStorage {
     }
 
     @Override
-    protected void closeNow() {
+    protected void closeBackend() {
         connection.close();
     }
 
     @Override
-    protected StorageException failure(String what, IOException cause) {
-        return S3Errors.of(what, cause, location);
+    protected StorageException translateException(String operation, IOException cause) {
+        return S3Errors.translate(operation, cause, location);
     }
 
     private String key(ChunkName chunk) {
         return location.key(chunk.path());
     }
 
-    private StorageException exists(ChunkName chunk) {
+    private StorageException alreadyExists(ChunkName chunk) {
         return new StorageException(
                 Kind.ALREADY_EXISTS, "chunk " + chunk.name() + " already exists; use a different name");
     }
 
-    private StorageException absent(ChunkName chunk) {
+    private StorageException notFound(ChunkName chunk) {
         return new StorageException(
                 Kind.NOT_FOUND,
                 "chunk " + chunk.name() + " does not exist in " + location
                         + "; check whether it was deleted externally");
     }
 
-    private static StorageException beyond(ChunkName chunk, String why) {
-        return new StorageException(Kind.INVALID_OFFSET, "chunk " + chunk.name() + " " + why);
+    private static StorageException invalidOffset(ChunkName chunk, String detail) {
+        return new StorageException(Kind.INVALID_OFFSET, "chunk " + chunk.name() + " " + detail);
     }
 }

@@ -22,11 +22,11 @@ import software.amazon.awssdk.services.s3.S3AsyncClientBuilder;
  */
 final class S3Connection implements AutoCloseable {
     private static final int EVENT_LOOPS = 2;
-    private static final int CONNECTIONS = 64;
-    private static final long LARGEST_BODY_BYTES = 32 << 20;
+    private static final int MAX_CONNECTIONS = 64;
+    private static final long MAX_BODY_BYTES = 32 << 20;
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final long QUIET_MILLIS = 100;
-    private static final long CLOSE_MILLIS = 2_000;
+    private static final long CLOSE_TIMEOUT_MILLIS = 2_000;
 
     private final EventLoopGroup loops;
     private final S3AsyncClient client;
@@ -37,8 +37,8 @@ final class S3Connection implements AutoCloseable {
     }
 
     /** Creates a client for a location. Each call, including retries, is bounded by the storage's deadline. */
-    static S3Connection to(S3Location location, StorageOptions options) {
-        Region region = region(location);
+    static S3Connection open(S3Location location, StorageOptions options) {
+        Region region = resolveRegion(location);
         SdkEventLoopGroup loops = SdkEventLoopGroup.builder()
                 .numberOfThreads(EVENT_LOOPS)
                 .threadFactory(new DefaultThreadFactory("tiering-s3", true))
@@ -55,7 +55,7 @@ final class S3Connection implements AutoCloseable {
         }
     }
 
-    private static Region region(S3Location location) {
+    private static Region resolveRegion(S3Location location) {
         try {
             return location.region() == null
                     ? new DefaultAwsRegionProviderChain().getRegion()
@@ -72,11 +72,11 @@ final class S3Connection implements AutoCloseable {
 
     private static S3AsyncClient client(
             S3Location location, Region region, StorageOptions options, SdkEventLoopGroup loops) {
-        Duration deadline = Duration.ofMillis(options.deadlineMillis(LARGEST_BODY_BYTES));
+        Duration deadline = Duration.ofMillis(options.deadlineMillis(MAX_BODY_BYTES));
         S3AsyncClientBuilder builder = S3AsyncClient.builder()
                 .httpClientBuilder(NettyNioAsyncHttpClient.builder()
                         .eventLoopGroup(loops)
-                        .maxConcurrency(CONNECTIONS)
+                        .maxConcurrency(MAX_CONNECTIONS)
                         .connectionTimeout(CONNECT_TIMEOUT))
                 .overrideConfiguration(configuration -> configuration.apiCallTimeout(deadline))
                 .region(region)
@@ -94,7 +94,7 @@ final class S3Connection implements AutoCloseable {
     @Override
     public void close() {
         client.close();
-        loops.shutdownGracefully(QUIET_MILLIS, CLOSE_MILLIS, TimeUnit.MILLISECONDS)
-                .awaitUninterruptibly(CLOSE_MILLIS, TimeUnit.MILLISECONDS);
+        loops.shutdownGracefully(QUIET_MILLIS, CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                .awaitUninterruptibly(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     }
 }

@@ -12,66 +12,71 @@ final class S3Errors {
     private static final int INSUFFICIENT_STORAGE = 507;
 
     /** Out-of-space error codes of S3-compatible servers. Amazon S3 itself never fills up. */
-    private static final Set<String> FULL =
+    private static final Set<String> STORAGE_FULL_CODES =
             Set.of("XMinioStorageFull", "XMinioAdminBucketQuotaExceeded", "QuotaExceeded", "InsufficientStorage");
 
     private S3Errors() {}
 
-    static StorageException of(String what, IOException e, S3Location location) {
-        return e instanceof S3Failure failure ? of(what, failure, location) : unavailable(what, e, location);
+    static StorageException translate(String operation, IOException e, S3Location location) {
+        return e instanceof S3RequestException failure
+                ? translate(operation, failure, location)
+                : unavailable(operation, e, location);
     }
 
-    private static StorageException of(String what, S3Failure e, S3Location location) {
-        if (e.status() == INSUFFICIENT_STORAGE || FULL.contains(e.code())) {
+    private static StorageException translate(String operation, S3RequestException e, S3Location location) {
+        if (e.status() == INSUFFICIENT_STORAGE || STORAGE_FULL_CODES.contains(e.code())) {
             return new StorageException(
                     Kind.FULL,
-                    what + " failed: no space left in " + location + " (" + e.getMessage()
+                    operation + " failed: no space left in " + location + " (" + e.getMessage()
                             + "); raise the quota or reduce stream retention",
                     e);
         }
         if (e.code().equals("NoSuchBucket")) {
-            return noBucket(what, location, e);
+            return bucketNotFound(operation, location, e);
         }
         if (e.status() == REDIRECT || e.code().equals("AuthorizationHeaderMalformed")) {
             return new StorageException(
                     Kind.BAD_REQUEST,
-                    what + " failed: the bucket is in another region (" + e.getMessage() + "); add ?region=NAME to the"
-                            + " address",
+                    operation + " failed: the bucket is in another region (" + e.getMessage()
+                            + "); add ?region=NAME to the" + " address",
                     e);
         }
-        if (e.status() == S3Failure.NOT_IMPLEMENTED) {
+        if (e.status() == S3RequestException.NOT_IMPLEMENTED) {
             return new StorageException(
                     Kind.BAD_REQUEST,
-                    what + " is not supported by " + location + " (" + e.getMessage() + "); use another server",
+                    operation + " is not supported by " + location + " (" + e.getMessage() + "); use another server",
                     e);
         }
-        if (e.status() == S3Failure.FORBIDDEN) {
+        if (e.status() == S3RequestException.FORBIDDEN) {
             return new StorageException(
                     Kind.UNAVAILABLE,
-                    what + " failed: access denied (" + e.getMessage()
+                    operation + " failed: access denied (" + e.getMessage()
                             + "); check the credentials, their permissions and the system clock",
                     e);
         }
         String message = e.getMessage();
         if (e.status() == 0 && message != null && message.contains("checksum")) {
             return new StorageException(
-                    Kind.CORRUPT, what + " failed: checksum mismatch (" + message + "); do not delete any objects", e);
+                    Kind.CORRUPT,
+                    operation + " failed: checksum mismatch (" + message + "); do not delete any objects",
+                    e);
         }
-        return unavailable(what, e, location);
+        return unavailable(operation, e, location);
     }
 
-    static StorageException noBucket(String what, S3Location location, IOException e) {
+    static StorageException bucketNotFound(String operation, S3Location location, IOException e) {
         return new StorageException(
                 Kind.UNAVAILABLE,
-                what + " failed: bucket " + location.bucket() + " does not exist (" + location
+                operation + " failed: bucket " + location.bucket() + " does not exist (" + location
                         + "); create the bucket or correct the address",
                 e);
     }
 
-    private static StorageException unavailable(String what, IOException e, S3Location location) {
+    private static StorageException unavailable(String operation, IOException e, S3Location location) {
         return new StorageException(
                 Kind.UNAVAILABLE,
-                what + " failed (" + e.getMessage() + ") and the outcome is unknown; check " + location + " and retry",
+                operation + " failed (" + e.getMessage() + ") and the outcome is unknown; check " + location
+                        + " and retry",
                 e);
     }
 }

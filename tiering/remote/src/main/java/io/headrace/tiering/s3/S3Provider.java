@@ -30,47 +30,47 @@ public final class S3Provider implements ChunkStorageProvider {
 
     @Override
     public ChunkStorage open(URI address, StorageOptions options) {
-        return S3ChunkStorage.open(location(address), options);
+        return S3ChunkStorage.open(parseLocation(address), options);
     }
 
-    private static S3Location location(URI address) {
+    private static S3Location parseLocation(URI address) {
         Map<String, String> parameters = StorageAddress.parameters(address, Set.of(REGION, ENDPOINT, PATH_STYLE));
         String bucket = address.getAuthority();
         if (bucket == null) {
-            throw StorageAddress.wrong(address, "specify a bucket, as in s3://bucket/prefix");
+            throw StorageAddress.invalid(address, "specify a bucket, as in s3://bucket/prefix");
         }
         String path = address.getPath() == null ? "" : address.getPath();
         String prefix = path.replaceAll("^/+|/+$", "");
-        URI endpoint = endpoint(address, parameters.get(ENDPOINT));
+        URI endpoint = parseEndpoint(address, parameters.get(ENDPOINT));
         String region = parameters.get(REGION);
-        boolean pathStyle = flag(address, parameters.get(PATH_STYLE), endpoint != null);
+        boolean pathStyle = parsePathStyle(address, parameters.get(PATH_STYLE), endpoint != null);
         // S3-compatible servers ignore the region, but request signing requires one.
         return new S3Location(
                 bucket, prefix, endpoint, region == null && endpoint != null ? "us-east-1" : region, pathStyle);
     }
 
-    private static @Nullable URI endpoint(URI address, @Nullable String endpoint) {
+    private static @Nullable URI parseEndpoint(URI address, @Nullable String endpoint) {
         if (endpoint == null) {
             return null;
         }
-        String why = "endpoint must have the form http://host:port or https://host:port";
+        String reason = "endpoint must have the form http://host:port or https://host:port";
         try {
             URI parsed = URI.create(endpoint);
             if (parsed.getHost() != null && ("http".equals(parsed.getScheme()) || "https".equals(parsed.getScheme()))) {
                 return parsed;
             }
         } catch (IllegalArgumentException e) {
-            throw StorageAddress.wrong(address, why + ": " + e.getMessage());
+            throw StorageAddress.invalid(address, reason + ": " + e.getMessage());
         }
-        throw StorageAddress.wrong(address, why);
+        throw StorageAddress.invalid(address, reason);
     }
 
-    private static boolean flag(URI address, @Nullable String value, boolean otherwise) {
+    private static boolean parsePathStyle(URI address, @Nullable String value, boolean defaultValue) {
         if (value == null) {
-            return otherwise;
+            return defaultValue;
         }
         if (!value.equals("true") && !value.equals("false")) {
-            throw StorageAddress.wrong(address, PATH_STYLE + " must be true or false, got " + value);
+            throw StorageAddress.invalid(address, PATH_STYLE + " must be true or false, got " + value);
         }
         return value.equals("true");
     }

@@ -3,7 +3,7 @@ package io.headrace.engine.segments;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.engine.segments.tier.Tier;
+import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
 import io.headrace.engine.segments.tier.TierOptions;
 import io.headrace.engine.segments.tier.TierStatus;
@@ -25,11 +25,11 @@ class RemoteTierTest {
     Path directory;
 
     @Test
-    void s3() throws Exception {
+    void runsLifecycleOnS3() throws Exception {
         TestS3Server.properties().forEach(System::setProperty);
         TestS3Server server = TestS3Server.start(directory);
         try (ChunkStorage storage = ChunkStorages.open(server.address("headrace"))) {
-            TieredPartition.live(storage);
+            TieredPartition.runLifecycle(storage);
         } finally {
             server.stop();
             TestS3Server.properties().keySet().forEach(System::clearProperty);
@@ -39,13 +39,13 @@ class RemoteTierTest {
     /** Also runs the failure-free lifecycle first, because starting a cluster is slow. */
     @Test
     @Tag("long")
-    void hdfsLosesADataNodeAndItsNameNodeIsStartedAgain() throws Exception {
+    void survivesHdfsDataNodeLossAndNameNodeRestart() throws Exception {
         Path conf = MiniHdfs.writeConfiguration(Files.createDirectory(directory.resolve("conf")), 2);
         try (MiniHdfs cluster = MiniHdfs.start(directory.resolve("dfs"), 2);
                 ChunkStorage storage =
                         ChunkStorages.open(URI.create("hdfs://" + cluster.address() + "/headrace?conf=" + conf))) {
-            TieredPartition.live(storage);
-            outages(cluster, storage);
+            TieredPartition.runLifecycle(storage);
+            runOutages(cluster, storage);
         }
     }
 
@@ -59,46 +59,46 @@ class RemoteTierTest {
             cluster.createWithQuota("/headrace", 6 << 20);
             try (ChunkStorage storage =
                             ChunkStorages.open(URI.create("hdfs://" + cluster.address() + "/headrace?conf=" + conf));
-                    TieredPartition partition =
-                            new TieredPartition(storage, options, Tier.blocks(TieredPartition.BLOCKS_BYTES, 1))) {
+                    TieredPartition partition = new TieredPartition(
+                            storage, options, TierContext.blocks(TieredPartition.BLOCK_CACHE_BYTES, 1))) {
                 for (int i = 0; i < 20; i++) {
                     partition.open("a/b/" + i);
                     partition.append("a/b/" + i, 100);
                 }
-                partition.untilFlushed();
+                partition.awaitFlushed();
                 partition.crash();
                 for (int i = 0; i < 20; i++) {
-                    partition.check("a/b/" + i, 0);
+                    partition.assertContents("a/b/" + i, 0);
                 }
             }
         }
     }
 
-    private static void outages(MiniHdfs cluster, ChunkStorage storage) throws IOException {
+    private static void runOutages(MiniHdfs cluster, ChunkStorage storage) throws IOException {
         try (TieredPartition partition = new TieredPartition(storage)) {
             partition.openBoth();
             partition.appendToBoth(10);
-            partition.untilFlushed();
+            partition.awaitFlushed();
             partition.appendToBoth(5);
-            cluster.loseDataNode();
+            cluster.stopDataNode();
             partition.appendToBoth(10);
-            partition.untilFlushed();
+            partition.awaitFlushed();
 
             partition.appendToBoth(5);
             cluster.stopNameNode();
             partition.appendToBoth(10);
-            partition.until(
+            partition.runUntil(
                     "the storage is reported as failing", () -> partition.status.state() == TierStatus.State.FAILING);
             assertThat(partition.status.problem()).isNotEmpty();
             partition.crash();
-            Rig.Answer early =
-                    partition.begin(new SegmentCommand.Read(TieredPartition.FIRST, 0, 1 << 20, Rig.CONNECTION));
+            SegmentsTestRig.ReplyCaptor early = partition.submit(
+                    new SegmentCommand.Read(TieredPartition.FIRST, 0, 1 << 20, SegmentsTestRig.CONNECTION));
             partition.openBoth();
             partition.appendToBoth(5);
             assertThat(early.isPending()).isTrue();
             cluster.startNameNode();
-            partition.until("the read submitted during the outage completes", () -> !early.isPending());
-            partition.checkBoth();
+            partition.runUntil("the read submitted during the outage completes", () -> !early.isPending());
+            partition.assertBothFlushed();
         }
     }
 }

@@ -3,15 +3,15 @@ package io.headrace.tiering.hdfs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.tiering.Bytes;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorageContract;
 import io.headrace.tiering.ChunkStorages;
-import io.headrace.tiering.Chunks;
+import io.headrace.tiering.SeededBytes;
 import io.headrace.tiering.SilentServer;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.StorageOptions;
+import io.headrace.tiering.TestChunkClient;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -66,16 +66,16 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
     }
 
     @Override
-    protected ChunkStorage small() throws IOException {
+    protected ChunkStorage openSmallStorage() throws IOException {
         DistributedFileSystem client = hdfs.client();
         Path root = new Path("/small-" + directory);
         client.mkdirs(root);
         client.setQuota(root, HdfsConstants.QUOTA_DONT_SET, MiniHdfs.BLOCK_BYTES);
-        return ChunkStorages.open(address(hdfs.address(), root.getName()), Chunks.PATIENT);
+        return ChunkStorages.open(address(hdfs.address(), root.getName()), TestChunkClient.LONG_TIMEOUT_OPTIONS);
     }
 
     @Override
-    protected ChunkStorage silent(StorageOptions options) {
+    protected ChunkStorage openUnresponsiveStorage(StorageOptions options) {
         return ChunkStorages.open(address(nameNode.address(), "chunks"), options);
     }
 
@@ -85,9 +85,9 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
 
     @Test
     void detectsChunkReplacedByAnotherIntactChunk() throws IOException {
-        Chunks chunks = chunks();
-        chunks.put(name("a.rec"), Bytes.of(1, 1_000));
-        chunks.put(name("b.rec"), Bytes.of(2, 1_000));
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a.rec"), SeededBytes.of(1, 1_000));
+        chunks.put(name("b.rec"), SeededBytes.of(2, 1_000));
         chunks.delete(name("a.rec"));
         hdfs.client().rename(file(name("b.rec")), file(name("a.rec")));
 
@@ -96,32 +96,32 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
     }
 
     @Test
-    void blocksAreSyncedWhenTheyAreComplete() throws IOException {
-        Chunks chunks = chunks();
-        Chunks.Writer writer = chunks.create(name("a"));
+    void syncsCompletedBlocks() throws IOException {
+        TestChunkClient chunks = newClient();
+        TestChunkClient.Writer writer = chunks.create(name("a"));
         long length = 0;
         for (int i = 0; i < 5; i++) {
-            length = writer.write(length, Bytes.of(1, length, 700_000));
+            length = writer.write(length, SeededBytes.of(1, length, 700_000));
         }
         assertThat(hdfs.client().getFileStatus(file(name("a"))).getLen()).isEqualTo(length);
-        assertThat(chunks.read(name("a"), 0, (int) length)).isEqualTo(Bytes.of(1, (int) length));
+        assertThat(chunks.read(name("a"), 0, (int) length)).isEqualTo(SeededBytes.of(1, (int) length));
         writer.seal();
     }
 
     /** Simulates a writer that is still running but has stopped renewing its lease. */
     @Test
-    void theLeaseOfAnAbandonedChunkIsTaken() throws IOException {
-        Chunks abandoned = chunks();
-        Chunks.Writer writer = abandoned.create(name("a"));
-        writer.write(0, Bytes.of(1, 3 * MIB / 2));
+    void recoversLeaseOfAbandonedChunk() throws IOException {
+        TestChunkClient abandoned = newClient();
+        TestChunkClient.Writer writer = abandoned.create(name("a"));
+        writer.write(0, SeededBytes.of(1, 3 * MIB / 2));
 
-        Chunks owner = chunks();
+        TestChunkClient owner = newClient();
         assertThat(hdfs.client().isFileClosed(file(name("a")))).isFalse();
         assertThat(owner.seal(name("a"))).isEqualTo(3 * MIB / 2);
         assertThat(hdfs.client().isFileClosed(file(name("a")))).isTrue();
-        assertFails(Kind.UNAVAILABLE, () -> writer.write(3 * MIB / 2, Bytes.of(2, MIB)));
+        assertFails(Kind.UNAVAILABLE, () -> writer.write(3 * MIB / 2, SeededBytes.of(2, MIB)));
         assertThat(owner.length(name("a"))).isEqualTo(3 * MIB / 2);
-        assertThat(owner.read(name("a"), 0, 3 * MIB / 2)).isEqualTo(Bytes.of(1, 3 * MIB / 2));
+        assertThat(owner.read(name("a"), 0, 3 * MIB / 2)).isEqualTo(SeededBytes.of(1, 3 * MIB / 2));
     }
 
     /**
@@ -129,17 +129,17 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
      * slice.
      */
     @Test
-    void anInterruptedMergeIsFinishedWhenItIsRepeated() throws IOException {
-        Chunks chunks = chunks();
-        chunks.put(name("a"), Bytes.of(1, MIB + 10));
-        Chunks.Writer writer = chunks.create(name("b"));
-        writer.write(0, Bytes.of(2, 1_000));
+    void completesInterruptedMergeOnRetry() throws IOException {
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a"), SeededBytes.of(1, MIB + 10));
+        TestChunkClient.Writer writer = chunks.create(name("b"));
+        writer.write(0, SeededBytes.of(2, 1_000));
         hdfs.client().create(file(name("target")), false).close();
 
         List<ChunkSlice> sources = List.of(new ChunkSlice(name("a"), MIB), new ChunkSlice(name("b"), 900));
         assertThat(chunks.merge(name("target"), sources)).isEqualTo(MIB + 900);
-        assertThat(chunks.read(name("target"), 0, MIB)).isEqualTo(Bytes.of(1, MIB));
-        assertThat(chunks.read(name("target"), MIB, 900)).isEqualTo(Bytes.of(2, 900));
+        assertThat(chunks.read(name("target"), 0, MIB)).isEqualTo(SeededBytes.of(1, MIB));
+        assertThat(chunks.read(name("target"), MIB, 900)).isEqualTo(SeededBytes.of(2, 900));
         assertThat(chunks.exists(name("a"))).isFalse();
         assertThat(chunks.exists(name("b"))).isFalse();
         assertThat(chunks.merge(name("target"), sources)).isEqualTo(MIB + 900);
@@ -147,25 +147,25 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
 
     /** The NameNode does not concatenate files that are part of a snapshot. */
     @Test
-    void chunksInASnapshotAreNotMerged() throws IOException {
-        Chunks chunks = chunks();
-        chunks.put(name("a"), Bytes.of(1, 1_000));
-        chunks.put(name("b"), Bytes.of(2, 500));
+    void rejectsMergeOfChunksInSnapshot() throws IOException {
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a"), SeededBytes.of(1, 1_000));
+        chunks.put(name("b"), SeededBytes.of(2, 500));
         hdfs.client().allowSnapshot(file(directory));
         hdfs.client().createSnapshot(file(directory), "backup");
         List<ChunkSlice> sources = List.of(new ChunkSlice(name("a"), 1_000), new ChunkSlice(name("b"), 500));
         assertFails(Kind.REFUSED, () -> chunks.merge(name("target"), sources));
-        assertThat(chunks.read(name("a"), 0, 1_000)).isEqualTo(Bytes.of(1, 1_000));
-        assertThat(chunks.read(name("b"), 0, 500)).isEqualTo(Bytes.of(2, 500));
+        assertThat(chunks.read(name("a"), 0, 1_000)).isEqualTo(SeededBytes.of(1, 1_000));
+        assertThat(chunks.read(name("b"), 0, 500)).isEqualTo(SeededBytes.of(2, 500));
         hdfs.client().deleteSnapshot(file(directory), "backup");
         assertThat(chunks.merge(name("target"), sources)).isEqualTo(1_500);
     }
 
     @Test
-    void emptyDirectoriesAreDeleted() throws IOException {
-        Chunks chunks = chunks();
-        chunks.put(name("x/y/a"), Bytes.of(1, 1));
-        chunks.put(name("x/b"), Bytes.of(1, 1));
+    void deletesEmptyDirectories() throws IOException {
+        TestChunkClient chunks = newClient();
+        chunks.put(name("x/y/a"), SeededBytes.of(1, 1));
+        chunks.put(name("x/b"), SeededBytes.of(1, 1));
         chunks.delete(name("x/y/a"));
         assertThat(hdfs.client().exists(file(name("x/y")))).isFalse();
         assertThat(chunks.exists(name("x/b"))).isTrue();
@@ -174,14 +174,14 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
     }
 
     @Test
-    void nothingIsBelowAChunk() {
-        assertThatNothingIsBelowAChunk();
+    void rejectsChunkAsDirectory() {
+        assertChunkCannotBeDirectory();
     }
 
     @Test
     void reportsBlockWithoutIntactReplicaAsCorrupt() throws IOException {
-        Chunks chunks = chunks();
-        chunks.put(name("a"), Bytes.of(1, 1_000));
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a"), SeededBytes.of(1, 1_000));
         var blocks = hdfs.client().getClient().getLocatedBlocks(file(name("a")).toString(), 0);
         hdfs.cluster().corruptReplica(0, blocks.get(0).getBlock());
         assertFails(Kind.CORRUPT, () -> chunks.read(name("a"), 0, 1_000));

@@ -5,10 +5,10 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.headrace.tiering.Bytes;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
-import io.headrace.tiering.Chunks;
+import io.headrace.tiering.SeededBytes;
+import io.headrace.tiering.TestChunkClient;
 import io.headrace.tiering.TestLoop;
 import java.io.OutputStream;
 import java.net.URI;
@@ -113,7 +113,7 @@ final class KerberosTest {
     }
 
     private static ChunkStorage open(String query) {
-        return ChunkStorages.open(URI.create(root + query), Chunks.PATIENT);
+        return ChunkStorages.open(URI.create(root + query), TestChunkClient.LONG_TIMEOUT_OPTIONS);
     }
 
     private static ChunkStorage openWith(Path keytab) {
@@ -124,13 +124,13 @@ final class KerberosTest {
     void keepsWorkingAfterFirstTicketExpires() {
         try (ChunkStorage storage = openWith(keytab("headrace"));
                 ChunkStorage second = openWith(keytab("headrace"))) {
-            Chunks.Writer writer = new Chunks(storage, loop).create("a");
-            writer.write(0, Bytes.of(1, 100));
+            TestChunkClient.Writer writer = new TestChunkClient(storage, loop).create("a");
+            writer.write(0, SeededBytes.of(1, 100));
             Instant expiry = Instant.now().plusSeconds(TICKET_SECONDS + 1);
             eventually("the first ticket has expired", () -> Instant.now().isAfter(expiry));
-            writer.write(100, Bytes.of(1, 100, 100));
+            writer.write(100, SeededBytes.of(1, 100, 100));
             writer.seal();
-            assertThat(new Chunks(second, loop).read("a", 0, 200)).isEqualTo(Bytes.of(1, 200));
+            assertThat(new TestChunkClient(second, loop).read("a", 0, 200)).isEqualTo(SeededBytes.of(1, 200));
             assertThatThrownBy(() -> open("?conf=" + directory + "&principal=hdfs/localhost&keytab=" + keytab("hdfs")))
                     .hasMessageContaining("already logged in as headrace@");
         }
@@ -152,7 +152,7 @@ final class KerberosTest {
     @Test
     void reportsThatNameNodeRequiresKerberos() {
         try (ChunkStorage storage = open("")) {
-            assertThatThrownBy(new Chunks(storage, loop)::identity)
+            assertThatThrownBy(new TestChunkClient(storage, loop)::identity)
                     .hasMessageContaining("Kerberos authentication failed");
         }
     }

@@ -60,7 +60,7 @@ public final class MiniHdfs implements AutoCloseable {
     }
 
     /** Stops one DataNode permanently. */
-    public void loseDataNode() {
+    public void stopDataNode() {
         cluster.stopDataNode(0);
     }
 

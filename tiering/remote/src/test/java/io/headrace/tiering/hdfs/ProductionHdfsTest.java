@@ -4,12 +4,12 @@ package io.headrace.tiering.hdfs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.headrace.tiering.Bytes;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
-import io.headrace.tiering.Chunks;
+import io.headrace.tiering.SeededBytes;
 import io.headrace.tiering.StorageException;
+import io.headrace.tiering.TestChunkClient;
 import io.headrace.tiering.TestLoop;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -104,28 +104,29 @@ final class ProductionHdfsTest {
         return directory;
     }
 
-    private Chunks open(Path directory) {
-        ChunkStorage storage =
-                ChunkStorages.open(URI.create("hdfs://production" + directory + "?conf=" + temporary), Chunks.PATIENT);
+    private TestChunkClient open(Path directory) {
+        ChunkStorage storage = ChunkStorages.open(
+                URI.create("hdfs://production" + directory + "?conf=" + temporary),
+                TestChunkClient.LONG_TIMEOUT_OPTIONS);
         opened.add(storage);
-        return new Chunks(storage, loop);
+        return new TestChunkClient(storage, loop);
     }
 
     /** A second client takes over a chunk that its writer never closed, as after a crash. */
-    private void assertWriteSurvivesWriter(Chunks chunks, Path directory) {
-        chunks.create("open").write(0, Bytes.of(1, 1_001));
-        Chunks successor = open(directory);
-        assertThat(successor.read("open", 0, 1_001)).isEqualTo(Bytes.of(1, 1_001));
+    private void assertWriteSurvivesCrash(TestChunkClient chunks, Path directory) {
+        chunks.create("open").write(0, SeededBytes.of(1, 1_001));
+        TestChunkClient successor = open(directory);
+        assertThat(successor.read("open", 0, 1_001)).isEqualTo(SeededBytes.of(1, 1_001));
         assertThat(successor.seal("open")).isEqualTo(1_001);
     }
 
     @Test
     void syncsWritesAfterErasureCodingPolicyIsSet() throws IOException {
         Path directory = directory("coded", 10_240);
-        Chunks chunks = open(directory);
-        chunks.put("before", Bytes.of(1, 10));
+        TestChunkClient chunks = open(directory);
+        chunks.put("before", SeededBytes.of(1, 10));
         admin.setErasureCodingPolicy(directory, POLICY);
-        assertWriteSurvivesWriter(chunks, directory);
+        assertWriteSurvivesCrash(chunks, directory);
     }
 
     @Test
@@ -140,22 +141,22 @@ final class ProductionHdfsTest {
 
     @Test
     void continuesOpenChunkAfterNameNodeFailover() throws IOException {
-        Chunks chunks = open(directory("failover", 10_240));
-        Chunks.Writer writer = chunks.create("a");
-        writer.write(0, Bytes.of(1, 1_000));
+        TestChunkClient chunks = open(directory("failover", 10_240));
+        TestChunkClient.Writer writer = chunks.create("a");
+        writer.write(0, SeededBytes.of(1, 1_000));
         cluster.transitionToStandby(0);
         cluster.transitionToActive(1);
-        writer.write(1_000, Bytes.of(1, 1_000, 69_000));
+        writer.write(1_000, SeededBytes.of(1, 1_000, 69_000));
         writer.seal();
-        chunks.put("b", Bytes.of(2, 500));
+        chunks.put("b", SeededBytes.of(2, 500));
         assertMerges(chunks);
     }
 
-    private static void assertMerges(Chunks chunks) {
+    private static void assertMerges(TestChunkClient chunks) {
         assertThat(chunks.merge("merged", SOURCES)).isEqualTo(70_500);
         assertThat(chunks.merge("merged", SOURCES)).as("repeated").isEqualTo(70_500);
-        assertThat(chunks.read("merged", 0, 70_000)).isEqualTo(Bytes.of(1, 70_000));
-        assertThat(chunks.read("merged", 70_000, 500)).isEqualTo(Bytes.of(2, 500));
+        assertThat(chunks.read("merged", 0, 70_000)).isEqualTo(SeededBytes.of(1, 70_000));
+        assertThat(chunks.read("merged", 70_000, 500)).isEqualTo(SeededBytes.of(2, 500));
         assertThat(chunks.exists("a")).isFalse();
         assertThat(chunks.exists("b")).isFalse();
     }
@@ -167,11 +168,11 @@ final class ProductionHdfsTest {
         admin.setErasureCodingPolicy(directory, POLICY);
         try (OutputStream a = admin.create(new Path(directory, "a"));
                 OutputStream b = admin.create(new Path(directory, "b"))) {
-            a.write(Bytes.of(1, 70_000));
-            b.write(Bytes.of(2, 500));
+            a.write(SeededBytes.of(1, 70_000));
+            b.write(SeededBytes.of(2, 500));
         }
-        Chunks chunks = open(directory);
-        assertThat(chunks.read("b", 0, 500)).isEqualTo(Bytes.of(2, 500));
+        TestChunkClient chunks = open(directory);
+        assertThat(chunks.read("b", 0, 500)).isEqualTo(SeededBytes.of(2, 500));
         assertMerges(chunks);
         chunks.delete("merged");
         assertThat(admin.getQuotaUsage(directory).getSpaceConsumed()).isZero();
@@ -181,36 +182,36 @@ final class ProductionHdfsTest {
     void syncsAndMergesInEncryptionZone() throws IOException {
         Path directory = directory("zone", 10_240);
         admin.createEncryptionZone(directory, KEY);
-        Chunks chunks = open(directory);
-        assertWriteSurvivesWriter(chunks, directory);
-        chunks.put("a", Bytes.of(1, 70_000));
-        chunks.put("b", Bytes.of(2, 500));
+        TestChunkClient chunks = open(directory);
+        assertWriteSurvivesCrash(chunks, directory);
+        chunks.put("a", SeededBytes.of(1, 70_000));
+        chunks.put("b", SeededBytes.of(2, 500));
         assertMerges(chunks);
         assertThat(admin.getFileStatus(new Path(directory, "merged")).isEncrypted())
                 .isTrue();
 
         // A crash between the rename of the copy and the deletion of its sources leaves a source behind.
-        chunks.put("b", Bytes.of(2, 500));
+        chunks.put("b", SeededBytes.of(2, 500));
         assertMerges(chunks);
     }
 
     @Test
-    void fortyOpenChunksFitIntoQuotaOfTenGibibytes() throws IOException {
+    void fitsFortyOpenChunksInTenGibibyteQuota() throws IOException {
         Path directory = directory("forty", 10_240);
-        Chunks chunks = open(directory);
+        TestChunkClient chunks = open(directory);
         for (int i = 0; i < 40; i++) {
-            chunks.create("chunk-" + i).write(0, Bytes.of(i, 100));
+            chunks.create("chunk-" + i).write(0, SeededBytes.of(i, 100));
         }
         assertThat(admin.getQuotaUsage(directory).getSpaceConsumed()).isEqualTo(40L * 48 * MIB);
     }
 
     @Test
-    void storesWholeChunksWhenQuotaHasNoRoomForOpenOnes() throws IOException {
+    void acceptsPutWhenQuotaIsTooSmallForOpenChunks() throws IOException {
         Path directory = directory("tight", 8);
-        Chunks chunks = open(directory);
-        chunks.put("a", Bytes.of(1, 70_000));
-        chunks.put("b", Bytes.of(2, 600));
-        assertThatThrownBy(() -> chunks.create("open").write(0, Bytes.of(1, 100)))
+        TestChunkClient chunks = open(directory);
+        chunks.put("a", SeededBytes.of(1, 70_000));
+        chunks.put("b", SeededBytes.of(2, 600));
+        assertThatThrownBy(() -> chunks.create("open").write(0, SeededBytes.of(1, 100)))
                 .hasMessageContaining("reserves a whole block");
 
         admin.setQuota(directory, HdfsConstants.QUOTA_DONT_SET, MIB);

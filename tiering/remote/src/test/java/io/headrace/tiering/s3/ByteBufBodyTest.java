@@ -4,7 +4,7 @@ package io.headrace.tiering.s3;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.tiering.Bytes;
+import io.headrace.tiering.SeededBytes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.ByteArrayOutputStream;
@@ -17,69 +17,69 @@ import org.reactivestreams.Subscription;
 final class ByteBufBodyTest {
     private static final int LENGTH = 500_000;
 
-    private final ByteBuf bytes = Unpooled.wrappedBuffer(Bytes.of(1, LENGTH + 20));
+    private final ByteBuf bytes = Unpooled.wrappedBuffer(SeededBytes.of(1, LENGTH + 20));
     private final ByteBufBody body = new ByteBufBody(bytes, 10, LENGTH);
 
     @Test
-    void eachSubscriberGetsAllBytesAsItAsks() {
+    void deliversAllBytesToEachSubscriber() {
         assertThat(body.contentLength()).hasValue((long) LENGTH);
         for (int demand : new int[] {1, 3, Integer.MAX_VALUE}) {
-            Receiver receiver = new Receiver(demand);
+            RecordingSubscriber receiver = new RecordingSubscriber(demand);
             body.subscribe(receiver);
-            assertThat(receiver.ended).isEqualTo("complete");
-            assertThat(receiver.received.toByteArray()).isEqualTo(Bytes.of(1, 10, LENGTH));
+            assertThat(receiver.terminalSignal).isEqualTo("complete");
+            assertThat(receiver.received.toByteArray()).isEqualTo(SeededBytes.of(1, 10, LENGTH));
         }
     }
 
     @Test
-    void nothingComesThatWasNotAskedFor() {
-        Receiver receiver = new Receiver(0);
+    void respectsDemandAndCancellation() {
+        RecordingSubscriber receiver = new RecordingSubscriber(0);
         body.subscribe(receiver);
         assertThat(receiver.received.size()).isZero();
-        receiver.ask(2);
-        int two = receiver.received.size();
-        assertThat(two).isBetween(1, LENGTH - 1);
-        assertThat(receiver.ended).isNull();
+        receiver.request(2);
+        int receivedBytes = receiver.received.size();
+        assertThat(receivedBytes).isBetween(1, LENGTH - 1);
+        assertThat(receiver.terminalSignal).isNull();
         receiver.cancel();
-        receiver.ask(100);
-        assertThat(receiver.received.size()).isEqualTo(two);
-        assertThat(receiver.ended).isNull();
+        receiver.request(100);
+        assertThat(receiver.received.size()).isEqualTo(receivedBytes);
+        assertThat(receiver.terminalSignal).isNull();
     }
 
     @Test
-    void afterItIsClosedTheBufferIsNotReadAnyMore() {
-        Receiver receiver = new Receiver(0);
+    void doesNotReadBufferAfterClose() {
+        RecordingSubscriber receiver = new RecordingSubscriber(0);
         body.subscribe(receiver);
-        receiver.ask(1);
+        receiver.request(1);
         body.close();
         bytes.release();
-        receiver.ask(10);
-        assertThat(receiver.ended).isEqualTo("error");
-        Receiver late = new Receiver(1);
+        receiver.request(10);
+        assertThat(receiver.terminalSignal).isEqualTo("error");
+        RecordingSubscriber late = new RecordingSubscriber(1);
         body.subscribe(late);
-        assertThat(late.ended).isEqualTo("error");
+        assertThat(late.terminalSignal).isEqualTo("error");
         assertThat(late.received.size()).isZero();
     }
 
     @Test
-    void anEmptyBodyIsComplete() {
-        Receiver receiver = new Receiver(1);
+    void completesEmptyBody() {
+        RecordingSubscriber receiver = new RecordingSubscriber(1);
         new ByteBufBody(Unpooled.EMPTY_BUFFER, 0, 0).subscribe(receiver);
-        assertThat(receiver.ended).isEqualTo("complete");
+        assertThat(receiver.terminalSignal).isEqualTo("complete");
     }
 
     /** Requests the initial demand, then one more buffer for each buffer received. */
-    private static final class Receiver implements Subscriber<ByteBuffer> {
+    private static final class RecordingSubscriber implements Subscriber<ByteBuffer> {
         private final int demand;
         private final ByteArrayOutputStream received = new ByteArrayOutputStream();
         private @Nullable Subscription subscription;
-        private @Nullable String ended;
+        private @Nullable String terminalSignal;
 
-        Receiver(int demand) {
+        RecordingSubscriber(int demand) {
             this.demand = demand;
         }
 
-        void ask(int count) {
+        void request(int count) {
             requireNonNull(subscription).request(count);
         }
 
@@ -88,17 +88,17 @@ final class ByteBufBodyTest {
         }
 
         @Override
-        public void onSubscribe(Subscription to) {
-            subscription = to;
+        public void onSubscribe(Subscription newSubscription) {
+            subscription = newSubscription;
             if (demand > 0) {
-                to.request(demand);
+                newSubscription.request(demand);
             }
         }
 
         @Override
-        public void onNext(ByteBuffer piece) {
-            byte[] copy = new byte[piece.remaining()];
-            piece.get(copy);
+        public void onNext(ByteBuffer data) {
+            byte[] copy = new byte[data.remaining()];
+            data.get(copy);
             received.writeBytes(copy);
             if (demand > 0) {
                 requireNonNull(subscription).request(1);
@@ -107,12 +107,12 @@ final class ByteBufBodyTest {
 
         @Override
         public void onError(Throwable error) {
-            ended = ended == null ? "error" : "terminated twice";
+            terminalSignal = terminalSignal == null ? "error" : "terminated twice";
         }
 
         @Override
         public void onComplete() {
-            ended = ended == null ? "complete" : "terminated twice";
+            terminalSignal = terminalSignal == null ? "complete" : "terminated twice";
         }
     }
 }

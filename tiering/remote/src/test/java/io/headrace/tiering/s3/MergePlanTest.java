@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class MergePlanTest {
 
     @Test
-    void largeObjectsAreCopiedAndSmallOnesPutTogether() {
+    void copiesLargeObjectsAndCombinesSmallOnes() {
         assertThat(MergePlan.of(List.of(10L, 10L), 5, 100).parts())
                 .containsExactly(part(range(0, 0, 10)), part(range(1, 0, 10)));
         assertThat(MergePlan.of(List.of(3L, 0L, 10L, 1L), 5, 100).parts())
@@ -25,7 +25,7 @@ final class MergePlanTest {
     }
 
     @Test
-    void eachByteIsInOnePartAndEachPartHasItsSize() {
+    void coversEachByteOnceWithinPartSizeLimits() {
         Random random = new Random(1);
         for (int i = 0; i < 5_000; i++) {
             long minimum = 1 + random.nextLong(20);
@@ -34,11 +34,11 @@ final class MergePlanTest {
             for (int source = random.nextInt(6); source >= 0; source--) {
                 lengths.add(random.nextBoolean() ? random.nextLong(2 * minimum) : random.nextLong(5 * maximum));
             }
-            check(lengths, minimum, maximum);
+            assertValidPlan(lengths, minimum, maximum);
         }
     }
 
-    private static void check(List<Long> lengths, long minimum, long maximum) {
+    private static void assertValidPlan(List<Long> lengths, long minimum, long maximum) {
         List<Part> parts = MergePlan.of(lengths, minimum, maximum).parts();
         List<Range> ranges =
                 parts.stream().flatMap(part -> part.ranges().stream()).toList();

@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
-import io.headrace.tiering.Bytes;
 import io.headrace.tiering.ChunkInfo;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorageContract;
 import io.headrace.tiering.ChunkStorages;
-import io.headrace.tiering.Chunks;
+import io.headrace.tiering.SeededBytes;
 import io.headrace.tiering.SilentServer;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.StorageOptions;
+import io.headrace.tiering.TestChunkClient;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
 
 final class S3ChunkStorageTest extends ChunkStorageContract {
-    private static final int PART = Upload.MINIMUM_PART_BYTES;
+    private static final int PART = S3MultipartUpload.MIN_PART_BYTES;
 
     @TempDir
     static Path temporary;
@@ -86,24 +86,24 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
     }
 
     @Override
-    protected ChunkStorage small() throws IOException {
-        return ChunkStorages.open(answering(507, "XMinioStorageFull"), Chunks.PATIENT);
+    protected ChunkStorage openSmallStorage() throws IOException {
+        return ChunkStorages.open(startStubServer(507, "XMinioStorageFull"), TestChunkClient.LONG_TIMEOUT_OPTIONS);
     }
 
     @Override
-    protected ChunkStorage silent(StorageOptions options) throws IOException {
+    protected ChunkStorage openUnresponsiveStorage(StorageOptions options) throws IOException {
         SilentServer silent = new SilentServer();
         servers.add(silent);
         return ChunkStorages.open(TestS3Server.address("http://" + silent.address(), "b", "p"), options);
     }
 
     /** Starts a stub server that responds with a fixed status and error code, and returns its storage address. */
-    private URI answering(int status, String code) throws IOException {
-        return answering(request -> status, code);
+    private URI startStubServer(int status, String code) throws IOException {
+        return startStubServer(request -> status, code);
     }
 
     /** Starts a stub server that computes the status for each request, and returns its storage address. */
-    private URI answering(ToIntFunction<HttpExchange> statuses, String code) throws IOException {
+    private URI startStubServer(ToIntFunction<HttpExchange> statuses, String code) throws IOException {
         byte[] body =
                 ("<Error><Code>" + code + "</Code><Message>as told</Message></Error>").getBytes(StandardCharsets.UTF_8);
         return TestS3Server.address(
@@ -141,9 +141,9 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
 
     @Test
     void detectsChunkReplacedByAnotherIntactChunk() throws IOException {
-        Chunks chunks = chunks();
-        chunks.put(name("a.rec"), Bytes.of(1, 1_000));
-        chunks.put(name("b.rec"), Bytes.of(2, 1_000));
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a.rec"), SeededBytes.of(1, 1_000));
+        chunks.put(name("b.rec"), SeededBytes.of(2, 1_000));
         chunks.delete(name("a.rec"));
         Files.move(server.object("some/prefix/" + name("b.rec")), server.object("some/prefix/" + name("a.rec")));
 
@@ -152,9 +152,9 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
     }
 
     @Test
-    void aLargeChunkIsPutInParts() {
-        Chunks chunks = chunks();
-        byte[] bytes = Bytes.of(2, (33 << 20) + 1);
+    void usesMultipartUploadForLargeChunk() {
+        TestChunkClient chunks = newClient();
+        byte[] bytes = SeededBytes.of(2, (33 << 20) + 1);
         chunks.put(name("large"), bytes);
         assertThat(chunks.length(name("large"))).isEqualTo(bytes.length);
         assertThat(chunks.read(name("large"), 0, bytes.length)).isEqualTo(bytes);
@@ -165,7 +165,7 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
      * Unlike the test server, AWS returns a checksum for each part and rejects that checksum in the completion request.
      */
     @Test
-    void anUploadThatWasBegunWithoutAnAlgorithmNamesNoChecksums() throws IOException {
+    void omitsPartChecksumsWhenCompletingUpload() throws IOException {
         AtomicReference<String> lastRequest = new AtomicReference<>("");
         String endpoint = serve(exchange -> {
             lastRequest.set(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
@@ -176,8 +176,8 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
                     .write("<Result><UploadId>1</UploadId></Result>".getBytes(StandardCharsets.UTF_8));
         });
         S3Location location = new S3Location("bucket", "p", URI.create(endpoint), "us-east-1", true);
-        try (S3Connection connection = S3Connection.to(location, Chunks.PATIENT)) {
-            Upload upload = new Upload(new S3Requests(connection.client(), location), "p/a");
+        try (S3Connection connection = S3Connection.open(location, TestChunkClient.LONG_TIMEOUT_OPTIONS)) {
+            S3MultipartUpload upload = new S3MultipartUpload(new S3BucketClient(connection.client(), location), "p/a");
             upload.add(Unpooled.wrappedBuffer(new byte[1]));
             upload.complete();
         }
@@ -185,57 +185,57 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
     }
 
     @Test
-    void offsetsGoBeyondTwoGibibytes() throws IOException {
+    void supportsOffsetsAboveTwoGibibytes() throws IOException {
         Path object = server.object("some/prefix/" + name("sparse"));
         Files.createDirectories(object.getParent());
         long boundary = 1L << 31;
         try (FileChannel sparse = FileChannel.open(
                 object, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.SPARSE)) {
             for (long offset : new long[] {boundary - 1, boundary + 1}) {
-                sparse.write(ByteBuffer.wrap(Bytes.of(1, offset, 10)), offset);
+                sparse.write(ByteBuffer.wrap(SeededBytes.of(1, offset, 10)), offset);
             }
         }
-        Chunks chunks = chunks();
+        TestChunkClient chunks = newClient();
         assertThat(chunks.length(name("sparse"))).isEqualTo(boundary + 11);
-        assertThat(chunks.read(name("sparse"), boundary - 1, 2)).isEqualTo(Bytes.of(1, boundary - 1, 2));
-        assertThat(chunks.read(name("sparse"), boundary + 1, 10)).isEqualTo(Bytes.of(1, boundary + 1, 10));
+        assertThat(chunks.read(name("sparse"), boundary - 1, 2)).isEqualTo(SeededBytes.of(1, boundary - 1, 2));
+        assertThat(chunks.read(name("sparse"), boundary + 1, 10)).isEqualTo(SeededBytes.of(1, boundary + 1, 10));
         assertFails(Kind.INVALID_OFFSET, () -> chunks.read(name("sparse"), boundary + 11, 1));
         Files.delete(object);
     }
 
     @Test
-    void afterASmallWriteAChunkCanOnlyBeSealed() {
-        Chunks chunks = chunks();
-        Chunks.Writer writer = chunks.create(name("a"));
-        writer.write(0, Bytes.of(1, PART));
-        writer.write(PART, Bytes.of(1, PART, 10));
-        assertFails(Kind.BAD_REQUEST, () -> writer.write(PART + 10, Bytes.of(1, PART)));
+    void allowsOnlySealAfterUndersizedWrite() {
+        TestChunkClient chunks = newClient();
+        TestChunkClient.Writer writer = chunks.create(name("a"));
+        writer.write(0, SeededBytes.of(1, PART));
+        writer.write(PART, SeededBytes.of(1, PART, 10));
+        assertFails(Kind.BAD_REQUEST, () -> writer.write(PART + 10, SeededBytes.of(1, PART)));
         assertThat(writer.seal()).isEqualTo(PART + 10);
-        assertThat(chunks.read(name("a"), PART - 10, 20)).isEqualTo(Bytes.of(1, PART - 10, 20));
+        assertThat(chunks.read(name("a"), PART - 10, 20)).isEqualTo(SeededBytes.of(1, PART - 10, 20));
     }
 
     @Test
-    void whatAWriterHasLeftUnfinishedIsGivenBack() throws Exception {
-        Chunks chunks = chunks();
-        try (S3Connection connection = S3Connection.to(location("some/prefix"), StorageOptions.DEFAULTS)) {
-            S3Requests requests = new S3Requests(connection.client(), location("some/prefix"));
+    void abortsIncompleteUploadsOnDeleteAndClose() throws Exception {
+        TestChunkClient chunks = newClient();
+        try (S3Connection connection = S3Connection.open(location("some/prefix"), StorageOptions.DEFAULTS)) {
+            S3BucketClient requests = new S3BucketClient(connection.client(), location("some/prefix"));
             String key = "some/prefix/" + name("dead");
-            new Upload(requests, key).add(Unpooled.wrappedBuffer(Bytes.of(1, PART)));
-            new Upload(requests, key + "-other").add(Unpooled.wrappedBuffer(Bytes.of(1, 10)));
+            new S3MultipartUpload(requests, key).add(Unpooled.wrappedBuffer(SeededBytes.of(1, PART)));
+            new S3MultipartUpload(requests, key + "-other").add(Unpooled.wrappedBuffer(SeededBytes.of(1, 10)));
             assertThat(uploads(requests)).containsExactlyInAnyOrder(key, key + "-other");
             chunks.delete(name("dead"));
             assertThat(uploads(requests)).containsExactly(key + "-other");
             chunks.delete(name("dead-other"));
 
-            Chunks.Writer closed = chunks.create(name("closed"));
-            closed.write(0, Bytes.of(1, PART));
+            TestChunkClient.Writer closed = chunks.create(name("closed"));
+            closed.write(0, SeededBytes.of(1, PART));
             closed.close();
             chunks.storage().close();
             assertThat(uploads(requests)).isEmpty();
         }
     }
 
-    private List<String> uploads(S3Requests requests) throws IOException {
+    private List<String> uploads(S3BucketClient requests) throws IOException {
         return requests
                 .await(requests.client().listMultipartUploads(request -> request.bucket(TestS3Server.BUCKET)
                         .prefix("some/prefix/" + directory)))
@@ -247,89 +247,94 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
 
     /** The AWS SDK retries a request whose response was lost, and the retry fails because the object exists. */
     @Test
-    void aRepeatedRequestFindsWhatItHasMadeItself() throws Exception {
+    void recognizesOwnObjectOnRetry() throws Exception {
         AtomicInteger lost = new AtomicInteger();
-        TestS3Server forgetful =
+        TestS3Server lossyServer =
                 TestS3Server.start(temporary.resolve("forgetful"), store -> new ForwardingBlobStore(store) {
                     @Override
                     public String putBlob(String container, Blob blob, PutOptions options) {
-                        return lose(super.putBlob(container, blob, options));
+                        return dropEveryOtherResponse(super.putBlob(container, blob, options));
                     }
 
                     @Override
                     public String completeMultipartUpload(
                             org.gaul.s3proxy.blobstore.domain.MultipartUpload upload, List<MultipartPart> parts) {
-                        return lose(super.completeMultipartUpload(upload, parts));
+                        return dropEveryOtherResponse(super.completeMultipartUpload(upload, parts));
                     }
 
-                    private String lose(String answer) {
+                    private String dropEveryOtherResponse(String response) {
                         if (lost.incrementAndGet() % 2 == 1) {
                             throw new UncheckedIOException(new IOException("simulated lost response"));
                         }
-                        return answer;
+                        return response;
                     }
                 });
-        servers.add(forgetful::stop);
-        Chunks chunks = chunks(ChunkStorages.open(forgetful.address("p"), Chunks.PATIENT));
-        chunks.put(name("put"), Bytes.of(1, 100));
-        assertThat(chunks.read(name("put"), 0, 100)).isEqualTo(Bytes.of(1, 100));
-        Chunks.Writer writer = chunks.create(name("written"));
-        writer.write(0, Bytes.of(1, 10));
+        servers.add(lossyServer::stop);
+        TestChunkClient chunks =
+                newClient(ChunkStorages.open(lossyServer.address("p"), TestChunkClient.LONG_TIMEOUT_OPTIONS));
+        chunks.put(name("put"), SeededBytes.of(1, 100));
+        assertThat(chunks.read(name("put"), 0, 100)).isEqualTo(SeededBytes.of(1, 100));
+        TestChunkClient.Writer writer = chunks.create(name("written"));
+        writer.write(0, SeededBytes.of(1, 10));
         writer.seal();
-        assertThat(chunks.read(name("written"), 0, 10)).isEqualTo(Bytes.of(1, 10));
+        assertThat(chunks.read(name("written"), 0, 10)).isEqualTo(SeededBytes.of(1, 10));
         assertThat(lost.get()).isGreaterThanOrEqualTo(4);
-        assertFails(Kind.ALREADY_EXISTS, () -> chunks.put(name("put"), Bytes.of(2, 100)));
-        assertFails(Kind.ALREADY_EXISTS, () -> chunks.put(name("written"), Bytes.of(2, 100)));
+        assertFails(Kind.ALREADY_EXISTS, () -> chunks.put(name("put"), SeededBytes.of(2, 100)));
+        assertFails(Kind.ALREADY_EXISTS, () -> chunks.put(name("written"), SeededBytes.of(2, 100)));
     }
 
     @Test
-    void aServerThatReplacesObjectsIsRefused() throws IOException {
-        Chunks chunks = chunks(ChunkStorages.open(answering(200, "ignored"), Chunks.PATIENT));
-        assertFails(Kind.BAD_REQUEST, () -> chunks.put(name("a"), Bytes.of(1, 1)));
+    void rejectsServerWithoutConditionalWrites() throws IOException {
+        TestChunkClient chunks =
+                newClient(ChunkStorages.open(startStubServer(200, "ignored"), TestChunkClient.LONG_TIMEOUT_OPTIONS));
+        assertFails(Kind.BAD_REQUEST, () -> chunks.put(name("a"), SeededBytes.of(1, 1)));
         assertFails(Kind.BAD_REQUEST, () -> chunks.create(name("a")));
     }
 
     @Test
-    void inAMissingBucketNothingIsAbsent() {
+    void reportsMissingBucketAsUnavailable() {
         URI address = URI.create(address().toString().replace("s3://chunks/", "s3://no-such-bucket/"));
-        Chunks chunks = chunks(ChunkStorages.open(address, Chunks.PATIENT));
+        TestChunkClient chunks = newClient(ChunkStorages.open(address, TestChunkClient.LONG_TIMEOUT_OPTIONS));
         assertFails(Kind.UNAVAILABLE, () -> chunks.length(name("a")));
         assertFails(Kind.UNAVAILABLE, () -> chunks.read(name("a"), 0, 1));
         assertFails(Kind.UNAVAILABLE, () -> chunks.delete(name("a")));
         assertFails(Kind.UNAVAILABLE, () -> chunks.list("", 10));
-        assertFails(Kind.UNAVAILABLE, () -> chunks.put(name("a"), Bytes.of(1, 1)));
+        assertFails(Kind.UNAVAILABLE, () -> chunks.put(name("a"), SeededBytes.of(1, 1)));
         assertFails(Kind.UNAVAILABLE, () -> chunks.create(name("a")));
     }
 
     @Test
-    void refusalsAreNotTakenForAbsence() throws IOException {
+    void doesNotReportErrorResponsesAsNotFound() throws IOException {
         for (int status : new int[] {400, 403, 500, 503}) {
-            Chunks chunks = chunks(ChunkStorages.open(answering(status, "AccessDenied"), Chunks.PATIENT));
+            TestChunkClient chunks = newClient(
+                    ChunkStorages.open(startStubServer(status, "AccessDenied"), TestChunkClient.LONG_TIMEOUT_OPTIONS));
             assertFails(Kind.UNAVAILABLE, () -> chunks.exists(name("a")));
             assertFails(Kind.UNAVAILABLE, () -> chunks.read(name("a"), 0, 1));
             assertFails(Kind.UNAVAILABLE, () -> chunks.delete(name("a")));
         }
-        Chunks moved = chunks(ChunkStorages.open(answering(301, "PermanentRedirect"), Chunks.PATIENT));
+        TestChunkClient moved = newClient(
+                ChunkStorages.open(startStubServer(301, "PermanentRedirect"), TestChunkClient.LONG_TIMEOUT_OPTIONS));
         assertFails(Kind.BAD_REQUEST, () -> moved.read(name("a"), 0, 1));
     }
 
     /** Few access policies allow listing multipart uploads. */
     @Test
-    void whatIsAbsentIsDeletedWhereUploadsMayNotBeListed() throws IOException {
-        URI address = answering(
+    void deletesMissingChunkWithoutListUploadsPermission() throws IOException {
+        URI address = startStubServer(
                 request -> {
                     boolean isListing = request.getRequestMethod().equals("GET");
                     boolean isBucket = !request.getRequestURI().getPath().startsWith("/b/p");
                     return isListing ? 403 : isBucket ? 200 : 404;
                 },
                 "AccessDenied");
-        chunks(ChunkStorages.open(address, Chunks.PATIENT)).delete(name("a"));
+        newClient(ChunkStorages.open(address, TestChunkClient.LONG_TIMEOUT_OPTIONS))
+                .delete(name("a"));
     }
 
     @Test
-    void whatIsNotAChunkIsNotListed() throws IOException {
-        Chunks chunks = chunks();
-        chunks.put(name("a"), Bytes.of(1, 1));
+    void omitsUnrelatedObjectsFromListing() throws IOException {
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a"), SeededBytes.of(1, 1));
         for (String foreign : List.of("with space", "%zz", ".hidden", "%41")) {
             Path object = server.object("some/prefix/" + directory + "/" + foreign);
             Files.createDirectories(object.getParent());

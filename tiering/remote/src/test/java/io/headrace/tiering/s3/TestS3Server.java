@@ -32,13 +32,13 @@ public final class TestS3Server {
         return start(directory, store -> store);
     }
 
-    /** @param wrapping decorates the server's blob store */
-    static TestS3Server start(Path directory, UnaryOperator<BlobStore> wrapping) throws Exception {
+    /** @param decorator decorates the server's blob store */
+    static TestS3Server start(Path directory, UnaryOperator<BlobStore> decorator) throws Exception {
         Files.createDirectories(directory);
         FilesystemNio2BlobStore store = new FilesystemNio2BlobStore(directory.toString());
         store.createContainer(BUCKET, CreateContainerOptions.NONE);
         S3Proxy server = S3Proxy.builder()
-                .blobStore(wrapping.apply(store))
+                .blobStore(decorator.apply(store))
                 .awsAuthentication(AuthenticationType.AWS_V4, ACCESS_KEY, SECRET_KEY)
                 .endpoint(URI.create("http://127.0.0.1:0"))
                 .build();

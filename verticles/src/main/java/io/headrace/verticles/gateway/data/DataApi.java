@@ -4,11 +4,11 @@ package io.headrace.verticles.gateway.data;
 import io.headrace.client.HeadraceClient;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.security.Principal;
-import io.headrace.verticles.gateway.Login;
+import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.format.SocketFormat;
 import io.headrace.verticles.net.Channels;
-import io.headrace.verticles.net.UnsentBytes;
+import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.netty.channel.Channel;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -33,32 +33,33 @@ public final class DataApi {
     private final HeadraceClient client;
     private final Context context;
     private final DataOptions options;
-    private final Login login;
-    private final Publisher publisher;
-    private final LargeEvents large;
-    private final Producers producers;
-    private final Memberships memberships;
+    private final HttpAuthHandler auth;
+    private final GatewayPublisher publisher;
+    private final LargeEventFetcher largeEvents;
+    private final ProducerRegistry producers;
+    private final SocketMembershipManager memberships;
     private final ByteBudget budget;
 
     /**
      * Separate budget for partially received large WebSocket messages, so that slow senders delay only other large
      * messages.
      */
-    private final ByteBudget arriving;
+    private final ByteBudget receiveBudget;
 
     private final Set<SocketSession> sessions = new HashSet<>();
 
-    private DataApi(Context context, HeadraceClient client, DataOptions options, Login login) {
-        this.login = login;
+    private DataApi(Context context, HeadraceClient client, DataOptions options, HttpAuthHandler auth) {
+        this.auth = auth;
         this.client = client;
         this.context = context;
         this.options = options;
-        this.publisher = new Publisher(client, context, options.maxBytesInFlight());
-        this.large = new LargeEvents(client, context, new UnsentBytes(new ByteBudget(options.maxBytesInFlight())));
-        this.producers = new Producers(client, context, options.maxBytesInFlight());
-        this.memberships = new Memberships(client, context, large);
+        this.publisher = new GatewayPublisher(client, context, options.maxBytesInFlight());
+        this.largeEvents = new LargeEventFetcher(
+                client, context, new UnsentBytesLimiter(new ByteBudget(options.maxBytesInFlight())));
+        this.producers = new ProducerRegistry(client, context, options.maxBytesInFlight());
+        this.memberships = new SocketMembershipManager(client, context, largeEvents);
         this.budget = new ByteBudget(options.maxBytesInFlight());
-        this.arriving = new ByteBudget(options.maxBytesInFlight() / 2);
+        this.receiveBudget = new ByteBudget(options.maxBytesInFlight() / 2);
     }
 
     /**
@@ -66,22 +67,23 @@ public final class DataApi {
      * is added.
      *
      * @param client a client connected to this cluster
-     * @param login authenticates and authorizes requests
+     * @param auth authenticates and authorizes requests
      * @return the mounted API
      */
-    public static DataApi mount(Router router, Vertx vertx, HeadraceClient client, DataOptions options, Login login) {
-        DataApi api = new DataApi(vertx.getOrCreateContext(), client, options, login);
-        router.route("/v1/*").handler(new Origins(options.origins())::check);
-        router.route("/v1/*").handler(PathSegments::check);
+    public static DataApi mount(
+            Router router, Vertx vertx, HeadraceClient client, DataOptions options, HttpAuthHandler auth) {
+        DataApi api = new DataApi(vertx.getOrCreateContext(), client, options, auth);
+        router.route("/v1/*").handler(new OriginValidator(options.origins())::check);
+        router.route("/v1/*").handler(RequestPathValidator::check);
         router.get(SOCKET).handler(api::upgrade);
-        RequestBody bodies = new RequestBody(api.budget, options.maxMessageBytes());
-        new EventRoutes(client, api.publisher, api.large, bodies, options).mount(router);
+        RequestBodyReader bodyReader = new RequestBodyReader(api.budget, options.maxMessageBytes());
+        new EventRoutes(client, api.publisher, api.largeEvents, bodyReader, options).mount(router);
         new SegmentRoutes(client, api.context).mount(router);
-        new StreamChanges(client, api.context, bodies).mount(router);
-        new GroupRoutes(client, api.context, bodies).mount(router);
-        new TableRoutes(client, api.context, bodies, options.maxBytesInFlight() / 2).mount(router);
-        Descriptions.mount(router);
-        api.tickLater(vertx);
+        new StreamMaintenanceRoutes(client, api.context, bodyReader).mount(router);
+        new GroupRoutes(client, api.context, bodyReader).mount(router);
+        new TableRoutes(client, api.context, bodyReader, options.maxBytesInFlight() / 2).mount(router);
+        ApiSpecRoutes.mount(router);
+        api.scheduleTick(vertx);
         return api;
     }
 
@@ -89,10 +91,10 @@ public final class DataApi {
      * Uses a one-shot timer for each tick. After a process pause, a periodic timer would fire several times in a row,
      * before any peer could respond.
      */
-    private void tickLater(Vertx vertx) {
+    private void scheduleTick(Vertx vertx) {
         vertx.setTimer(options.pingMillis(), id -> {
             tick();
-            tickLater(vertx);
+            scheduleTick(vertx);
         });
     }
 
@@ -108,35 +110,36 @@ public final class DataApi {
             throw new ProblemException(426, "this path requires a WebSocket upgrade");
         }
         Channel channel = Channels.of(request.request().connection());
-        Principal principal = Login.of(request);
-        request.request().toWebSocket().onSuccess(socket -> begin(socket, channel, principal));
+        Principal principal = HttpAuthHandler.principalOf(request);
+        request.request().toWebSocket().onSuccess(socket -> startSession(socket, channel, principal));
     }
 
-    private void begin(ServerWebSocket socket, Channel channel, Principal principal) {
+    private void startSession(ServerWebSocket socket, Channel channel, Principal principal) {
         SocketSession session = new SocketSession(socket, channel, this, principal);
         sessions.add(session);
-        session.begin(() -> sessions.remove(session));
+        session.start(() -> sessions.remove(session));
     }
 
     DataOptions options() {
         return options;
     }
 
-    ByteBudget arriving() {
-        return arriving;
+    ByteBudget receiveBudget() {
+        return receiveBudget;
     }
 
-    Login login() {
-        return login;
+    HttpAuthHandler auth() {
+        return auth;
     }
 
     /** Creates the subscription handler for a connection. */
-    SocketReading reading(SocketPeer peer, SocketAccess access) {
-        return new SocketReading(peer, access, context, client, large, memberships, options.maxSubscriptions());
+    SocketSubscriptionHandler newSubscriptionHandler(SocketPeer peer, SocketAuthorizer access) {
+        return new SocketSubscriptionHandler(
+                peer, access, context, client, largeEvents, memberships, options.maxSubscriptions());
     }
 
     /** Creates the publish handler for a connection. */
-    SocketPublishing publishing(SocketPeer peer) {
-        return new SocketPublishing(peer, context, publisher, producers, budget);
+    SocketPublishHandler newPublishHandler(SocketPeer peer) {
+        return new SocketPublishHandler(peer, context, publisher, producers, budget);
     }
 }

@@ -51,9 +51,9 @@ public record DataOptions(
         return new DataOptions(bytes, maxBytesInFlight, maxConnectionBytes, maxSubscriptions, pingMillis, origins);
     }
 
-    public DataOptions withOrigins(Set<String> others) {
+    public DataOptions withOrigins(Set<String> allowedOrigins) {
         return new DataOptions(
-                maxMessageBytes, maxBytesInFlight, maxConnectionBytes, maxSubscriptions, pingMillis, others);
+                maxMessageBytes, maxBytesInFlight, maxConnectionBytes, maxSubscriptions, pingMillis, allowedOrigins);
     }
 
     public DataOptions withPingMillis(long millis) {

@@ -4,8 +4,8 @@ package io.headrace.verticles.gateway.data;
 import io.headrace.client.DamagedDataException;
 import io.headrace.client.Event;
 import io.headrace.client.ReaderOptions;
-import io.headrace.verticles.net.UnsentBytes;
-import io.headrace.verticles.quota.Shares;
+import io.headrace.verticles.net.UnsentBytesLimiter;
+import io.headrace.verticles.quota.QuotaManager;
 import io.netty.channel.Channel;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.FlowableSubscriber;
@@ -29,10 +29,10 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
     static final int BATCH_BYTES = 128 << 10;
 
     /** Maximum number of events per batch. */
-    private static final int MAX_BATCH = 64;
+    private static final int MAX_BATCH_EVENTS = 64;
 
     /** Reader options for a peer with a single subscription. */
-    static final ReaderOptions READING = reading(BATCH_BYTES);
+    static final ReaderOptions DEFAULT_READER_OPTIONS = readerOptions(BATCH_BYTES);
 
     /** Receives the events of a flow. */
     interface Sink<M> {
@@ -54,21 +54,21 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
         boolean isFull();
 
         /** Sends a message. The future completes when the socket write succeeds or fails. */
-        Future<Void> event(M message);
+        Future<Void> onEvent(M message);
 
         /** Called after the last event. */
-        void ended();
+        void onEnd();
 
-        void failed(Throwable cause);
+        void onFailure(Throwable cause);
     }
 
     private final Context context;
-    private final LargeEvents large;
-    private final Function<Event<byte[]>, M> form;
+    private final LargeEventFetcher largeEvents;
+    private final Function<Event<byte[]>, M> encoder;
     private final Sink<M> sink;
 
     private @Nullable Subscription upstream;
-    private boolean isOver;
+    private boolean isTerminated;
     private long permits;
 
     /**
@@ -81,18 +81,18 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
     private int batchBytes;
 
     /** Number of events that still fit in the current batch. */
-    private int left;
+    private int remaining;
 
     /** Current size of the batch. */
     private long bytes;
 
     /** Completes when the most recent large event has been sent. */
-    private Future<Void> fetching = Future.succeededFuture();
+    private Future<Void> pendingFetch = Future.succeededFuture();
 
-    EventFlow(Context context, LargeEvents large, Function<Event<byte[]>, M> form, Sink<M> sink) {
+    EventFlow(Context context, LargeEventFetcher largeEvents, Function<Event<byte[]>, M> encoder, Sink<M> sink) {
         this.context = context;
-        this.large = large;
-        this.form = form;
+        this.largeEvents = largeEvents;
+        this.encoder = encoder;
         this.sink = sink;
     }
 
@@ -100,43 +100,43 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
      * Returns reader options that minimize server memory. Read-ahead is small, and the value of an event larger than a
      * batch is fetched separately.
      */
-    static ReaderOptions reading(int batchBytes) {
+    static ReaderOptions readerOptions(int batchBytes) {
         return ReaderOptions.defaults()
                 .withMaxBytesAhead(2 * batchBytes)
                 .withMaxValueBytes(batchBytes)
                 .withMaxEventBytes(32 << 20);
     }
 
-    void begin(Flowable<Event<byte[]>> events) {
+    void start(Flowable<Event<byte[]>> events) {
         events.subscribe(this);
     }
 
     /** Adds permits for the given number of events; {@link Long#MAX_VALUE} means unbounded. */
-    void permit(long more) {
-        add(more);
+    void permit(long count) {
+        addPermits(count);
         pump();
     }
 
-    private void add(long more) {
-        permits = permits + more < 0 ? Long.MAX_VALUE : permits + more;
+    private void addPermits(long count) {
+        permits = permits + count < 0 ? Long.MAX_VALUE : permits + count;
     }
 
     /** Requests the next batch if permits are available and the socket is writable. */
     void pump() {
-        if (isOver || upstream == null || isBatchInFlight || permits == 0 || sink.isFull()) {
+        if (isTerminated || upstream == null || isBatchInFlight || permits == 0 || sink.isFull()) {
             return;
         }
         isBatchInFlight = true;
-        left = (int) Math.min(permits, MAX_BATCH);
+        remaining = (int) Math.min(permits, MAX_BATCH_EVENTS);
         bytes = 0;
         batchBytes = sink.batchBytes();
-        permits -= left;
+        permits -= remaining;
         upstream.request(1);
     }
 
     /** Cancels the flow. No further events are delivered. */
     void cancel() {
-        isOver = true;
+        isTerminated = true;
         if (upstream != null) {
             upstream.cancel();
         }
@@ -146,7 +146,7 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
     public void onSubscribe(Subscription subscription) {
         context.runOnContext(nothing -> {
             upstream = subscription;
-            if (isOver) {
+            if (isTerminated) {
                 subscription.cancel();
             } else {
                 pump();
@@ -156,20 +156,20 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
 
     @Override
     public void onNext(Event<byte[]> event) {
-        left--;
+        remaining--;
         if (!event.hasValue()) {
             // The event exceeds the batch size, so it ends this batch.
             context.runOnContext(nothing -> fetch(event));
             return;
         }
-        M message = form.apply(event);
+        M message = encoder.apply(event);
         // Measure the message, not the event: its position lists all segments.
         bytes += sink.lengthOf(message);
-        boolean isLast = left == 0 || bytes >= batchBytes;
+        boolean isLast = remaining == 0 || bytes >= batchBytes;
         context.runOnContext(nothing -> {
-            Future<Void> taken = deliver(message);
+            Future<Void> written = deliver(message);
             if (isLast) {
-                taken.onComplete(done -> arrived());
+                written.onComplete(done -> onBatchSent());
             }
         });
         if (!isLast && upstream != null) {
@@ -178,35 +178,38 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
     }
 
     private void fetch(Event<byte[]> event) {
-        fetching = large.inTurn(sink.channel(), event, reservation -> fetch(event, reservation))
-                .onComplete(done -> arrived(), this::failed);
+        pendingFetch = largeEvents
+                .withReservation(sink.channel(), event, reservation -> fetch(event, reservation))
+                .onComplete(done -> onBatchSent(), this::failed);
     }
 
-    private Future<Void> fetch(Event<byte[]> event, UnsentBytes.Reservation reservation) {
-        if (isOver) {
+    private Future<Void> fetch(Event<byte[]> event, UnsentBytesLimiter.Reservation reservation) {
+        if (isTerminated) {
             return Future.succeededFuture();
         }
         long length = event.pointer().length();
-        return large.fetch(event, form).compose(message -> reservation.sent(length, deliver(message)), cause -> {
-            if (cause instanceof DamagedDataException damage && damage.resumeOffset() >= 0) {
-                // The event overlaps a range skipped by an operator, so return its permit.
-                add(1);
-                return Future.succeededFuture();
-            }
-            return Future.failedFuture(cause);
-        });
+        return largeEvents
+                .fetch(event, encoder)
+                .compose(message -> reservation.trackWrite(length, deliver(message)), cause -> {
+                    if (cause instanceof DamagedDataException damage && damage.resumeOffset() >= 0) {
+                        // The event overlaps a range skipped by an operator, so return its permit.
+                        addPermits(1);
+                        return Future.succeededFuture();
+                    }
+                    return Future.failedFuture(cause);
+                });
     }
 
     /** Sends a message. The future succeeds even if the connection closes first. */
     private Future<Void> deliver(M message) {
-        return isOver ? Future.succeededFuture() : sink.event(message).otherwiseEmpty();
+        return isTerminated ? Future.succeededFuture() : sink.onEvent(message).otherwiseEmpty();
     }
 
     /** Requests the next batch as soon as the peer's quota allows. */
-    private void arrived() {
-        Shares.awaitOut(sink.channel()).onComplete(come -> {
+    private void onBatchSent() {
+        QuotaManager.awaitOutbound(sink.channel()).onComplete(granted -> {
             isBatchInFlight = false;
-            add(left);
+            addPermits(remaining);
             pump();
         });
     }
@@ -216,7 +219,7 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
         context.runOnContext(nothing -> {
             if (cause instanceof DamagedDataException) {
                 // A large event preceding the damaged range may still be in flight.
-                fetching.onComplete(done -> failed(cause));
+                pendingFetch.onComplete(done -> failed(cause));
             } else {
                 failed(cause);
             }
@@ -224,18 +227,18 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
     }
 
     private void failed(Throwable cause) {
-        if (!isOver) {
+        if (!isTerminated) {
             cancel();
-            sink.failed(cause);
+            sink.onFailure(cause);
         }
     }
 
     @Override
     public void onComplete() {
-        context.runOnContext(nothing -> fetching.onSuccess(done -> {
-            if (!isOver) {
-                isOver = true;
-                sink.ended();
+        context.runOnContext(nothing -> pendingFetch.onSuccess(done -> {
+            if (!isTerminated) {
+                isTerminated = true;
+                sink.onEnd();
             }
         }));
     }

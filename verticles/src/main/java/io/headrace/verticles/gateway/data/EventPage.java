@@ -3,7 +3,7 @@ package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.DamagedDataException;
 import io.headrace.client.EventReader;
-import io.headrace.verticles.gateway.HttpAnswers;
+import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.data.format.EventJson;
 import io.headrace.verticles.net.Channels;
 import io.netty.channel.Channel;
@@ -20,7 +20,7 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
     private final RoutingContext request;
     private final JsonArray events = new JsonArray();
     private String next;
-    private int left;
+    private int remaining;
     private long characters;
 
     /**
@@ -30,18 +30,19 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
     EventPage(RoutingContext request, String start, int limit) {
         this.request = request;
         this.next = start;
-        this.left = limit;
+        this.remaining = limit;
     }
 
-    void begin(EventReader<byte[]> reader, LargeEvents large) {
+    void start(EventReader<byte[]> reader, LargeEventFetcher largeEvents) {
         if (request.response().closed()) {
             return;
         }
-        EventFlow<JsonObject> flow = new EventFlow<>(request.vertx().getOrCreateContext(), large, EventJson::of, this);
+        EventFlow<JsonObject> flow =
+                new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, EventJson::of, this);
         // Runs when the response ends or the peer disconnects.
         request.addEndHandler(ended -> flow.cancel());
-        flow.permit(left);
-        flow.begin(reader.events());
+        flow.permit(remaining);
+        flow.start(reader.events());
     }
 
     @Override
@@ -62,31 +63,31 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
     }
 
     @Override
-    public Future<Void> event(JsonObject event) {
+    public Future<Void> onEvent(JsonObject event) {
         events.add(event);
         next = event.getString(EventJson.POSITION);
-        left--;
+        remaining--;
         characters += lengthOf(event);
-        return left == 0 || characters >= MAX_CHARACTERS ? answer() : Future.succeededFuture();
+        return remaining == 0 || characters >= MAX_CHARACTERS ? respond() : Future.succeededFuture();
     }
 
     @Override
-    public void ended() {
-        var unused = answer();
+    public void onEnd() {
+        var unused = respond();
     }
 
     @Override
-    public void failed(Throwable cause) {
+    public void onFailure(Throwable cause) {
         if (cause instanceof DamagedDataException && !events.isEmpty()) {
             // Deliver the intact events first; the request for the next page will fail.
-            ended();
+            onEnd();
         } else {
-            request.fail(Failures.of(cause));
+            request.fail(HttpErrorMapper.map(cause));
         }
     }
 
-    private Future<Void> answer() {
-        return HttpAnswers.json(
+    private Future<Void> respond() {
+        return HttpResponses.json(
                 request.request(), 200, new JsonObject().put("events", events).put("next", next));
     }
 }

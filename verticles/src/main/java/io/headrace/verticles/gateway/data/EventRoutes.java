@@ -6,10 +6,10 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
-import io.headrace.verticles.gateway.HttpAnswers;
+import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.ProblemException;
-import io.headrace.verticles.gateway.Query;
-import io.headrace.verticles.gateway.data.format.Places;
+import io.headrace.verticles.gateway.QueryParameters;
+import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -26,30 +26,34 @@ final class EventRoutes {
     private static final int DEFAULT_EVENTS = 100;
 
     private final HeadraceClient client;
-    private final Publisher publisher;
-    private final LargeEvents large;
-    private final RequestBody bodies;
+    private final GatewayPublisher publisher;
+    private final LargeEventFetcher largeEvents;
+    private final RequestBodyReader bodyReader;
     private final DataOptions options;
 
     EventRoutes(
-            HeadraceClient client, Publisher publisher, LargeEvents large, RequestBody bodies, DataOptions options) {
+            HeadraceClient client,
+            GatewayPublisher publisher,
+            LargeEventFetcher largeEvents,
+            RequestBodyReader bodyReader,
+            DataOptions options) {
         this.client = client;
         this.publisher = publisher;
-        this.large = large;
-        this.bodies = bodies;
+        this.largeEvents = largeEvents;
+        this.bodyReader = bodyReader;
         this.options = options;
     }
 
     void mount(Router router) {
-        router.post(EVENTS).handler(context -> begin(context, this::publish));
-        router.get(EVENTS).handler(context -> begin(context, this::read));
+        router.post(EVENTS).handler(context -> handle(context, this::publish));
+        router.get(EVENTS).handler(context -> handle(context, this::read));
     }
 
-    private static void begin(RoutingContext context, Consumer<RoutingContext> handler) {
+    private static void handle(RoutingContext context, Consumer<RoutingContext> handler) {
         try {
             handler.accept(context);
         } catch (IllegalArgumentException | ProblemException e) {
-            context.fail(Failures.of(e));
+            context.fail(HttpErrorMapper.map(e));
         }
     }
 
@@ -58,71 +62,74 @@ final class EventRoutes {
     }
 
     /** Parses the start position of a read request. */
-    static ReadFrom from(RoutingContext context, StreamName stream, String byDefault) {
-        return Places.parse(stream, Query.parameter(context, "from", byDefault));
+    static ReadFrom startPosition(RoutingContext context, StreamName stream, String defaultValue) {
+        return ReadPositionFormat.parse(stream, QueryParameters.get(context, "from", defaultValue));
     }
 
     private void publish(RoutingContext context) {
         StreamName stream = stream(context);
         String type = context.request().getHeader("Content-Type");
-        LinesPublishing.Keys keys = keys(context);
+        NdjsonPublisher.KeyExtractor keyExtractor = keyExtractor(context);
         Future<Integer> published = type != null && type.startsWith("application/x-ndjson")
-                ? bodies.read(
+                ? bodyReader.read(
                         context,
-                        LinesPublishing.LINES_AT_A_TIME,
-                        body -> LinesPublishing.publish(publisher, stream, keys, body.getBytes()))
-                : bodies.read(context, body -> publishWhole(stream, keys, body.getBytes()));
-        published.map(count -> new JsonObject().put("events", count)).onComplete(done -> answer(context, done));
+                        NdjsonPublisher.LINES_PER_BATCH,
+                        body -> NdjsonPublisher.publish(publisher, stream, keyExtractor, body.getBytes()))
+                : bodyReader.read(context, body -> publishSingle(stream, keyExtractor, body.getBytes()));
+        published.map(count -> new JsonObject().put("events", count)).onComplete(done -> respond(context, done));
     }
 
-    private Future<Integer> publishWhole(StreamName stream, LinesPublishing.Keys keys, byte[] event) {
+    private Future<Integer> publishSingle(StreamName stream, NdjsonPublisher.KeyExtractor keyExtractor, byte[] event) {
         String key;
         try {
-            key = keys.of(event);
+            key = keyExtractor.extract(event);
         } catch (IllegalArgumentException e) {
             throw ProblemException.badRequest("request body " + e.getMessage());
         }
         return publisher.publish(stream, key, event).map(1);
     }
 
-    private static LinesPublishing.Keys keys(RoutingContext context) {
-        String key = Query.parameter(context, "routingKey", "");
-        String field = Query.parameter(context, "routingKeyField", "");
+    private static NdjsonPublisher.KeyExtractor keyExtractor(RoutingContext context) {
+        String key = QueryParameters.get(context, "routingKey", "");
+        String field = QueryParameters.get(context, "routingKeyField", "");
         if (!key.isEmpty() && !field.isEmpty()) {
             throw ProblemException.badField("routingKeyField", "cannot be combined with routingKey");
         }
-        return field.isEmpty() ? event -> key.isEmpty() ? null : key : new KeyField(field)::of;
+        return field.isEmpty() ? event -> key.isEmpty() ? null : key : new JsonKeyExtractor(field)::extract;
     }
 
     private void read(RoutingContext context) {
         StreamName stream = stream(context);
         String accept = context.request().getHeader("Accept");
-        if (accept != null && accept.contains(EventStream.TYPE)) {
-            EventStream.begin(context, client, large, stream, options.pingMillis());
+        if (accept != null && accept.contains(ServerSentEventSink.CONTENT_TYPE)) {
+            ServerSentEventSink.start(context, client, largeEvents, stream, options.pingMillis());
             return;
         }
-        String from = Query.parameter(context, "from", "earliest");
-        ReadFrom parsed = Places.parse(stream, from);
-        int limit = limit(Query.parameter(context, "limit", Integer.toString(DEFAULT_EVENTS)));
-        Context here = context.vertx().getOrCreateContext();
-        Futures.on(here, Places.find(client, stream, parsed))
+        String from = QueryParameters.get(context, "from", "earliest");
+        ReadFrom parsed = ReadPositionFormat.parse(stream, from);
+        int limit = parseLimit(QueryParameters.get(context, "limit", Integer.toString(DEFAULT_EVENTS)));
+        Context loop = context.vertx().getOrCreateContext();
+        RxFutureAdapter.toFuture(loop, ReadPositionFormat.resolve(client, stream, parsed))
                 .compose(start -> {
                     EventPage page = new EventPage(
-                            context, start instanceof ReadFrom.Cut cut ? Places.of(cut.cut()) : from, limit);
+                            context,
+                            start instanceof ReadFrom.Cut cut ? ReadPositionFormat.format(cut.cut()) : from,
+                            limit);
                     if (parsed instanceof ReadFrom.Latest) {
-                        page.ended();
+                        page.onEnd();
                         return Future.succeededFuture();
                     }
                     EventReader<byte[]> reader = client.reader(stream, Serializers.bytes())
-                            .with(EventFlow.READING)
+                            .with(EventFlow.DEFAULT_READER_OPTIONS)
                             .from(start);
-                    return Futures.on(here, client.administration().tail(stream))
-                            .onSuccess(tail -> page.begin(reader.until(tail), large));
+                    return RxFutureAdapter.toFuture(
+                                    loop, client.administration().tail(stream))
+                            .onSuccess(tail -> page.start(reader.until(tail), largeEvents));
                 })
-                .onFailure(cause -> context.fail(Failures.of(cause)));
+                .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
     }
 
-    private static int limit(String text) {
+    private static int parseLimit(String text) {
         try {
             int limit = Integer.parseInt(text);
             if (limit >= 1 && limit <= MAX_EVENTS) {
@@ -135,14 +142,14 @@ final class EventRoutes {
                 "limit", "must be an integer between 1 and " + MAX_EVENTS + ", got \"" + text + "\"");
     }
 
-    private static void answer(RoutingContext context, AsyncResult<JsonObject> done) {
+    private static void respond(RoutingContext context, AsyncResult<JsonObject> done) {
         if (context.response().ended() || context.response().closed()) {
             return;
         }
         if (done.succeeded()) {
-            HttpAnswers.json(context.request(), 201, done.result());
+            HttpResponses.json(context.request(), 201, done.result());
         } else {
-            context.fail(Failures.of(done.cause()));
+            context.fail(HttpErrorMapper.map(done.cause()));
         }
     }
 }

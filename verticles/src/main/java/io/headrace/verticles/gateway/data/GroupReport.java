@@ -30,17 +30,17 @@ final class GroupReport {
     private static final long SAMPLE_BYTES = 16 << 10;
 
     /** Maximum number of segments to sample, largest backlog first. */
-    private static final int SAMPLES = 32;
+    private static final int MAX_SAMPLED_SEGMENTS = 32;
 
-    private static final int SAMPLES_AT_A_TIME = 4;
+    private static final int MAX_CONCURRENT_SAMPLES = 4;
 
     /** Maximum number of segments in a response, largest backlog first. */
     private static final int MAX_SEGMENTS = 1_000;
 
-    private static final double MILLIS = 1e3;
+    private static final double MILLIS_PER_SECOND = 1e3;
 
     /** The unread range of a segment. The event count is -1 if it was not estimated. */
-    private record Left(SegmentRange range, long events) {}
+    private record UnreadRange(SegmentRange range, long events) {}
 
     private GroupReport() {}
 
@@ -51,27 +51,28 @@ final class GroupReport {
                             .sorted(Comparator.comparingLong(SegmentRange::length)
                                     .reversed())
                             .toList();
-                    return count(client, unread).map(left -> json(group, readers, lags, pending, unread, left));
+                    return estimateBacklog(client, unread)
+                            .map(backlog -> json(group, readers, lags, pending, unread, backlog));
                 })
                 .flatMap(json -> json);
     }
 
-    private static Single<List<Left>> count(HeadraceClient client, List<SegmentRange> unread) {
+    private static Single<List<UnreadRange>> estimateBacklog(HeadraceClient client, List<SegmentRange> unread) {
         return Flowable.fromIterable(unread.subList(0, Math.min(MAX_SEGMENTS, unread.size())))
                 .zipWith(Flowable.range(0, MAX_SEGMENTS), Map::entry)
                 .concatMapEager(
-                        entry -> (entry.getValue() < SAMPLES
-                                        ? events(client, entry.getKey())
-                                        : Single.just(new Left(entry.getKey(), -1)))
+                        entry -> (entry.getValue() < MAX_SAMPLED_SEGMENTS
+                                        ? estimateEvents(client, entry.getKey())
+                                        : Single.just(new UnreadRange(entry.getKey(), -1)))
                                 .toFlowable(),
-                        SAMPLES_AT_A_TIME,
+                        MAX_CONCURRENT_SAMPLES,
                         1)
                 .toList();
     }
 
-    private static Single<Left> events(HeadraceClient client, SegmentRange range) {
+    private static Single<UnreadRange> estimateEvents(HeadraceClient client, SegmentRange range) {
         if (range.length() == 0) {
-            return Single.just(new Left(range, 0));
+            return Single.just(new UnreadRange(range, 0));
         }
         return client.reader(range.stream(), Serializers.bytes())
                 .events(range)
@@ -79,9 +80,10 @@ final class GroupReport {
                 .scan(new long[2], (sum, length) -> new long[] {sum[0] + length, sum[1] + 1})
                 .takeUntil(sum -> sum[0] >= SAMPLE_BYTES)
                 .last(new long[2])
-                .map(sum -> new Left(range, sum[0] == 0 ? 0 : Math.round((double) sum[1] * range.length() / sum[0])))
+                .map(sum ->
+                        new UnreadRange(range, sum[0] == 0 ? 0 : Math.round((double) sum[1] * range.length() / sum[0])))
                 // The segment may have been deleted concurrently.
-                .onErrorReturnItem(new Left(range, -1));
+                .onErrorReturnItem(new UnreadRange(range, -1));
     }
 
     private static JsonObject json(
@@ -90,11 +92,11 @@ final class GroupReport {
             SortedMap<String, StreamLag> lags,
             List<PendingCheckpoint> pending,
             List<SegmentRange> unread,
-            List<Left> left) {
+            List<UnreadRange> backlog) {
         Map<String, String> readers = new HashMap<>();
         assignments.forEach((reader, segments) -> segments.forEach(segment -> readers.put(segment, reader)));
         JsonArray segments = new JsonArray();
-        left.forEach(one -> segments.add(json(one, readers)));
+        backlog.forEach(item -> segments.add(json(item, readers)));
         JsonArray missing = new JsonArray();
         lags.forEach((stream, lag) -> {
             if (lag.deleted() != Deleted.NOTHING) {
@@ -116,35 +118,37 @@ final class GroupReport {
                         unread.stream().mapToLong(SegmentRange::length).sum())
                 .put(
                         "unreadEvents",
-                        left.stream().mapToLong(one -> Math.max(0, one.events)).sum())
-                .put("behindSeconds", secondsBehind(lags.values()))
+                        backlog.stream()
+                                .mapToLong(item -> Math.max(0, item.events))
+                                .sum())
+                .put("behindSeconds", lagSeconds(lags.values()))
                 .put("segments", segments)
                 .put("missing", missing)
                 .put("pendingCheckpoints", checkpoints);
     }
 
-    private static JsonObject json(Left left, Map<String, String> readers) {
-        SegmentRange range = left.range;
+    private static JsonObject json(UnreadRange backlog, Map<String, String> readers) {
+        SegmentRange range = backlog.range;
         String segment = SegmentName.of(range.stream().scope(), range.stream().name(), range.segmentId())
                 .qualified();
         JsonObject json = new JsonObject()
                 .put("stream", range.stream().toString())
                 .put("segment", SegmentName.shortName(range.segmentId()))
                 .put("unreadBytes", range.length());
-        if (left.events >= 0) {
-            json.put("unreadEvents", left.events);
+        if (backlog.events >= 0) {
+            json.put("unreadEvents", backlog.events);
         }
         String reader = readers.get(segment);
         return reader == null ? json : json.put("reader", reader);
     }
 
     /** Returns the age of the oldest unread event, or 0 if unknown. */
-    private static double secondsBehind(Collection<StreamLag> lags) {
+    private static double lagSeconds(Collection<StreamLag> lags) {
         Instant now = Instant.now();
         return lags.stream()
                 .flatMap(lag -> lag.oldest().stream())
                 .min(Comparator.naturalOrder())
-                .map(oldest -> Math.max(0, Duration.between(oldest, now).toMillis() / MILLIS))
+                .map(oldest -> Math.max(0, Duration.between(oldest, now).toMillis() / MILLIS_PER_SECOND))
                 .orElse(0.0);
     }
 }

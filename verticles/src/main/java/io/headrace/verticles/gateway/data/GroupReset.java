@@ -14,7 +14,7 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamLag.Deleted;
 import io.headrace.client.StreamName;
-import io.headrace.verticles.gateway.data.format.Places;
+import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
@@ -42,9 +42,9 @@ public final class GroupReset {
      *
      * @param unreadBytes the unread bytes before the reset
      * @param cut the new start position, or empty if the stream was deleted
-     * @param unreadBytesThen the unread bytes after the reset
+     * @param unreadBytesAfter the unread bytes after the reset
      */
-    public record Change(String stream, long unreadBytes, Optional<StreamCut> cut, long unreadBytesThen) {}
+    public record Change(String stream, long unreadBytes, Optional<StreamCut> cut, long unreadBytesAfter) {}
 
     private final ReaderGroup group;
     private final ReaderGroupConfiguration settings;
@@ -57,35 +57,37 @@ public final class GroupReset {
     }
 
     /** The current state of a group. */
-    private record Present(
+    private record GroupSnapshot(
             HeadraceClient client,
             ReaderGroupConfiguration settings,
             SortedMap<String, StreamLag> lags,
             SortedMap<String, StreamCut> confirmed) {
 
-        Single<Change> change(String stream, boolean moves, String place) {
+        Single<Change> change(String stream, boolean moves, String position) {
             StreamLag lag = lags.getOrDefault(stream, new StreamLag(List.of(), Deleted.STREAM, Optional.empty()));
             if (lag.deleted() == Deleted.STREAM) {
                 return Single.just(new Change(stream, lag.bytes(), Optional.empty(), 0));
             }
-            return (moves ? cut(stream, place) : kept(stream, lag))
+            return (moves ? cut(stream, position) : currentCut(stream, lag))
                     .flatMap(cut -> unread(cut, settings.streams().getOrDefault(stream, Bounds.NONE))
-                            .map(then -> new Change(stream, lag.bytes(), Optional.of(cut), then)));
+                            .map(after -> new Change(stream, lag.bytes(), Optional.of(cut), after)));
         }
 
         /** Returns the start position for a stream that the reset does not move. */
-        private Single<StreamCut> kept(String stream, StreamLag lag) {
+        private Single<StreamCut> currentCut(String stream, StreamLag lag) {
             if (lag.deleted() == Deleted.FORMER_STREAM) {
                 return cut(stream, "earliest");
             }
-            StreamCut known = confirmed.get(stream);
-            return known == null ? cut(stream, "latest") : Single.just(known); // null: sealed and fully read
+            StreamCut confirmedCut = confirmed.get(stream);
+            return confirmedCut == null
+                    ? cut(stream, "latest")
+                    : Single.just(confirmedCut); // null: sealed and fully read
         }
 
-        private Single<StreamCut> cut(String stream, String place) {
-            StreamName of = StreamName.of(stream);
-            return client.reader(of, Serializers.bytes())
-                    .from(Places.parse(of, place))
+        private Single<StreamCut> cut(String stream, String position) {
+            StreamName streamName = StreamName.of(stream);
+            return client.reader(streamName, Serializers.bytes())
+                    .from(ReadPositionFormat.parse(streamName, position))
                     .start();
         }
 
@@ -104,37 +106,38 @@ public final class GroupReset {
     /**
      * Plans a reset.
      *
-     * @param place a position in {@link Places} syntax, or {@link #CURRENT}; a stream cut moves only its own stream
+     * @param position a position in {@link ReadPositionFormat} syntax, or {@link #CURRENT}; a stream cut moves only its own stream
      * @return the plan, or a failure with {@link IllegalArgumentException} if the position is not valid for the group's
      *     streams
      */
-    public static Single<GroupReset> plan(HeadraceClient client, String scope, String name, String place) {
+    public static Single<GroupReset> plan(HeadraceClient client, String scope, String name, String position) {
         ReaderGroup group = client.readerGroups(scope).group(name);
         return Single.defer(() -> {
-            Optional<String> only = place.startsWith(CUT)
-                    ? Optional.of(StreamCut.parse(place.substring(CUT.length())).stream()
+            Optional<String> targetStream = position.startsWith(CUT)
+                    ? Optional.of(StreamCut.parse(position.substring(CUT.length())).stream()
                             .toString())
                     : Optional.empty();
             return Single.zip(
                             group.configuration(),
                             group.lag(),
                             group.confirmedCuts(),
-                            (settings, lags, cuts) -> new Present(client, settings, lags, cuts))
-                    .flatMap(present -> plan(group, present, only, place));
+                            (settings, lags, cuts) -> new GroupSnapshot(client, settings, lags, cuts))
+                    .flatMap(snapshot -> plan(group, snapshot, targetStream, position));
         });
     }
 
-    private static Single<GroupReset> plan(ReaderGroup group, Present present, Optional<String> only, String place) {
-        if (only.isPresent() && !present.settings.streams().containsKey(only.get())) {
+    private static Single<GroupReset> plan(
+            ReaderGroup group, GroupSnapshot snapshot, Optional<String> targetStream, String position) {
+        if (targetStream.isPresent() && !snapshot.settings.streams().containsKey(targetStream.get())) {
             return Single.error(new IllegalArgumentException(
-                    "reader group does not read stream " + only.get() + "; its streams are "
-                            + String.join(", ", present.settings.streams().keySet())));
+                    "reader group does not read stream " + targetStream.get() + "; its streams are "
+                            + String.join(", ", snapshot.settings.streams().keySet())));
         }
-        return Flowable.fromIterable(present.lags.keySet())
-                .concatMapSingle(stream ->
-                        present.change(stream, only.map(stream::equals).orElse(!place.equals(CURRENT)), place))
+        return Flowable.fromIterable(snapshot.lags.keySet())
+                .concatMapSingle(stream -> snapshot.change(
+                        stream, targetStream.map(stream::equals).orElse(!position.equals(CURRENT)), position))
                 .toList()
-                .map(changes -> new GroupReset(group, present.settings, changes));
+                .map(changes -> new GroupReset(group, snapshot.settings, changes));
     }
 
     /**
@@ -156,7 +159,7 @@ public final class GroupReset {
      * Executes the reset. All readers are stopped and must rejoin. Fails with {@link ConflictException} if all streams
      * were deleted.
      */
-    public Completable carryOut() {
+    public Completable execute() {
         if (changes.stream().allMatch(change -> change.cut().isEmpty())) {
             return Completable.error(new ConflictException(
                     "cannot reset the reader group because all its streams were deleted; delete the"

@@ -7,9 +7,9 @@ import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.security.Permission;
 import io.headrace.security.Resource;
-import io.headrace.verticles.gateway.Body;
-import io.headrace.verticles.gateway.HttpAnswers;
-import io.headrace.verticles.gateway.Login;
+import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.gateway.JsonBody;
 import io.headrace.verticles.gateway.ProblemException;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -33,39 +33,42 @@ final class GroupRoutes {
 
     private final HeadraceClient client;
     private final Context loop;
-    private final RequestBody bodies;
+    private final RequestBodyReader bodyReader;
 
-    GroupRoutes(HeadraceClient client, Context loop, RequestBody bodies) {
-        this.bodies = bodies;
+    GroupRoutes(HeadraceClient client, Context loop, RequestBodyReader bodyReader) {
+        this.bodyReader = bodyReader;
         this.client = client;
         this.loop = loop;
     }
 
     void mount(Router router) {
         router.post(GROUPS)
-                .handler(context -> answer(
+                .handler(context -> handle(
                         context,
-                        request -> bodies.read(request, body -> create(request, Body.parse(body.toString())))));
-        router.get(GROUP).handler(context -> answer(context, this::get));
-        router.delete(GROUP).handler(context -> answer(context, this::delete));
-        router.get(GROUP + "/lag").handler(context -> answer(context, this::lag));
+                        request -> bodyReader.read(request, body -> create(request, JsonBody.parse(body.toString())))));
+        router.get(GROUP).handler(context -> handle(context, this::get));
+        router.delete(GROUP).handler(context -> handle(context, this::delete));
+        router.get(GROUP + "/lag").handler(context -> handle(context, this::lag));
         router.post(GROUP + "/reset")
-                .handler(context -> answer(
-                        context, request -> bodies.read(request, body -> reset(request, Body.parse(body.toString())))));
+                .handler(context -> handle(
+                        context,
+                        request -> bodyReader.read(request, body -> reset(request, JsonBody.parse(body.toString())))));
     }
 
     /** Creates a group that holds back retention of unread events, like {@code headrace reader-group create}. */
-    private Future<?> create(RoutingContext context, Body body) {
-        body.only(Set.of(NAME, STREAMS));
+    private Future<?> create(RoutingContext context, JsonBody body) {
+        body.allowOnly(Set.of(NAME, STREAMS));
         String scope = context.pathParam("scope");
         String name = body.text(NAME);
         StreamName[] streams = body.texts(STREAMS).stream().map(StreamName::of).toArray(StreamName[]::new);
-        body.texts(STREAMS).forEach(stream -> requireToRead(context, stream));
+        body.texts(STREAMS).forEach(stream -> requireReadAccess(context, stream));
         ReaderGroupConfiguration settings =
                 ReaderGroupConfiguration.of(streams).withRetention(ReaderGroupConfiguration.Retention.BY_CHECKPOINT);
-        Future<Boolean> done = Futures.on(loop, client.readerGroups(scope).create(name, settings));
-        return Login.changes(context, "createReaderGroup", Resource.readerGroup(scope, name), done, isNew -> isNew)
-                .onSuccess(isNew -> HttpAnswers.json(
+        Future<Boolean> done =
+                RxFutureAdapter.toFuture(loop, client.readerGroups(scope).create(name, settings));
+        return HttpAuthHandler.auditChange(
+                        context, "createReaderGroup", Resource.readerGroup(scope, name), done, isNew -> isNew)
+                .onSuccess(isNew -> HttpResponses.json(
                         context.request(),
                         isNew ? 201 : 200,
                         new JsonObject()
@@ -78,18 +81,18 @@ final class GroupRoutes {
      * Requires read access to the stream: the gateway queries with its own credentials, and group details reveal stream
      * sizes.
      */
-    private static void requireToRead(RoutingContext context, String stream) {
+    private static void requireReadAccess(RoutingContext context, String stream) {
         StreamName name = StreamName.of(stream);
-        Login.require(context, Permission.read(Resource.servedBy(name.scope(), name.name())));
+        HttpAuthHandler.require(context, Permission.read(Resource.resolveStream(name.scope(), name.name())));
     }
 
     private Future<?> lag(RoutingContext context) {
-        return Futures.on(loop, GroupReport.of(client, group(context)))
+        return RxFutureAdapter.toFuture(loop, GroupReport.of(client, group(context)))
                 .map(json -> {
-                    json.getJsonArray("streams").forEach(stream -> requireToRead(context, (String) stream));
+                    json.getJsonArray("streams").forEach(stream -> requireReadAccess(context, (String) stream));
                     return json;
                 })
-                .onSuccess(json -> HttpAnswers.json(context.request(), 200, json));
+                .onSuccess(json -> HttpResponses.json(context.request(), 200, json));
     }
 
     private ReaderGroup group(RoutingContext context) {
@@ -97,21 +100,23 @@ final class GroupRoutes {
     }
 
     /** Executes or previews a reset, and responds with the changes. */
-    private Future<JsonObject> reset(RoutingContext context, Body body) {
-        body.only(Set.of("to", "preview"));
+    private Future<JsonObject> reset(RoutingContext context, JsonBody body) {
+        body.allowOnly(Set.of("to", "preview"));
         String scope = context.pathParam("scope");
         String name = context.pathParam("group");
         boolean isPreview = body.flag("preview");
-        return Futures.on(loop, GroupReset.plan(client, scope, name, body.text("to")))
+        return RxFutureAdapter.toFuture(loop, GroupReset.plan(client, scope, name, body.text("to")))
                 .compose(plan -> {
-                    plan.streams().forEach(stream -> requireToRead(context, stream));
+                    plan.streams().forEach(stream -> requireReadAccess(context, stream));
                     if (isPreview) {
                         return Future.succeededFuture(json(plan));
                     }
-                    Future<JsonObject> done = Futures.on(loop, plan.carryOut().toSingle(() -> json(plan)));
-                    return Login.changes(context, "updateReaderGroup", Resource.readerGroup(scope, name), done);
+                    Future<JsonObject> done =
+                            RxFutureAdapter.toFuture(loop, plan.execute().toSingle(() -> json(plan)));
+                    return HttpAuthHandler.auditChange(
+                            context, "updateReaderGroup", Resource.readerGroup(scope, name), done);
                 })
-                .onSuccess(json -> HttpAnswers.json(context.request(), 200, json));
+                .onSuccess(json -> HttpResponses.json(context.request(), 200, json));
     }
 
     private static JsonObject json(GroupReset plan) {
@@ -120,23 +125,23 @@ final class GroupRoutes {
                 .forEach(change -> streams.add(new JsonObject()
                         .put("stream", change.stream())
                         .put("unreadBytes", change.unreadBytes())
-                        .put("unreadBytesThen", change.unreadBytesThen())
+                        .put("unreadBytesThen", change.unreadBytesAfter())
                         .put("isDropped", change.cut().isEmpty())));
         return new JsonObject().put("streams", streams);
     }
 
-    private static void answer(RoutingContext context, Function<RoutingContext, Future<?>> handler) {
+    private static void handle(RoutingContext context, Function<RoutingContext, Future<?>> handler) {
         try {
-            handler.apply(context).onFailure(cause -> context.fail(Failures.of(cause)));
+            handler.apply(context).onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
         } catch (IllegalArgumentException e) {
-            context.fail(Failures.of(e));
+            context.fail(HttpErrorMapper.map(e));
         }
     }
 
     /** Responds only with the fields of Pravega's model classes, which reject unknown fields. */
     private Future<?> get(RoutingContext context) {
         ReaderGroup group = group(context);
-        return Futures.on(loop, group.configuration().flatMap(settings -> group.readers()
+        return RxFutureAdapter.toFuture(loop, group.configuration().flatMap(settings -> group.readers()
                         .map(readers -> new JsonObject()
                                 .put("scopeName", group.scope())
                                 .put(NAME, group.name())
@@ -145,20 +150,21 @@ final class GroupRoutes {
                                         new JsonArray(
                                                 List.copyOf(settings.streams().keySet())))
                                 .put("onlineReaderIds", new JsonArray(List.copyOf(readers))))))
-                .onSuccess(json -> HttpAnswers.json(context.request(), 200, json));
+                .onSuccess(json -> HttpResponses.json(context.request(), 200, json));
     }
 
     private Future<?> delete(RoutingContext context) {
         String scope = context.pathParam("scope");
         String group = context.pathParam("group");
-        Future<Boolean> done = Futures.on(loop, client.readerGroups(scope).delete(group))
+        Future<Boolean> done = RxFutureAdapter.toFuture(
+                        loop, client.readerGroups(scope).delete(group))
                 .map(deleted -> {
                     if (!deleted) {
                         throw new ProblemException(404, "reader group " + scope + "/" + group + " does not exist");
                     }
                     return deleted;
                 });
-        return Login.changes(context, "deleteReaderGroup", Resource.readerGroup(scope, group), done)
+        return HttpAuthHandler.auditChange(context, "deleteReaderGroup", Resource.readerGroup(scope, group), done)
                 .map(deleted -> context.response().setStatusCode(204).end());
     }
 }

@@ -7,9 +7,9 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.codecs.name.SegmentName;
-import io.headrace.verticles.gateway.HttpAnswers;
+import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.ProblemException;
-import io.headrace.verticles.gateway.Query;
+import io.headrace.verticles.gateway.QueryParameters;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.json.JsonArray;
@@ -31,7 +31,7 @@ final class SegmentRoutes {
 
     static final String WRITES = "/v1/scopes/:scope/streams/:stream/writes";
 
-    private static final String STEP = "60";
+    private static final String DEFAULT_STEP_SECONDS = "60";
 
     /** Upper bound for numeric parameters; far in the future as a millisecond timestamp. */
     private static final long MAX_NUMBER = 1L << 50;
@@ -45,8 +45,8 @@ final class SegmentRoutes {
     }
 
     void mount(Router router) {
-        router.get(SEGMENTS).handler(context -> answer(context, this::segments));
-        router.get(WRITES).handler(context -> answer(context, stream -> writes(context, stream)));
+        router.get(SEGMENTS).handler(context -> handle(context, this::segments));
+        router.get(WRITES).handler(context -> handle(context, stream -> writes(context, stream)));
     }
 
     private Single<JsonObject> segments(StreamName stream) {
@@ -59,14 +59,14 @@ final class SegmentRoutes {
     private Single<JsonObject> writes(RoutingContext context, StreamName stream) {
         long now = System.currentTimeMillis();
         return WriteHistory.between(
-                        number(context, "from", ""),
-                        Math.min(now, number(context, "to", Long.toString(now))),
-                        number(context, "step", STEP))
-                .of(client, stream);
+                        parseNumber(context, "from", ""),
+                        Math.min(now, parseNumber(context, "to", Long.toString(now))),
+                        parseNumber(context, "step", DEFAULT_STEP_SECONDS))
+                .query(client, stream);
     }
 
-    private static long number(RoutingContext context, String name, String byDefault) {
-        String text = Query.parameter(context, name, byDefault);
+    private static long parseNumber(RoutingContext context, String name, String defaultValue) {
+        String text = QueryParameters.get(context, name, defaultValue);
         try {
             long number = Long.parseLong(text);
             if (number >= 0 && number <= MAX_NUMBER) {
@@ -79,17 +79,17 @@ final class SegmentRoutes {
                 name, "must be an integer between 0 and " + MAX_NUMBER + ", got \"" + text + "\"");
     }
 
-    private void answer(RoutingContext context, Function<StreamName, Single<JsonObject>> question) {
-        Single<JsonObject> found;
+    private void handle(RoutingContext context, Function<StreamName, Single<JsonObject>> query) {
+        Single<JsonObject> result;
         try {
-            found = question.apply(EventRoutes.stream(context));
+            result = query.apply(EventRoutes.stream(context));
         } catch (IllegalArgumentException | ProblemException e) {
-            context.fail(Failures.of(e));
+            context.fail(HttpErrorMapper.map(e));
             return;
         }
-        Futures.on(loop, found)
-                .onSuccess(json -> HttpAnswers.json(context.request(), 200, json))
-                .onFailure(cause -> context.fail(Failures.of(cause)));
+        RxFutureAdapter.toFuture(loop, result)
+                .onSuccess(json -> HttpResponses.json(context.request(), 200, json))
+                .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
     }
 
     /** @param ranges the stream's segment ranges; excludes segments created after the ranges were fetched */

@@ -9,7 +9,7 @@ import io.headrace.client.TruncatedException;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.format.EventJson;
-import io.headrace.verticles.gateway.data.format.Places;
+import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
 import io.headrace.verticles.gateway.data.format.SocketFrame;
 import io.headrace.verticles.gateway.data.format.SocketMessage;
 import io.netty.channel.Channel;
@@ -50,20 +50,20 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
     static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** An encoded event with its stream name and serialized position. */
-    record Delivery(SocketFrame frame, String stream, String place) {}
+    record Delivery(SocketFrame frame, String stream, String position) {}
 
     /** The position and send time of an unacknowledged event. */
-    private record Sent(String place, long nanos) {}
+    private record SentEvent(String position, long nanos) {}
 
     private final String id;
     private final SocketPeer peer;
     private final Consumer<StreamName> checkStream;
     private final Context context;
-    private final LargeEvents large;
+    private final LargeEventFetcher largeEvents;
     private final Function<Flowable<Position>, Flowable<Event<byte[]>>> events;
-    private final Runnable whenEnded;
+    private final Runnable endHandler;
     private final PublishProcessor<Position> acknowledged = PublishProcessor.create();
-    private final Deque<Sent> unacknowledged = new ArrayDeque<>();
+    private final Deque<SentEvent> unacknowledged = new ArrayDeque<>();
 
     /** Streams that have passed {@link #checkStream}. */
     private final Set<String> checked = new HashSet<>();
@@ -74,61 +74,61 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
     private EventFlow<Delivery> flow;
     private long permits;
     private long retryUntilNanos;
-    private boolean isLost;
-    private boolean isOver;
+    private boolean isDisconnected;
+    private boolean hasLeft;
 
     /**
      * @param checkStream throws {@link ProblemException} if the peer may not read a stream
      * @param events creates the member's event flow from a flow of acknowledged positions
-     * @param whenEnded called once when the membership ends
+     * @param endHandler called once when the membership ends
      */
     SocketMembership(
             String id,
             SocketPeer peer,
             Consumer<StreamName> checkStream,
             Context context,
-            LargeEvents large,
+            LargeEventFetcher largeEvents,
             Function<Flowable<Position>, Flowable<Event<byte[]>>> events,
-            Runnable whenEnded) {
+            Runnable endHandler) {
         this.id = id;
         this.peer = peer;
         this.checkStream = checkStream;
         this.context = context;
-        this.large = large;
+        this.largeEvents = largeEvents;
         this.events = events;
-        this.whenEnded = whenEnded;
+        this.endHandler = endHandler;
         this.flow = newFlow();
     }
 
     private EventFlow<Delivery> newFlow() {
-        return new EventFlow<>(context, large, this::delivery, this);
+        return new EventFlow<>(context, largeEvents, this::delivery, this);
     }
 
     private Delivery delivery(Event<byte[]> event) {
-        String place = Places.of(event.position());
+        String position = ReadPositionFormat.format(event.position());
         String segment = event.pointer().segment();
         String stream =
                 SegmentName.parse(segment).map(SegmentName::scopedStream).orElse(segment);
         JsonObject message =
-                SocketMessage.answer("event", id).put("stream", stream).put(EventJson.POSITION, place);
-        return new Delivery(peer.format().frame(message, event.value()), stream, place);
+                SocketMessage.response("event", id).put("stream", stream).put(EventJson.POSITION, position);
+        return new Delivery(peer.format().encode(message, event.value()), stream, position);
     }
 
     /** Joins the group, retrying while a previous reader with the same name is still leaving. */
-    void join(long firstPermits, boolean isLeaving) {
-        permits = firstPermits;
+    void join(long initialPermits, boolean isLeaving) {
+        permits = initialPermits;
         retryUntilNanos = System.nanoTime() + (isLeaving ? MAX_RETRY_NANOS : 0);
-        begin();
+        startFlow();
     }
 
-    private void begin() {
+    private void startFlow() {
         flow.permit(permits);
-        flow.begin(events.apply(acknowledged));
+        flow.start(events.apply(acknowledged));
     }
 
-    void permit(long more) {
-        permits += more;
-        flow.permit(more);
+    void permit(long count) {
+        permits += count;
+        flow.permit(count);
     }
 
     void pump() {
@@ -136,25 +136,25 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
     }
 
     /** Acknowledges all events up to and including the given position. */
-    void acknowledge(String place) {
-        if (unacknowledged.stream().noneMatch(sent -> sent.place.equals(place))) {
+    void acknowledge(String position) {
+        if (unacknowledged.stream().noneMatch(sent -> sent.position.equals(position))) {
             throw ProblemException.badField(EventJson.POSITION, "must identify a delivered, unacknowledged event");
         }
-        Sent last;
+        SentEvent last;
         do {
             last = unacknowledged.remove();
-            unacknowledgedCharacters -= last.place.length();
-        } while (!last.place.equals(place));
-        acknowledged.onNext(Places.position(place));
+            unacknowledgedCharacters -= last.position.length();
+        } while (!last.position.equals(position));
+        acknowledged.onNext(ReadPositionFormat.parsePosition(position));
         flow.pump();
     }
 
     /** Ends the membership if the oldest unacknowledged event has timed out as of {@code nowNanos}. */
-    void checkAcknowledged(long nowNanos) {
-        Sent oldest = unacknowledged.peek();
+    void checkAckTimeout(long nowNanos) {
+        SentEvent oldest = unacknowledged.peek();
         if (oldest != null && nowNanos - oldest.nanos > TimeUnit.MINUTES.toNanos(MAX_UNACKNOWLEDGED_MINUTES)) {
             leave();
-            peer.failed(
+            peer.sendError(
                     id,
                     new ProblemException(
                             408,
@@ -164,20 +164,20 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
     }
 
     /** Marks the connection as lost. */
-    void lost() {
-        isLost = true;
+    void markDisconnected() {
+        isDisconnected = true;
     }
 
-    boolean isLost() {
-        return isLost;
+    boolean isDisconnected() {
+        return isDisconnected;
     }
 
     /** Leaves the group. Other members resume after the last acknowledged event. */
     void leave() {
-        if (!isOver) {
-            isOver = true;
+        if (!hasLeft) {
+            hasLeft = true;
             flow.cancel();
-            whenEnded.run();
+            endHandler.run();
         }
     }
 
@@ -198,15 +198,15 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
 
     @Override
     public boolean isFull() {
-        return isLost
+        return isDisconnected
                 || peer.isFull()
                 || unacknowledged.size() >= MAX_UNACKNOWLEDGED
                 || unacknowledgedCharacters >= MAX_UNACKNOWLEDGED_CHARACTERS;
     }
 
     @Override
-    public Future<Void> event(Delivery delivery) {
-        if (isLost) {
+    public Future<Void> onEvent(Delivery delivery) {
+        if (isDisconnected) {
             return Future.succeededFuture();
         }
         // Authorize each stream: the gateway reads with its own credentials, and any member can modify the group state.
@@ -214,38 +214,38 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
             try {
                 checkStream.accept(StreamName.of(delivery.stream));
             } catch (ProblemException | IllegalArgumentException e) {
-                failed(e);
+                onFailure(e);
                 return Future.succeededFuture();
             }
         }
-        unacknowledged.add(new Sent(delivery.place, System.nanoTime()));
-        unacknowledgedCharacters += delivery.place.length();
+        unacknowledged.add(new SentEvent(delivery.position, System.nanoTime()));
+        unacknowledgedCharacters += delivery.position.length();
         return peer.send(delivery.frame);
     }
 
     @Override
-    public void ended() {
+    public void onEnd() {
         leave();
-        peer.answer(SocketMessage.answer("ended", id));
+        peer.respond(SocketMessage.response("ended", id));
     }
 
     @Override
-    public void failed(Throwable cause) {
-        boolean isEarly = System.nanoTime() - retryUntilNanos < 0 && unacknowledged.isEmpty();
-        if (cause instanceof ConflictException && isEarly && !isOver) {
+    public void onFailure(Throwable cause) {
+        boolean canRetry = System.nanoTime() - retryUntilNanos < 0 && unacknowledged.isEmpty();
+        if (cause instanceof ConflictException && canRetry && !hasLeft) {
             context.owner().setTimer(RETRY_MILLIS, timer -> {
-                if (!isOver) {
+                if (!hasLeft) {
                     flow = newFlow();
-                    begin();
+                    startFlow();
                 }
             });
         } else {
             leave();
-            peer.failed(id, explained(cause));
+            peer.sendError(id, withRecoveryHint(cause));
         }
     }
 
-    private static Throwable explained(Throwable cause) {
+    private static Throwable withRecoveryHint(Throwable cause) {
         return cause instanceof TruncatedException
                 ? new ProblemException(410, cause.getMessage() + "; join again to resume at the oldest available event")
                 : cause;

@@ -25,22 +25,22 @@ interface SocketPeer {
     /** Sends a frame. The future completes when the socket write succeeds or fails. */
     Future<Void> send(SocketFrame frame);
 
-    default void answer(JsonObject message) {
-        var unused = send(format().frame(message));
+    default void respond(JsonObject message) {
+        var unused = send(format().encode(message));
     }
 
     /** Responds to a message with an error. */
-    void failed(String id, Throwable cause);
+    void sendError(String id, Throwable cause);
 
     /** Adjusts the number of published bytes in flight. A negative value releases bytes. */
     void addInFlight(long bytes);
 
     /** Sets whether a message is waiting for the shared budget. Message handling is suspended while it waits. */
-    void waitsForRoom(boolean waits);
+    void setAwaitingCapacity(boolean isWaiting);
 
     /** Counts a controller call as in-flight bytes until it completes. */
-    default <T> Future<T> countCall(Future<T> answer) {
+    default <T> Future<T> trackCall(Future<T> call) {
         addInFlight(CALL_BYTES);
-        return answer.onComplete(done -> addInFlight(-CALL_BYTES));
+        return call.onComplete(done -> addInFlight(-CALL_BYTES));
     }
 }

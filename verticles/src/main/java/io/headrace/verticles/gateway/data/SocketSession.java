@@ -10,8 +10,8 @@ import io.headrace.verticles.gateway.data.format.SocketFormat;
 import io.headrace.verticles.gateway.data.format.SocketFrame;
 import io.headrace.verticles.gateway.data.format.SocketMessage;
 import io.headrace.verticles.net.Channels;
-import io.headrace.verticles.net.UnsentBytes;
-import io.headrace.verticles.quota.Shares;
+import io.headrace.verticles.net.UnsentBytesLimiter;
+import io.headrace.verticles.quota.QuotaManager;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.http.websocketx.CorruptedWebSocketFrameException;
@@ -34,80 +34,80 @@ import org.slf4j.LoggerFactory;
  * reserved for it.
  */
 final class SocketSession implements SocketPeer {
-    private static final short GONE = 1001;
-    private static final short WRONG_KIND = 1003;
-    private static final short NOT_UTF8 = 1007;
-    private static final short NOT_ALLOWED = 1008;
-    private static final short TOO_LARGE = 1009;
-    private static final int TICKS_IN_SILENCE = 5;
+    private static final short GOING_AWAY = 1001;
+    private static final short UNSUPPORTED_DATA = 1003;
+    private static final short INVALID_PAYLOAD = 1007;
+    private static final short POLICY_VIOLATION = 1008;
+    private static final short MESSAGE_TOO_BIG = 1009;
+    private static final int MAX_IDLE_TICKS = 5;
 
     /** A message is large if it is still incomplete after this many bytes, which is about one socket read. */
-    private static final int SHORT_BYTES = 64 << 10;
+    private static final int LARGE_MESSAGE_THRESHOLD = 64 << 10;
 
     /** Minimum batch size per subscription, regardless of the number of subscriptions. */
-    private static final int LEAST_BATCH_BYTES = 16 << 10;
+    private static final int MIN_BATCH_BYTES = 16 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(SocketSession.class);
 
     /** The close code and reason to send to the peer. */
-    private record Refusal(short code, String reason) {
-        String explained(DataOptions options) {
+    private record CloseReason(short code, String reason) {
+        String describe(DataOptions options) {
             return switch (code) {
-                case TOO_LARGE -> "message must be at most " + options.maxMessageBytes() + " bytes";
-                case NOT_UTF8 -> "text must be UTF-8; send binary data as base64 or in binary messages";
+                case MESSAGE_TOO_BIG -> "message must be at most " + options.maxMessageBytes() + " bytes";
+                case INVALID_PAYLOAD -> "text must be UTF-8; send binary data as base64 or in binary messages";
                 default -> reason;
             };
         }
     }
 
     /** A message that has not been handled yet. */
-    private record Arrival(Supplier<SocketMessage> parsing, int bytes) {}
+    private record PendingMessage(Supplier<SocketMessage> parser, int bytes) {}
 
     private final ServerWebSocket socket;
     private final Channel channel;
     private final SocketFormat format;
     private final DataOptions options;
-    private final SocketAccess access;
-    private final SocketReading reading;
-    private final SocketPublishing publishing;
+    private final SocketAuthorizer access;
+    private final SocketSubscriptionHandler subscriptionHandler;
+    private final SocketPublishHandler publishHandler;
 
     /** Budget for partially received large messages. */
-    private final ByteBudget arriving;
+    private final ByteBudget receiveBudget;
 
     /**
      * Messages from the same read as the one that paused the socket: about 64 KiB, plus any message that the read
      * completed.
      */
-    private final Deque<Arrival> arrivals = new ArrayDeque<>();
+    private final Deque<PendingMessage> pendingMessages = new ArrayDeque<>();
 
     /** Total size of the frames received for an incomplete message. */
     private long frameBytes;
 
     /** Bytes received since the last complete frame, including the read that completed it. */
-    private long partBytes;
+    private long partialFrameBytes;
 
     /** Whether capacity for a large message has been reserved or requested. */
-    private boolean hasRoom;
+    private boolean hasReservation;
 
     private boolean isHandling;
     private long bytesInFlight;
-    private boolean waitsForRoom;
+    private boolean isAwaitingCapacity;
     private boolean isPaused;
 
     /** Whether the principal has exceeded its inbound quota. */
-    private boolean awaitsPermit;
+    private boolean isThrottled;
 
     /** The reason for closing the connection, or null if no fatal error has occurred. */
-    private @Nullable Refusal refusal;
+    private @Nullable CloseReason pendingClose;
 
     /** Whether further input is discarded. */
     private boolean ignoresInput;
 
     /** Whether the close frame has been sent. No other frame may follow it. */
-    private boolean isEnding;
+    private boolean isClosing;
 
     private boolean isClosed;
-    private int ticksInSilence;
+    private int idleTicks;
 
     /**
      * Creates a session without starting it.
@@ -120,106 +120,110 @@ final class SocketSession implements SocketPeer {
         this.channel = channel;
         this.format = SocketFormat.of(socket.subProtocol());
         this.options = api.options();
-        this.access = new SocketAccess(
-                api.login(),
+        this.access = new SocketAuthorizer(
+                api.auth(),
                 principal,
                 new Origin(Origin.HTTP, String.valueOf(socket.remoteAddress().hostAddress())),
-                () -> refuse(NOT_ALLOWED, "a permission used by this connection was revoked"));
-        this.reading = api.reading(this, access);
-        this.publishing = api.publishing(this);
-        this.arriving = api.arriving();
+                () -> closeWithError(POLICY_VIOLATION, "a permission used by this connection was revoked"));
+        this.subscriptionHandler = api.newSubscriptionHandler(this, access);
+        this.publishHandler = api.newPublishHandler(this);
+        this.receiveBudget = api.receiveBudget();
     }
 
-    /** @param whenClosed called when the connection closes */
-    void begin(Runnable whenClosed) {
-        socket.textMessageHandler(this::text);
-        socket.binaryMessageHandler(this::binary);
-        socket.frameHandler(this::frame);
+    /** @param onClose called when the connection closes */
+    void start(Runnable onClose) {
+        socket.textMessageHandler(this::onText);
+        socket.binaryMessageHandler(this::onBinary);
+        socket.frameHandler(this::onFrame);
         socket.pongHandler(bytes -> {
             // A peer that holds a reservation must complete its message; pongs do not keep it alive.
-            if (!hasRoom) {
-                ticksInSilence = 0;
+            if (!hasReservation) {
+                idleTicks = 0;
             }
         });
         Channels.onReceived(channel, bytes -> {
-            partBytes += bytes;
-            awaitTurn();
+            partialFrameBytes += bytes;
+            enforceQuota();
             // Also needed for control frames: Vert.x responds to pings, and the peer may not read the pongs.
-            regulate();
+            updateFlowControl();
         });
         socket.drainHandler(nothing -> {
-            reading.pump();
-            regulate();
+            subscriptionHandler.pump();
+            updateFlowControl();
         });
-        Channels.onBadFrame(channel, this::refuse);
-        socket.exceptionHandler(this::broken);
+        Channels.onInvalidFrame(channel, this::closeWithError);
+        socket.exceptionHandler(this::onException);
         socket.closeHandler(nothing -> {
             isClosed = true;
             access.close();
-            reading.close();
-            publishing.close();
-            regulate();
-            whenClosed.run();
+            subscriptionHandler.close();
+            publishHandler.close();
+            updateFlowControl();
+            onClose.run();
         });
     }
 
-    private void awaitTurn() {
-        Future<Void> permit = Shares.awaitIn(channel);
+    private void enforceQuota() {
+        Future<Void> permit = QuotaManager.awaitInbound(channel);
         if (!permit.isComplete()) {
-            awaitsPermit = true;
+            isThrottled = true;
             permit.onComplete(granted -> {
-                awaitsPermit = false;
-                regulate();
+                isThrottled = false;
+                updateFlowControl();
             });
         }
     }
 
-    private void frame(WebSocketFrame frame) {
-        partBytes = 0;
+    private void onFrame(WebSocketFrame frame) {
+        partialFrameBytes = 0;
         if (frame.isText() || frame.isBinary() || frame.isContinuation()) {
             frameBytes = frame.isFinal() ? 0 : frameBytes + frame.binaryData().length();
         }
     }
 
-    private void broken(Throwable cause) {
+    private void onException(Throwable cause) {
         LOG.debug("WebSocket error from {}: {}", socket.remoteAddress(), cause.toString());
         // Vert.x reports an oversized fragmented message this way, after dropping part of it.
         if (cause instanceof IllegalStateException) {
-            refuse(TOO_LARGE, "");
+            closeWithError(MESSAGE_TOO_BIG, "");
         }
     }
 
     /** Handles an invalid frame. Vert.x decodes nothing after it, not even the peer's close frame. */
-    private void refuse(DecoderException cause) {
+    private void closeWithError(DecoderException cause) {
         ignoresInput = true;
-        Channels.ignoreInput(channel);
+        Channels.discardInput(channel);
         WebSocketCloseStatus status = cause instanceof CorruptedWebSocketFrameException frame
                 ? frame.closeStatus()
                 : WebSocketCloseStatus.PROTOCOL_ERROR;
-        refuse((short) status.code(), String.valueOf(cause.getMessage()));
+        closeWithError((short) status.code(), String.valueOf(cause.getMessage()));
     }
 
     /**
      * Closes the connection once all earlier messages have a response, so that the peer can determine which events were
      * stored. Later messages are ignored.
      */
-    private void refuse(short code, String reason) {
-        if (refusal == null && !isClosed()) {
-            refusal = new Refusal(code, reason);
+    private void closeWithError(short code, String reason) {
+        if (pendingClose == null && !isClosed()) {
+            pendingClose = new CloseReason(code, reason);
             frameBytes = 0;
-            partBytes = 0;
-            ticksInSilence = 0;
-            regulate();
+            partialFrameBytes = 0;
+            idleTicks = 0;
+            updateFlowControl();
         }
     }
 
     /** Performs a pending close once all responses have been sent. */
-    private void endIfRefused() {
-        if (refusal != null && arrivals.isEmpty() && bytesInFlight == 0 && !isFull() && channel.isWritable()) {
-            isEnding = true;
-            close(refusal.code, refusal.explained(options));
+    private void closeIfDrained() {
+        if (pendingClose != null
+                && pendingMessages.isEmpty()
+                && bytesInFlight == 0
+                && !isFull()
+                && channel.isWritable()) {
+            isClosing = true;
+            close(pendingClose.code, pendingClose.describe(options));
             if (ignoresInput) {
-                Channels.closeWhenSilent(channel);
+                Channels.closeWhenIdle(channel);
             }
         }
     }
@@ -230,9 +234,9 @@ final class SocketSession implements SocketPeer {
      * only prevent the idle timeout.
      */
     void tick() {
-        if (refusal != null) {
-            if (ticksInSilence++ < TICKS_IN_SILENCE) {
-                regulate();
+        if (pendingClose != null) {
+            if (idleTicks++ < MAX_IDLE_TICKS) {
+                updateFlowControl();
             } else {
                 Channels.abort(channel);
             }
@@ -241,10 +245,10 @@ final class SocketSession implements SocketPeer {
         if (isFull() || !channel.isWritable()) {
             return;
         }
-        if (isPaused || ticksInSilence++ < TICKS_IN_SILENCE) {
+        if (isPaused || idleTicks++ < MAX_IDLE_TICKS) {
             var unused = socket.writePing(Buffer.buffer());
         } else {
-            close(GONE, "ping timeout");
+            close(GOING_AWAY, "ping timeout");
         }
     }
 
@@ -252,56 +256,56 @@ final class SocketSession implements SocketPeer {
         var unused = socket.close(code, reason);
     }
 
-    private void text(String text) {
+    private void onText(String text) {
         if (format == SocketFormat.JSON) {
-            received(() -> SocketMessage.parse(text), text.length());
+            enqueue(() -> SocketMessage.parse(text), text.length());
         } else {
-            refuse(WRONG_KIND, "subprotocol " + format.subProtocol() + " requires binary frames");
+            closeWithError(UNSUPPORTED_DATA, "subprotocol " + format.subProtocol() + " requires binary frames");
         }
     }
 
-    private void binary(Buffer bytes) {
+    private void onBinary(Buffer bytes) {
         if (format == SocketFormat.BINARY) {
-            received(() -> SocketMessage.parse(bytes), bytes.length());
+            enqueue(() -> SocketMessage.parse(bytes), bytes.length());
         } else {
-            refuse(WRONG_KIND, "messages must be JSON in text frames");
+            closeWithError(UNSUPPORTED_DATA, "messages must be JSON in text frames");
         }
     }
 
-    private void received(Supplier<SocketMessage> parsing, int bytes) {
-        if (refusal != null) {
+    private void enqueue(Supplier<SocketMessage> parser, int bytes) {
+        if (pendingClose != null) {
             return;
         }
-        ticksInSilence = 0;
-        arrivals.add(new Arrival(parsing, bytes));
-        regulate();
+        idleTicks = 0;
+        pendingMessages.add(new PendingMessage(parser, bytes));
+        updateFlowControl();
     }
 
-    private void handle(Arrival arrival) {
+    private void handle(PendingMessage pending) {
         String id = "";
         try {
-            SocketMessage message = arrival.parsing.get();
+            SocketMessage message = pending.parser.get();
             id = message.id();
-            handle(id, message, arrival.bytes);
+            handle(id, message, pending.bytes);
         } catch (ProblemException | IllegalArgumentException e) {
-            failed(id, e);
+            sendError(id, e);
         }
     }
 
     private void handle(String id, SocketMessage message, int bytes) {
         access.check(message);
         switch (message.op()) {
-            case PUBLISH -> publishing.publish(id, message, bytes);
-            case SUBSCRIBE -> reading.subscribe(id, message);
-            case PERMIT -> reading.permit(id, message);
-            case UNSUBSCRIBE -> reading.unsubscribe(id);
-            case PRODUCER -> publishing.producer(id, message);
-            case BEGIN -> publishing.transactions().begin(id, message);
-            case COMMIT, ABORT -> publishing.end(id, message, bytes);
-            case RESUME -> publishing.transactions().resume(id, message);
-            case STATUS -> publishing.transactions().status(id, message);
-            case JOIN -> reading.join(id, message);
-            case ACKNOWLEDGE -> reading.acknowledge(id, message);
+            case PUBLISH -> publishHandler.publish(id, message, bytes);
+            case SUBSCRIBE -> subscriptionHandler.subscribe(id, message);
+            case PERMIT -> subscriptionHandler.permit(id, message);
+            case UNSUBSCRIBE -> subscriptionHandler.unsubscribe(id);
+            case PRODUCER -> publishHandler.queryProducer(id, message);
+            case BEGIN -> publishHandler.transactions().begin(id, message);
+            case COMMIT, ABORT -> publishHandler.endTransaction(id, message, bytes);
+            case RESUME -> publishHandler.transactions().resume(id, message);
+            case STATUS -> publishHandler.transactions().status(id, message);
+            case JOIN -> subscriptionHandler.join(id, message);
+            case ACKNOWLEDGE -> subscriptionHandler.acknowledge(id, message);
         }
     }
 
@@ -317,7 +321,7 @@ final class SocketSession implements SocketPeer {
 
     @Override
     public int batchBytes() {
-        return Math.max(LEAST_BATCH_BYTES, EventFlow.BATCH_BYTES / Math.max(1, reading.count()));
+        return Math.max(MIN_BATCH_BYTES, EventFlow.BATCH_BYTES / Math.max(1, subscriptionHandler.count()));
     }
 
     @Override
@@ -327,76 +331,78 @@ final class SocketSession implements SocketPeer {
 
     /** Returns whether the socket is closed, even if the close handler has not run yet. */
     private boolean isClosed() {
-        return isEnding || isClosed || socket.isClosed();
+        return isClosing || isClosed || socket.isClosed();
     }
 
     @Override
     public Future<Void> send(SocketFrame frame) {
-        return isClosed() ? Future.succeededFuture() : UnsentBytes.count(channel, frame.length(), frame.sendTo(socket));
+        return isClosed()
+                ? Future.succeededFuture()
+                : UnsentBytesLimiter.trackWrite(channel, frame.length(), frame.sendTo(socket));
     }
 
     @Override
-    public void failed(String id, Throwable cause) {
+    public void sendError(String id, Throwable cause) {
         if (cause instanceof OutOfSequenceException gap) {
-            answer(SocketMessage.problem(id, gap));
-        } else if (Failures.of(cause) instanceof ProblemException problem) {
-            answer(SocketMessage.problem(id, problem));
+            respond(SocketMessage.errorResponse(id, gap));
+        } else if (HttpErrorMapper.map(cause) instanceof ProblemException problem) {
+            respond(SocketMessage.errorResponse(id, problem));
         } else {
             LOG.error("Unexpected error on WebSocket from {}", socket.remoteAddress(), cause);
-            answer(SocketMessage.problem(id, new ProblemException(500, "internal error")));
+            respond(SocketMessage.errorResponse(id, new ProblemException(500, "internal error")));
         }
     }
 
     @Override
     public void addInFlight(long bytes) {
         bytesInFlight += bytes;
-        regulate();
+        updateFlowControl();
     }
 
     @Override
-    public void waitsForRoom(boolean waits) {
-        waitsForRoom = waits;
-        regulate();
+    public void setAwaitingCapacity(boolean isWaiting) {
+        isAwaitingCapacity = isWaiting;
+        updateFlowControl();
     }
 
     /** Handles queued messages until a limit is reached, then pauses reads to apply backpressure to the peer. */
-    private void regulate() {
+    private void updateFlowControl() {
         if (isHandling) {
             // Reentrant call from the loop below, which handles the remaining messages in order.
             return;
         }
         isHandling = true;
         try {
-            while (!arrivals.isEmpty() && !hasTooMuch()) {
-                handle(arrivals.remove());
+            while (!pendingMessages.isEmpty() && !shouldPause()) {
+                handle(pendingMessages.remove());
             }
         } finally {
             isHandling = false;
         }
-        regulateRoom();
-        endIfRefused();
-        boolean isTooMuch = refusal == null && hasTooMuch();
-        if (isTooMuch != isPaused && !isClosed()) {
-            isPaused = isTooMuch;
+        updateReservation();
+        closeIfDrained();
+        boolean pause = pendingClose == null && shouldPause();
+        if (pause != isPaused && !isClosed()) {
+            isPaused = pause;
             // Vert.x's pause() would still buffer two dozen messages of any size, and could override this setting.
-            channel.config().setAutoRead(!isTooMuch);
+            channel.config().setAutoRead(!pause);
         }
     }
 
     /** Reserves capacity before reading the rest of a large message, and releases it once the message is dispatched. */
-    private void regulateRoom() {
-        boolean isLong = frameBytes + partBytes > SHORT_BYTES;
-        if (isLong && !hasRoom && !hasTooMuch()) {
-            hasRoom = true;
-            waitsForRoom = true;
-            arriving.reserve(options.maxMessageBytes(), () -> waitsForRoom(false));
-        } else if (hasRoom && !waitsForRoom && (isClosed || (!isLong && arrivals.isEmpty()))) {
-            hasRoom = false;
-            arriving.release(options.maxMessageBytes());
+    private void updateReservation() {
+        boolean isLarge = frameBytes + partialFrameBytes > LARGE_MESSAGE_THRESHOLD;
+        if (isLarge && !hasReservation && !shouldPause()) {
+            hasReservation = true;
+            isAwaitingCapacity = true;
+            receiveBudget.reserve(options.maxMessageBytes(), () -> setAwaitingCapacity(false));
+        } else if (hasReservation && !isAwaitingCapacity && (isClosed || (!isLarge && pendingMessages.isEmpty()))) {
+            hasReservation = false;
+            receiveBudget.release(options.maxMessageBytes());
         }
     }
 
-    private boolean hasTooMuch() {
-        return isFull() || waitsForRoom || awaitsPermit || bytesInFlight >= options.maxConnectionBytes();
+    private boolean shouldPause() {
+        return isFull() || isAwaitingCapacity || isThrottled || bytesInFlight >= options.maxConnectionBytes();
     }
 }

@@ -6,7 +6,7 @@ import io.headrace.client.TableEntry;
 import io.headrace.client.TableKey;
 import io.headrace.client.TableRange;
 import io.headrace.verticles.gateway.ProblemException;
-import io.headrace.verticles.gateway.Query;
+import io.headrace.verticles.gateway.QueryParameters;
 import io.headrace.verticles.gateway.data.format.EventJson;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.json.JsonArray;
@@ -43,8 +43,8 @@ record TablePage(TableRange.Primaries range, @Nullable TableKey after, int limit
                 new TableRange.Primaries(
                         ByteBuffer.wrap(isPrefix ? prefix : ByteParameters.get(context, "from")),
                         ByteBuffer.wrap(isPrefix ? prefix : ByteParameters.get(context, "to"))),
-                after(Query.parameter(context, "after", "")),
-                limit(Query.parameter(context, "limit", "")));
+                after(QueryParameters.get(context, "after", "")),
+                limit(QueryParameters.get(context, "limit", "")));
     }
 
     private static int limit(String text) {
@@ -90,7 +90,7 @@ record TablePage(TableRange.Primaries range, @Nullable TableKey after, int limit
                 .filter(entry -> last == null || compare(entry.key(), last) > 0)
                 // Bounds demand, and therefore the client's read-ahead.
                 .take(limit)
-                .takeUntil(new Full(limit)::isFullWith)
+                .takeUntil(new PageLimiter(limit)::isFullWith)
                 .toList()
                 .map(this::page);
     }
@@ -99,7 +99,7 @@ record TablePage(TableRange.Primaries range, @Nullable TableKey after, int limit
         JsonArray array = new JsonArray();
         entries.forEach(entry -> array.add(json(entry)));
         JsonObject page = new JsonObject().put("entries", array);
-        boolean mayHaveMore = new Full(limit).isFullWithAll(entries);
+        boolean mayHaveMore = new PageLimiter(limit).isFullWithAll(entries);
         return mayHaveMore
                 ? page.put("next", token(entries.get(entries.size() - 1).key()))
                 : page;
@@ -111,12 +111,12 @@ record TablePage(TableRange.Primaries range, @Nullable TableKey after, int limit
         if (entry.key().secondary().hasRemaining()) {
             put(json, "secondary", entry.key().secondary());
         }
-        return EventJson.put(json, entry.value()).put("etag", TableRoutes.tag(entry.version()));
+        return EventJson.put(json, entry.value()).put("etag", TableRoutes.etag(entry.version()));
     }
 
     private static void put(JsonObject json, String name, ByteBuffer part) {
-        byte[] bytes = array(part);
-        String text = EventJson.text(bytes);
+        byte[] bytes = toArray(part);
+        String text = EventJson.decodeUtf8(bytes);
         if (text == null) {
             json.put(name + "Base64", Base64.getEncoder().encodeToString(bytes));
         } else {
@@ -126,26 +126,26 @@ record TablePage(TableRange.Primaries range, @Nullable TableKey after, int limit
 
     private static String token(TableKey key) {
         Base64.Encoder encoder = Base64.getUrlEncoder().withoutPadding();
-        return encoder.encodeToString(array(key.primary())) + '.' + encoder.encodeToString(array(key.secondary()));
+        return encoder.encodeToString(toArray(key.primary())) + '.' + encoder.encodeToString(toArray(key.secondary()));
     }
 
     private static int compare(TableKey one, TableKey other) {
-        int primary = Arrays.compareUnsigned(array(one.primary()), array(other.primary()));
-        return primary != 0 ? primary : Arrays.compareUnsigned(array(one.secondary()), array(other.secondary()));
+        int primary = Arrays.compareUnsigned(toArray(one.primary()), toArray(other.primary()));
+        return primary != 0 ? primary : Arrays.compareUnsigned(toArray(one.secondary()), toArray(other.secondary()));
     }
 
-    private static byte[] array(ByteBuffer part) {
+    private static byte[] toArray(ByteBuffer part) {
         byte[] bytes = new byte[part.remaining()];
         part.get(bytes);
         return bytes;
     }
 
     /** Decides when a page is full. */
-    private static final class Full {
+    private static final class PageLimiter {
         private int entries;
         private long bytes;
 
-        Full(int limit) {
+        PageLimiter(int limit) {
             entries = limit;
         }
 

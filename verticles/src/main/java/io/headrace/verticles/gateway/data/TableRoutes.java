@@ -14,12 +14,12 @@ import io.headrace.client.TableName;
 import io.headrace.client.TableVersion;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.security.Resource;
-import io.headrace.verticles.gateway.Body;
-import io.headrace.verticles.gateway.HttpAnswers;
-import io.headrace.verticles.gateway.Login;
+import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.gateway.JsonBody;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.net.Channels;
-import io.headrace.verticles.net.UnsentBytes;
+import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.netty.channel.Channel;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
@@ -59,7 +59,7 @@ final class TableRoutes {
     private static final int VALUE_BYTES = 1 << 20;
 
     /** Page read timeout. An unresponsive table can delay the pages of other tables for this long. */
-    private static final int PAGE_SECONDS = 10;
+    private static final int PAGE_TIMEOUT_SECONDS = 10;
 
     /** Maximum number of tables with cached segment metadata. */
     private static final int MAX_OPEN = 256;
@@ -69,43 +69,43 @@ final class TableRoutes {
 
     private final HeadraceClient client;
     private final Context loop;
-    private final RequestBody bodies;
+    private final RequestBodyReader bodyReader;
 
     /** Budget for unsent values. */
-    private final UnsentBytes values;
+    private final UnsentBytesLimiter values;
 
     /** Budget for unsent pages. Separate because one page can exhaust it, which should delay only other pages. */
-    private final UnsentBytes pages;
+    private final UnsentBytesLimiter pages;
 
     private final Map<TableName, KeyValueTable<TableKey, byte[]>> open = new LinkedHashMap<>(16, 0.75f, true);
 
     /** @param valueBytes the limit on unsent value bytes; the limit for pages is half of this */
-    TableRoutes(HeadraceClient client, Context loop, RequestBody bodies, long valueBytes) {
+    TableRoutes(HeadraceClient client, Context loop, RequestBodyReader bodyReader, long valueBytes) {
         this.client = client;
         this.loop = loop;
-        this.bodies = bodies;
-        this.values = new UnsentBytes(new ByteBudget(valueBytes));
-        this.pages = new UnsentBytes(new ByteBudget(valueBytes / 2));
+        this.bodyReader = bodyReader;
+        this.values = new UnsentBytesLimiter(new ByteBudget(valueBytes));
+        this.pages = new UnsentBytesLimiter(new ByteBudget(valueBytes / 2));
     }
 
     void mount(Router router) {
-        router.post(TABLES).handler(context -> answer(context, this::create));
-        router.get(TABLE).handler(context -> answer(context, this::describe));
-        router.delete(TABLE).handler(context -> answer(context, this::delete));
-        router.get(ENTRIES).handler(context -> answer(context, this::entries));
+        router.post(TABLES).handler(context -> handle(context, this::create));
+        router.get(TABLE).handler(context -> handle(context, this::describe));
+        router.delete(TABLE).handler(context -> handle(context, this::delete));
+        router.get(ENTRIES).handler(context -> handle(context, this::listEntries));
         ENTRY.forEach(path -> {
-            router.get(path).handler(context -> answer(context, this::get));
-            router.put(path).handler(context -> answer(context, this::put));
-            router.delete(path).handler(context -> answer(context, this::remove));
+            router.get(path).handler(context -> handle(context, this::get));
+            router.put(path).handler(context -> handle(context, this::put));
+            router.delete(path).handler(context -> handle(context, this::remove));
         });
     }
 
     /** Runs a handler and responds with an error if it fails. */
-    private void answer(RoutingContext context, Function<RoutingContext, Future<?>> handler) {
+    private void handle(RoutingContext context, Function<RoutingContext, Future<?>> handler) {
         try {
             handler.apply(context).onFailure(cause -> fail(context, cause));
         } catch (IllegalArgumentException | ProblemException e) {
-            context.fail(Failures.of(e));
+            context.fail(HttpErrorMapper.map(e));
         }
     }
 
@@ -119,54 +119,55 @@ final class TableRoutes {
         context.fail(
                 cause instanceof ConflictException && isConditional
                         ? new ProblemException(412, String.valueOf(cause.getMessage()))
-                        : Failures.of(cause));
+                        : HttpErrorMapper.map(cause));
     }
 
     private static TableName table(RoutingContext context) {
         return new TableName(context.pathParam("scope"), context.pathParam("table"));
     }
 
-    private KeyValueTable<TableKey, byte[]> opened(RoutingContext context) {
+    private KeyValueTable<TableKey, byte[]> openTable(RoutingContext context) {
         TableName name = table(context);
-        KeyValueTable<TableKey, byte[]> known = open.get(name);
-        if (known == null) {
-            known = client.table(name, TableKeySerializer.bytes(), Serializers.bytes());
-            open.put(name, known);
+        KeyValueTable<TableKey, byte[]> cached = open.get(name);
+        if (cached == null) {
+            cached = client.table(name, TableKeySerializer.bytes(), Serializers.bytes());
+            open.put(name, cached);
             if (open.size() > MAX_OPEN) {
                 open.remove(open.keySet().iterator().next());
             }
         }
-        return known;
+        return cached;
     }
 
     private Future<?> create(RoutingContext context) {
         String scope = context.pathParam("scope");
-        return bodies.read(context, bytes -> {
-                    Body body =
-                            Body.parse(bytes.toString(StandardCharsets.UTF_8)).only(FIELDS);
+        return bodyReader
+                .read(context, bytes -> {
+                    JsonBody body = JsonBody.parse(bytes.toString(StandardCharsets.UTF_8))
+                            .allowOnly(FIELDS);
                     TableName name = new TableName(scope, body.text("keyValueTableName"));
                     TableConfiguration settings = TableConfiguration.of(
                             (int) body.number("partitions", 1, MAX_PARTITIONS),
                             (int) body.number("primaryKeyBytes", 1, MAX_KEY_BYTES),
                             (int) body.number("secondaryKeyBytes", 0, MAX_KEY_BYTES - 1));
-                    Future<JsonObject> done = Futures.on(
+                    Future<JsonObject> done = RxFutureAdapter.toFuture(
                                     loop, client.administration().createTable(name, settings))
-                            .map(made -> {
-                                if (!made) {
+                            .map(created -> {
+                                if (!created) {
                                     throw new ProblemException(409, "table " + name + " already exists");
                                 }
                                 return json(name, settings);
                             });
-                    return Login.changes(
+                    return HttpAuthHandler.auditChange(
                             context, "createKeyValueTable", Resource.table(name.scope(), name.name()), done);
                 })
-                .onSuccess(made -> HttpAnswers.json(context.request(), 201, made));
+                .onSuccess(created -> HttpResponses.json(context.request(), 201, created));
     }
 
     private Future<?> describe(RoutingContext context) {
         TableName name = table(context);
-        return Futures.on(loop, client.administration().configuration(name))
-                .onSuccess(settings -> HttpAnswers.json(context.request(), 200, json(name, settings)));
+        return RxFutureAdapter.toFuture(loop, client.administration().configuration(name))
+                .onSuccess(settings -> HttpResponses.json(context.request(), 200, json(name, settings)));
     }
 
     private static JsonObject json(TableName name, TableConfiguration settings) {
@@ -181,14 +182,16 @@ final class TableRoutes {
     private Future<?> delete(RoutingContext context) {
         TableName name = table(context);
         open.remove(name);
-        Future<Boolean> done = Futures.on(loop, client.administration().deleteTable(name))
+        Future<Boolean> done = RxFutureAdapter.toFuture(
+                        loop, client.administration().deleteTable(name))
                 .map(deleted -> {
                     if (!deleted) {
                         throw new ProblemException(404, "table " + name + " does not exist");
                     }
                     return deleted;
                 });
-        return Login.changes(context, "deleteKeyValueTable", Resource.table(name.scope(), name.name()), done)
+        return HttpAuthHandler.auditChange(
+                        context, "deleteKeyValueTable", Resource.table(name.scope(), name.name()), done)
                 .onSuccess(deleted -> noContent(context));
     }
 
@@ -196,54 +199,58 @@ final class TableRoutes {
         context.response().setStatusCode(204).end();
     }
 
-    private Future<?> entries(RoutingContext context) {
+    private Future<?> listEntries(RoutingContext context) {
         TablePage page = TablePage.of(context);
-        Single<JsonObject> found = page.read(opened(context))
+        Single<JsonObject> lookup = page.read(openTable(context))
                 .timeout(
-                        PAGE_SECONDS,
+                        PAGE_TIMEOUT_SECONDS,
                         TimeUnit.SECONDS,
                         Single.<JsonObject>error(() -> new ProblemException(
                                 503, "timed out reading table " + table(context) + "; retry later")));
-        return Futures.on(loop, client.administration().configuration(table(context)))
-                .compose(settings -> answerInTurn(
+        return RxFutureAdapter.toFuture(loop, client.administration().configuration(table(context)))
+                .compose(settings -> respondWithReservation(
                         context,
                         pages,
                         page.maxBytes(settings.partitions()),
-                        found,
-                        json -> HttpAnswers.json(context.request(), 200, json)));
+                        lookup,
+                        json -> HttpResponses.json(context.request(), 200, json)));
     }
 
     /**
      * Reserves capacity, performs a read and responds with the result.
      *
      * @param bytes the maximum memory needed; the excess is released when the response is sent
-     * @param end sends the response; its future completes when the response has been written
+     * @param responder sends the response; its future completes when the response has been written
      */
-    private <T> Future<Void> answerInTurn(
-            RoutingContext context, UnsentBytes unsent, long bytes, Single<T> found, Function<T, Future<Void>> end) {
+    private <T> Future<Void> respondWithReservation(
+            RoutingContext context,
+            UnsentBytesLimiter unsent,
+            long bytes,
+            Single<T> lookup,
+            Function<T, Future<Void>> responder) {
         Channel peer = Channels.of(context.request().connection());
         return unsent.send(peer, bytes, reservation -> {
             if (!peer.isActive()) {
                 return Future.succeededFuture();
             }
-            return Futures.on(loop, found).compose(result -> {
-                Future<Void> taken = end.apply(result).otherwiseEmpty();
-                return reservation.sent(context.response().bytesWritten(), taken);
+            return RxFutureAdapter.toFuture(loop, lookup).compose(result -> {
+                Future<Void> written = responder.apply(result).otherwiseEmpty();
+                return reservation.trackWrite(context.response().bytesWritten(), written);
             });
         });
     }
 
     private Future<?> get(RoutingContext context) {
-        Single<TableEntry<TableKey, byte[]>> found = opened(context)
+        Single<TableEntry<TableKey, byte[]>> lookup = openTable(context)
                 .get(key(context))
                 .switchIfEmpty(
                         Single.error(() -> new ProblemException(404, "key does not exist in table " + table(context))));
-        return answerInTurn(context, values, VALUE_BYTES, found, entry -> end(context, entry));
+        return respondWithReservation(context, values, VALUE_BYTES, lookup, entry -> sendValue(context, entry));
     }
 
-    private static Future<Void> end(RoutingContext context, TableEntry<TableKey, byte[]> entry) {
+    private static Future<Void> sendValue(RoutingContext context, TableEntry<TableKey, byte[]> entry) {
         HttpServerResponse response = context.response();
-        String tag = tag(entry.version());
+        String tag = etag(entry.version());
         response.putHeader("ETag", tag).putHeader("Cache-Control", "no-cache");
         if (tag.equals(context.request().getHeader("If-None-Match"))) {
             return response.setStatusCode(304).end();
@@ -253,7 +260,7 @@ final class TableRoutes {
 
     private Future<?> put(RoutingContext context) {
         TableKey key = key(context);
-        TableVersion expected = expected(context);
+        TableVersion expected = expectedVersion(context);
         String ifNone = context.request().getHeader("If-None-Match");
         if (ifNone != null && !ifNone.equals("*")) {
             throw ProblemException.badRequest("If-None-Match must be * in a PUT request, got " + ifNone);
@@ -261,26 +268,27 @@ final class TableRoutes {
         if (ifNone != null && expected != null) {
             throw ProblemException.badRequest("If-Match and If-None-Match cannot be combined");
         }
-        KeyValueTable<TableKey, byte[]> table = opened(context);
-        return bodies.read(context, body -> {
+        KeyValueTable<TableKey, byte[]> table = openTable(context);
+        return bodyReader
+                .read(context, body -> {
                     byte[] value = body.getBytes();
                     Single<TableVersion> put = ifNone != null
                             ? table.putIfAbsent(key, value)
                             : expected != null ? table.putIfVersion(key, value, expected) : table.put(key, value);
-                    return Futures.on(loop, put);
+                    return RxFutureAdapter.toFuture(loop, put);
                 })
                 .onSuccess(version -> {
-                    context.response().putHeader("ETag", tag(version));
+                    context.response().putHeader("ETag", etag(version));
                     noContent(context);
                 });
     }
 
     private Future<?> remove(RoutingContext context) {
         TableKey key = key(context);
-        TableVersion expected = expected(context);
-        KeyValueTable<TableKey, byte[]> table = opened(context);
+        TableVersion expected = expectedVersion(context);
+        KeyValueTable<TableKey, byte[]> table = openTable(context);
         Completable removal = expected == null ? table.remove(key) : table.removeIfVersion(key, expected);
-        return Futures.on(loop, removal.toSingleDefault(true)).onSuccess(removed -> noContent(context));
+        return RxFutureAdapter.toFuture(loop, removal.toSingleDefault(true)).onSuccess(removed -> noContent(context));
     }
 
     private static TableKey key(RoutingContext context) {
@@ -293,12 +301,12 @@ final class TableRoutes {
         return TableKey.of(primary, ByteParameters.get(context, "secondary"));
     }
 
-    static String tag(TableVersion version) {
+    static String etag(TableVersion version) {
         return '"' + version.toString() + '"';
     }
 
     /** Returns the version in {@code If-Match}, or null if the header is absent. */
-    private static @Nullable TableVersion expected(RoutingContext context) {
+    private static @Nullable TableVersion expectedVersion(RoutingContext context) {
         String header = context.request().getHeader("If-Match");
         if (header == null) {
             return null;

@@ -29,17 +29,17 @@ import java.util.List;
 record WriteHistory(long fromMillis, long stepMillis, int steps) {
     static final int MAX_STEPS = 200;
 
-    private static final long SECOND = 1_000;
+    private static final long MILLIS_PER_SECOND = 1_000;
 
     /** Maximum number of data points per response. */
-    private static final int MAX_NUMBERS = 50_000;
+    private static final int MAX_DATA_POINTS = 50_000;
 
     /** Maximum number of concurrent controller calls. */
-    private static final int AT_A_TIME = 8;
+    private static final int MAX_CONCURRENT_CALLS = 8;
 
     /** Creates a history whose steps cover the given interval. */
     static WriteHistory between(long fromMillis, long toMillis, long stepSeconds) {
-        long step = Math.max(1, stepSeconds) * SECOND;
+        long step = Math.max(1, stepSeconds) * MILLIS_PER_SECOND;
         long from = Math.floorDiv(fromMillis, step) * step;
         long steps = Math.floorDiv(toMillis - from, step) + 1;
         if (steps < 1 || steps > MAX_STEPS) {
@@ -49,14 +49,14 @@ record WriteHistory(long fromMillis, long stepMillis, int steps) {
         return new WriteHistory(from, step, (int) steps);
     }
 
-    Single<JsonObject> of(HeadraceClient client, StreamName stream) {
+    Single<JsonObject> query(HeadraceClient client, StreamName stream) {
         EventReader<byte[]> reader = client.reader(stream, Serializers.bytes());
         Single<List<StreamCut>> bounds = Flowable.range(0, steps + 1)
                 .concatMapEager(
                         step -> reader.from(ReadFrom.time(Instant.ofEpochMilli(fromMillis + step * stepMillis)))
                                 .start()
                                 .toFlowable(),
-                        AT_A_TIME,
+                        MAX_CONCURRENT_CALLS,
                         1)
                 .toList();
         return bounds.flatMap(
@@ -69,7 +69,7 @@ record WriteHistory(long fromMillis, long stepMillis, int steps) {
             JsonArray bytes = new JsonArray();
             long sum = 0;
             for (int i = 0; i < steps; i++) {
-                long written = Math.max(0, place(range, bounds.get(i + 1)) - place(range, bounds.get(i)));
+                long written = Math.max(0, offsetAt(range, bounds.get(i + 1)) - offsetAt(range, bounds.get(i)));
                 sum += written;
                 bytes.add(written);
             }
@@ -79,14 +79,14 @@ record WriteHistory(long fromMillis, long stepMillis, int steps) {
                         .put("bytes", bytes));
             }
         }
-        if ((long) segments.size() * steps > MAX_NUMBERS) {
+        if ((long) segments.size() * steps > MAX_DATA_POINTS) {
             throw ProblemException.badField(
                     "step",
                     "is too small for " + segments.size() + " segments; use a larger step or a shorter interval");
         }
         return new JsonObject()
                 .put("from", fromMillis)
-                .put("stepSeconds", stepMillis / SECOND)
+                .put("stepSeconds", stepMillis / MILLIS_PER_SECOND)
                 .put("segments", segments);
     }
 
@@ -94,7 +94,7 @@ record WriteHistory(long fromMillis, long stepMillis, int steps) {
      * Returns a segment's offset at a stream cut. A cut covers all segments of one epoch, so an older segment that is
      * not in it was already replaced, and a newer one did not exist yet.
      */
-    private static long place(SegmentRange range, StreamCut cut) {
+    private static long offsetAt(SegmentRange range, StreamCut cut) {
         Long offset = cut.offsets().get(range.segmentId());
         if (offset == null) {
             int epoch = cut.offsets().keySet().stream()

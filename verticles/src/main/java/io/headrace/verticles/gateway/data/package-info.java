@@ -15,7 +15,7 @@
  *       about 128 KiB, or less if the connection has several subscriptions. It requests the next batch once the
  *       previous one has been written to the socket, so a stalled peer blocks only its own subscription.
  *   <li><b>Large events</b> would otherwise be held in memory once per subscriber. Each subscriber reserves capacity
- *       before fetching one ({@link LargeEvents}) and releases it after sending. A peer that does not read the event
+ *       before fetching one ({@link LargeEventFetcher}) and releases it after sending. A peer that does not read the event
  *       within a few seconds while others are waiting is disconnected. Table entries are sent the same way.
  *   <li><b>Inbound flow control.</b> All connections share one byte budget, in arrival order. An event's bytes are
  *       reserved before it is published. Waiting data stays in the socket: a request body, or the rest of a message
@@ -31,7 +31,7 @@
  *       leaves an event unacknowledged for several minutes is removed.
  *   <li><b>The API specifications</b> ({@code openapi.json}, {@code asyncapi.json}) are maintained by hand. A test
  *       compares them with the routes and messages, and validates their examples.
- *   <li><b>The console</b> ({@link io.headrace.verticles.gateway.ConsolePages}) uses only public endpoints, so all its
+ *   <li><b>The console</b> ({@link io.headrace.verticles.gateway.ConsoleRoutes}) uses only public endpoints, so all its
  *       data is also available to applications. It stops polling while it is not visible, and renders stream content as
  *       text, never as markup.
  * </ul>

@@ -8,7 +8,7 @@ import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Position;
 import io.headrace.codecs.flow.ByteBudget;
-import io.headrace.verticles.net.UnsentBytes;
+import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.reactivex.rxjava3.core.Flowable;
@@ -35,30 +35,31 @@ final class EventFlowTest {
     /** Connects lazily, so it never connects in these tests. */
     private final HeadraceClient client = HeadraceClient.connect(URI.create("tcp://127.0.0.1:1"));
 
-    private final LargeEvents large = new LargeEvents(client, context, new UnsentBytes(new ByteBudget(1)));
+    private final LargeEventFetcher largeEvents =
+            new LargeEventFetcher(client, context, new UnsentBytesLimiter(new ByteBudget(1)));
 
     @AfterEach
-    void end() throws Exception {
+    void tearDown() throws Exception {
         client.close();
         var unused = vertx.close().await(60, TimeUnit.SECONDS);
     }
 
     /** A sink that becomes full after a given number of events. */
-    private static final class Peer implements EventFlow.Sink<Integer> {
+    private static final class RecordingSink implements EventFlow.Sink<Integer> {
         final List<Integer> events = new ArrayList<>();
         final Promise<Void> first = Promise.promise();
         final Promise<List<Integer>> full = Promise.promise();
-        private final int room;
-        private final Future<Void> taken;
+        private final int capacity;
+        private final Future<Void> written;
 
-        Peer(int room) {
-            this(room, Future.succeededFuture());
+        RecordingSink(int capacity) {
+            this(capacity, Future.succeededFuture());
         }
 
-        /** @param taken the future returned for each simulated socket write */
-        Peer(int room, Future<Void> taken) {
-            this.room = room;
-            this.taken = taken;
+        /** @param written the future returned for each simulated socket write */
+        RecordingSink(int capacity, Future<Void> written) {
+            this.capacity = capacity;
+            this.written = written;
         }
 
         @Override
@@ -73,24 +74,24 @@ final class EventFlowTest {
 
         @Override
         public boolean isFull() {
-            return events.size() >= room;
+            return events.size() >= capacity;
         }
 
         @Override
-        public Future<Void> event(Integer number) {
+        public Future<Void> onEvent(Integer number) {
             events.add(number);
             first.tryComplete();
             if (isFull()) {
                 full.tryComplete(List.copyOf(events));
             }
-            return taken;
+            return written;
         }
 
         @Override
-        public void ended() {}
+        public void onEnd() {}
 
         @Override
-        public void failed(Throwable cause) {
+        public void onFailure(Throwable cause) {
             full.tryFail(cause);
         }
     }
@@ -100,50 +101,50 @@ final class EventFlowTest {
     }
 
     @Test
-    void ofLargeEventsOneComesAtATime() throws Exception {
-        AtomicLong made = new AtomicLong();
-        Peer peer = new Peer(3);
-        EventFlow<Integer> flow = new EventFlow<>(context, large, read -> read.value().length, peer);
+    void requestsLargeEventsOneAtATime() throws Exception {
+        AtomicLong emitted = new AtomicLong();
+        RecordingSink peer = new RecordingSink(3);
+        EventFlow<Integer> flow = new EventFlow<>(context, largeEvents, read -> read.value().length, peer);
         context.runOnContext(nothing -> {
             flow.permit(Long.MAX_VALUE);
-            flow.begin(Flowable.range(1, 1000).subscribeOn(Schedulers.single()).map(number -> {
-                made.incrementAndGet();
+            flow.start(Flowable.range(1, 1000).subscribeOn(Schedulers.single()).map(number -> {
+                emitted.incrementAndGet();
                 return event(1 << 20);
             }));
         });
         assertThat(peer.full.future().await(60, TimeUnit.SECONDS)).hasSize(3);
-        assertThat(made).hasValue(3);
+        assertThat(emitted).hasValue(3);
     }
 
     @Test
-    void nothingIsAskedForBeforeThePeerHasTakenWhatItWasSent() throws Exception {
-        AtomicLong asked = new AtomicLong();
-        Promise<Void> taken = Promise.promise();
-        Peer peer = new Peer(2, taken.future());
-        EventFlow<Integer> flow = new EventFlow<>(context, large, read -> read.value().length, peer);
+    void waitsForWriteBeforeRequestingNextBatch() throws Exception {
+        AtomicLong requested = new AtomicLong();
+        Promise<Void> written = Promise.promise();
+        RecordingSink peer = new RecordingSink(2, written.future());
+        EventFlow<Integer> flow = new EventFlow<>(context, largeEvents, read -> read.value().length, peer);
         context.runOnContext(nothing -> {
             flow.permit(Long.MAX_VALUE);
-            flow.begin(Flowable.range(1, 1000)
+            flow.start(Flowable.range(1, 1000)
                     .subscribeOn(Schedulers.single())
                     .map(number -> event(1 << 20))
-                    .doOnRequest(number -> asked.incrementAndGet()));
+                    .doOnRequest(number -> requested.incrementAndGet()));
         });
         var unused = peer.first.future().await(60, TimeUnit.SECONDS);
         Promise<Long> later = Promise.promise();
-        context.runOnContext(nothing -> later.complete(asked.get()));
+        context.runOnContext(nothing -> later.complete(requested.get()));
         assertThat(later.future().await(60, TimeUnit.SECONDS)).isEqualTo(1);
-        context.runOnContext(nothing -> taken.complete());
+        context.runOnContext(nothing -> written.complete());
         assertThat(peer.full.future().await(60, TimeUnit.SECONDS)).hasSize(2);
     }
 
     @Test
-    void noMoreComesThanIsPermitted() throws Exception {
-        Peer peer = new Peer(100);
-        EventFlow<Integer> flow = new EventFlow<>(context, large, read -> read.value().length, peer);
+    void limitsDeliveryToPermits() throws Exception {
+        RecordingSink peer = new RecordingSink(100);
+        EventFlow<Integer> flow = new EventFlow<>(context, largeEvents, read -> read.value().length, peer);
         context.runOnContext(nothing -> {
             flow.permit(70);
             flow.permit(30);
-            flow.begin(Flowable.range(1, 1000).subscribeOn(Schedulers.single()).map(EventFlowTest::event));
+            flow.start(Flowable.range(1, 1000).subscribeOn(Schedulers.single()).map(EventFlowTest::event));
         });
         List<Integer> expected = Flowable.range(1, 100).toList().blockingGet();
         assertThat(peer.full.future().await(60, TimeUnit.SECONDS)).isEqualTo(expected);

@@ -7,13 +7,13 @@ import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Position;
-import io.headrace.client.Position.Place;
+import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.TruncatedException;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.format.SocketFormat;
 import io.headrace.verticles.gateway.data.format.SocketFrame;
-import io.headrace.verticles.net.UnsentBytes;
+import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.reactivex.rxjava3.core.Flowable;
@@ -46,19 +46,20 @@ final class SocketMembershipTest {
     /** Connects lazily, so it never connects in these tests. */
     private final HeadraceClient client = HeadraceClient.connect(URI.create("tcp://127.0.0.1:1"));
 
-    private final LargeEvents large = new LargeEvents(client, context, new UnsentBytes(new ByteBudget(1)));
-    private final Peer peer = new Peer();
+    private final LargeEventFetcher largeEvents =
+            new LargeEventFetcher(client, context, new UnsentBytesLimiter(new ByteBudget(1)));
+    private final RecordingPeer peer = new RecordingPeer();
     /** The positions that the member has acknowledged. */
     private final BlockingQueue<Position> acknowledged = new LinkedBlockingQueue<>();
 
     @AfterEach
-    void end() throws Exception {
+    void tearDown() throws Exception {
         client.close();
         var unused = vertx.close().await(60, TimeUnit.SECONDS);
     }
 
     /** Records all messages and never applies backpressure. */
-    private static final class Peer implements SocketPeer {
+    private static final class RecordingPeer implements SocketPeer {
         final BlockingQueue<JsonObject> events = new LinkedBlockingQueue<>();
         final BlockingQueue<ProblemException> errors = new LinkedBlockingQueue<>();
 
@@ -89,7 +90,7 @@ final class SocketMembershipTest {
         }
 
         @Override
-        public void failed(String id, Throwable cause) {
+        public void sendError(String id, Throwable cause) {
             errors.add((ProblemException) cause);
         }
 
@@ -97,7 +98,7 @@ final class SocketMembershipTest {
         public void addInFlight(long bytes) {}
 
         @Override
-        public void waitsForRoom(boolean waits) {}
+        public void setAwaitingCapacity(boolean isWaiting) {}
     }
 
     private SocketMembership join(Flowable<Event<byte[]>> events) {
@@ -110,7 +111,7 @@ final class SocketMembershipTest {
                     }
                 },
                 context,
-                large,
+                largeEvents,
                 positions -> {
                     var unused = positions.subscribe(acknowledged::add);
                     return events;
@@ -134,9 +135,9 @@ final class SocketMembershipTest {
     }
 
     /** Simulates elapsed time and returns the errors that the peer has received. */
-    private List<ProblemException> pass(SocketMembership member, int minutes) throws Exception {
+    private List<ProblemException> errorsAfter(SocketMembership member, int minutes) throws Exception {
         return onLoop(() -> {
-            member.checkAcknowledged(System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes));
+            member.checkAckTimeout(System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes));
             return List.copyOf(peer.errors);
         });
     }
@@ -148,29 +149,29 @@ final class SocketMembershipTest {
     }
 
     @Test
-    void whoDoesNotAcknowledgeLeavesTheGroup() throws Exception {
+    void leavesGroupAfterAckTimeout() throws Exception {
         SocketMembership member =
                 join(Flowable.range(1, 2).map(number -> event(number, 1)).concatWith(Flowable.never()));
         JsonObject first = next(peer.events);
         next(peer.events);
         acknowledge(member, first);
-        assertThat(pass(member, 4)).isEmpty();
-        assertThat(pass(member, 6)).singleElement().satisfies(error -> {
+        assertThat(errorsAfter(member, 4)).isEmpty();
+        assertThat(errorsAfter(member, 6)).singleElement().satisfies(error -> {
             assertThat(error.status()).isEqualTo(408);
             assertThat(error).hasMessageContaining("join again");
         });
     }
 
     @Test
-    void whoHasAcknowledgedEverythingStays() throws Exception {
+    void staysInGroupWhenAllEventsAreAcknowledged() throws Exception {
         SocketMembership member = join(Flowable.just(event(1, 1)).concatWith(Flowable.never()));
         acknowledge(member, next(peer.events));
-        assertThat(pass(member, 600)).isEmpty();
+        assertThat(errorsAfter(member, 600)).isEmpty();
     }
 
     /** A position lists all of the member's segments. */
     @Test
-    void ofEventsWithLongPositionsFewAreSentAhead() throws Exception {
+    void limitsUnacknowledgedEventsByPositionSize() throws Exception {
         SocketMembership member = join(Flowable.range(1, Integer.MAX_VALUE).map(number -> event(number, SEGMENTS)));
         while (!onLoop(member::isFull)) {
             Thread.onSpinWait();
@@ -183,7 +184,7 @@ final class SocketMembershipTest {
     }
 
     @Test
-    void whoWasOvertakenByRetentionIsToldWhatToDo() throws Exception {
+    void suggestsRejoinAfterTruncation() throws Exception {
         join(Flowable.error(new TruncatedException("s/a/0.#epoch.0 was truncated", 8)));
         ProblemException error = next(peer.errors);
         assertThat(error.status()).isEqualTo(410);
@@ -192,22 +193,22 @@ final class SocketMembershipTest {
 
     /** Simulates a stream being added to the group after the peer has joined. */
     @Test
-    void eventsOfAStreamThatHeMayNotReadEndTheMembership() throws Exception {
+    void leavesGroupOnEventFromUnauthorizedStream() throws Exception {
         Event<byte[]> foreign =
                 new Event<>(new byte[0], new EventPointer("s/b/0.#epoch.0", 0, 8), event(2, 1)::position);
         SocketMembership member =
                 join(Flowable.just(event(1, 1), foreign, foreign).concatWith(Flowable.never()));
         assertThat(next(peer.errors).status()).isEqualTo(403);
-        assertThat(pass(member, 0)).isEmpty();
+        assertThat(errorsAfter(member, 0)).isEmpty();
         assertThat(peer.events).extracting(event -> event.getString("stream")).containsExactly("s/a");
     }
 
     private static Event<byte[]> event(int number, int segments) {
-        Map<String, Place> places = new HashMap<>();
+        Map<String, SegmentPosition> offsets = new HashMap<>();
         for (int i = 0; i < segments; i++) {
-            places.put("s/a/" + i + ".#epoch.0", new Place(number, Optional.empty()));
+            offsets.put("s/a/" + i + ".#epoch.0", new SegmentPosition(number, Optional.empty()));
         }
-        Position position = new Position(places);
+        Position position = new Position(offsets);
         return new Event<>(new byte[0], new EventPointer("s/a/0.#epoch.0", number, 8), () -> position);
     }
 }

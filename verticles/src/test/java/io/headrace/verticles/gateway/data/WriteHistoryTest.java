@@ -22,7 +22,7 @@ final class WriteHistoryTest {
     }
 
     @Test
-    void whatWasWrittenLiesBetweenTwoPlaces() {
+    void computesBytesWrittenBetweenCuts() {
         WriteHistory history = WriteHistory.between(5_500, 12_000, 2);
         assertThat(history).isEqualTo(new WriteHistory(4_000, 2_000, 5));
         // The first segment is replaced in the third step, after another 10 bytes.
@@ -46,7 +46,7 @@ final class WriteHistoryTest {
     }
 
     @Test
-    void tooManyStepsAreRefused() {
+    void rejectsInvalidStepCount() {
         assertThatThrownBy(() -> WriteHistory.between(0, 3_600_000, 1))
                 .isInstanceOf(ProblemException.class)
                 .hasMessageContaining("1 to 200 steps");

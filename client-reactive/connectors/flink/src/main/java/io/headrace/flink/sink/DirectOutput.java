@@ -15,10 +15,10 @@ final class DirectOutput implements StreamOutput {
 
     private final StreamName stream;
     private final EventWriter<byte[]> writer;
-    private final InFlight inFlight;
-    private @Nullable Instant noted;
+    private final InFlightEventTracker inFlight;
+    private @Nullable Instant lastReportedTime;
 
-    DirectOutput(StreamName stream, EventWriter<byte[]> writer, InFlight inFlight) {
+    DirectOutput(StreamName stream, EventWriter<byte[]> writer, InFlightEventTracker inFlight) {
         this.stream = stream;
         this.writer = writer;
         this.inFlight = inFlight;
@@ -34,8 +34,8 @@ final class DirectOutput implements StreamOutput {
 
     @Override
     public Optional<PreparedTransaction> prepare(@Nullable Instant time) {
-        if (time != null && !time.equals(noted)) {
-            noted = time;
+        if (time != null && !time.equals(lastReportedTime)) {
+            lastReportedTime = time;
             // A failure delays the readers' watermark but loses no events.
             var unused = writer.noteTime(time)
                     .subscribe(

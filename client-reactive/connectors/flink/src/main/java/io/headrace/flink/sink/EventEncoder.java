@@ -21,8 +21,8 @@ public record EventEncoder<T>(
         implements Serializable {
 
     String streamFor(T element) {
-        String other = streamOf == null ? null : streamOf.apply(element);
-        return other == null ? stream : other;
+        String selected = streamOf == null ? null : streamOf.apply(element);
+        return selected == null ? stream : selected;
     }
 
     @Nullable

@@ -25,7 +25,7 @@ public record SinkOptions(
         long maxBytesInFlight,
         boolean failOnLostTransaction)
         implements Serializable {
-    private static final int MAX_NAME = 200;
+    private static final int MAX_NAME_LENGTH = 200;
 
     /**
      * Validates the options.
@@ -33,15 +33,15 @@ public record SinkOptions(
      * @throws IllegalArgumentException if an option is out of range
      */
     public SinkOptions {
-        if (name.length() > MAX_NAME) {
+        if (name.length() > MAX_NAME_LENGTH) {
             throw new IllegalArgumentException(
-                    "sink name must be at most " + MAX_NAME + " characters long, got " + name.length());
+                    "sink name must be at most " + MAX_NAME_LENGTH + " characters long, got " + name.length());
         }
         var unused = new WriterOptions(name.isEmpty() ? "sink" : name, maxBytesInFlight, deadline, lease);
     }
 
     /** Returns writer options without an in-flight limit, because the sink enforces one limit across all streams. */
-    WriterOptions forWriter(String writer, Duration itsLease) {
-        return new WriterOptions(writer, Long.MAX_VALUE, deadline, itsLease);
+    WriterOptions forWriter(String writer, Duration writerLease) {
+        return new WriterOptions(writer, Long.MAX_VALUE, deadline, writerLease);
     }
 }

@@ -43,14 +43,14 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
     /** The outcome of a commit attempt. */
     private enum Outcome {
         COMMITTED,
-        COMMITTED_BEFORE,
+        ALREADY_COMMITTED,
         UNKNOWN,
         LOST
     }
 
-    private record Answer(Outcome outcome, @Nullable Throwable cause) {}
+    private record CommitResult(Outcome outcome, @Nullable Throwable cause) {}
 
-    private record Asked(CommitRequest<PreparedTransaction> request, CompletableFuture<Answer> answer) {}
+    private record PendingCommit(CommitRequest<PreparedTransaction> request, CompletableFuture<CommitResult> result) {}
 
     /**
      * Commits all transactions concurrently. After scaling, sequential late commits would each replace the stream's
@@ -59,15 +59,15 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
     @Override
     public void commit(Collection<CommitRequest<PreparedTransaction>> requests)
             throws IOException, InterruptedException {
-        List<Asked> all = new ArrayList<>();
+        List<PendingCommit> all = new ArrayList<>();
         for (CommitRequest<PreparedTransaction> request : requests) {
-            all.add(new Asked(
+            all.add(new PendingCommit(
                     request,
                     commit(request.getCommittable()).toCompletionStage().toCompletableFuture()));
         }
         List<String> lost = new ArrayList<>();
-        for (Asked asked : all) {
-            signal(asked.request(), answer(asked), lost);
+        for (PendingCommit pending : all) {
+            signal(pending.request(), awaitResult(pending), lost);
         }
         if (!lost.isEmpty()) {
             throw new IOException(lost.size() + " transaction(s) were lost: " + String.join("; ", lost)
@@ -76,21 +76,21 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
         }
     }
 
-    private static Answer answer(Asked asked) throws IOException, InterruptedException {
+    private static CommitResult awaitResult(PendingCommit pending) throws IOException, InterruptedException {
         try {
-            return asked.answer().get();
+            return pending.result().get();
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new IOException(
-                    "failed to commit " + asked.request().getCommittable() + ": " + cause.getMessage(), cause);
+                    "failed to commit " + pending.request().getCommittable() + ": " + cause.getMessage(), cause);
         }
     }
 
-    private void signal(CommitRequest<PreparedTransaction> request, Answer answer, List<String> lost) {
+    private void signal(CommitRequest<PreparedTransaction> request, CommitResult result, List<String> lost) {
         PreparedTransaction transaction = request.getCommittable();
-        switch (answer.outcome()) {
+        switch (result.outcome()) {
             case COMMITTED -> mayBeRestored = false;
-            case COMMITTED_BEFORE -> {
+            case ALREADY_COMMITTED -> {
                 LOG.warn(
                         "Transaction {} in stream {} was already committed; skipping it. This is"
                                 + " expected after restoring from a checkpoint or savepoint. However, if another"
@@ -104,30 +104,30 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
                         "Transaction {} in stream {} is not committed yet; will retry",
                         transaction.id(),
                         transaction.stream(),
-                        answer.cause());
+                        result.cause());
                 request.retryLater();
             }
             case LOST -> {
-                Throwable cause = answer.cause();
-                String what = transaction.id() + " in stream " + transaction.stream() + " ("
+                Throwable cause = result.cause();
+                String description = transaction.id() + " in stream " + transaction.stream() + " ("
                         + (cause == null ? "unknown" : cause.getMessage()) + ")";
                 if (options.failOnLostTransaction()) {
-                    lost.add(what);
+                    lost.add(description);
                 } else {
-                    LOG.error("Lost the events of transaction {}", what);
-                    request.signalFailedWithKnownReason(new IOException(what, cause));
+                    LOG.error("Lost the events of transaction {}", description);
+                    request.signalFailedWithKnownReason(new IOException(description, cause));
                 }
             }
         }
     }
 
-    private Single<Answer> commit(PreparedTransaction transaction) {
+    private Single<CommitResult> commit(PreparedTransaction transaction) {
         Single<Boolean> committed = transaction.number() > 0
                 ? commitPrepared(transaction)
-                : commitByLease(transaction).toSingleDefault(true);
+                : commitLeased(transaction).toSingleDefault(true);
         return committed
-                .map(isNew -> new Answer(isNew ? Outcome.COMMITTED : Outcome.COMMITTED_BEFORE, null))
-                .onErrorResumeNext(TransactionCommitter::failed);
+                .map(isNew -> new CommitResult(isNew ? Outcome.COMMITTED : Outcome.ALREADY_COMMITTED, null))
+                .onErrorResumeNext(TransactionCommitter::classifyFailure);
     }
 
     /** Commits a prepared transaction. Emits false if it was already committed. */
@@ -143,11 +143,11 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
         return transactions
                 .open()
                 .any(open -> open.isPrepared() && open.id().equals(transaction.id()))
-                .flatMap(wasWaiting -> commit.map(isCommitted -> wasWaiting && isCommitted));
+                .flatMap(wasPrepared -> commit.map(isCommitted -> wasPrepared && isCommitted));
     }
 
     /** Commits a leased transaction. It must be resumed first, because another process may have started it. */
-    private Completable commitByLease(PreparedTransaction transaction) {
+    private Completable commitLeased(PreparedTransaction transaction) {
         return client().client()
                 .writer(
                         StreamName.of(transaction.stream()),
@@ -162,22 +162,22 @@ public final class TransactionCommitter implements Committer<PreparedTransaction
         return transaction.time() == null ? resumed.commit() : resumed.commit(transaction.time());
     }
 
-    private static Single<Answer> failed(Throwable cause) {
+    private static Single<CommitResult> classifyFailure(Throwable cause) {
         if (cause instanceof ConflictException || cause instanceof NotFoundException) {
-            return Single.just(new Answer(Outcome.LOST, cause));
+            return Single.just(new CommitResult(Outcome.LOST, cause));
         }
-        return cause instanceof HeadraceException known && known.isRetryable()
-                ? Single.just(new Answer(Outcome.UNKNOWN, cause))
+        return cause instanceof HeadraceException error && error.isRetryable()
+                ? Single.just(new CommitResult(Outcome.UNKNOWN, cause))
                 : Single.error(cause);
     }
 
     private SharedClient client() {
-        SharedClient known = client;
-        if (known == null) {
-            known = Clients.of(options.connection());
-            client = known;
+        SharedClient current = client;
+        if (current == null) {
+            current = SinkClientProvider.acquire(options.connection());
+            client = current;
         }
-        return known;
+        return current;
     }
 
     @Override

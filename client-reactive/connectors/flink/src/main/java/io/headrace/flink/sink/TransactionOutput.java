@@ -27,23 +27,23 @@ import org.slf4j.LoggerFactory;
  */
 final class TransactionOutput implements StreamOutput {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionOutput.class);
-    private static final int MAX_EVENT = 8 << 20;
+    private static final int MAX_EVENT_BYTES = 8 << 20;
 
     /** The lease used until a transaction is prepared. Short, so that the transaction expires soon after a crash. */
     private static final Duration SHORT_LEASE = Duration.ofMinutes(1);
 
     /** Synthetic routing keys that spread keyless events across segments. */
-    private static final String[] ANY =
+    private static final String[] SYNTHETIC_KEYS =
             IntStream.range(0, 64).mapToObj(String::valueOf).toArray(String[]::new);
 
     private final StreamName stream;
     private final WriterName name;
     private final SinkOptions options;
     private final HeadraceClient client;
-    private final InFlight inFlight;
-    private final TaskThread task;
+    private final InFlightEventTracker inFlight;
+    private final MailboxWaiter task;
     private final StreamTransactions transactions;
-    private final LeasedTransactions leased = new LeasedTransactions();
+    private final LeasedTransactionTracker leased = new LeasedTransactionTracker();
 
     /** Created on the first event, after checking whether the server supports prepared transactions. */
     private @Nullable EventWriter<byte[]> writer;
@@ -51,15 +51,15 @@ final class TransactionOutput implements StreamOutput {
     private boolean canPrepare;
     private @Nullable Transaction<byte[]> open;
     private long lastNumber;
-    private int next;
+    private int nextKeyIndex;
 
     TransactionOutput(
             StreamName stream,
             WriterName name,
             SinkOptions options,
             HeadraceClient client,
-            InFlight inFlight,
-            TaskThread task) {
+            InFlightEventTracker inFlight,
+            MailboxWaiter task) {
         this.stream = stream;
         this.name = name;
         this.options = options;
@@ -71,23 +71,23 @@ final class TransactionOutput implements StreamOutput {
 
     @Override
     public void write(@Nullable String routingKey, byte[] event) throws IOException, InterruptedException {
-        if (event.length > MAX_EVENT) {
+        if (event.length > MAX_EVENT_BYTES) {
             throw new IOException(
                     "event of " + event.length + " bytes for stream " + stream + " exceeds the transactional limit of "
-                            + MAX_EVENT + " bytes; reduce the event size or use at-least-once delivery");
+                            + MAX_EVENT_BYTES + " bytes; reduce the event size or use at-least-once delivery");
         }
         Transaction<byte[]> transaction = open;
         if (transaction == null) {
             transaction = task.await(writer().begin(), "begin a transaction in stream " + stream);
             open = transaction;
         }
-        String key = routingKey == null ? ANY[next++ & (ANY.length - 1)] : routingKey;
+        String key = routingKey == null ? SYNTHETIC_KEYS[nextKeyIndex++ & (SYNTHETIC_KEYS.length - 1)] : routingKey;
         inFlight.send(transaction.write(key, event), stream.toString(), event.length);
     }
 
     private EventWriter<byte[]> writer() throws IOException, InterruptedException {
-        EventWriter<byte[]> known = writer;
-        if (known == null) {
+        EventWriter<byte[]> current = writer;
+        if (current == null) {
             canPrepare = task.await(canPrepare(), "list transactions in stream " + stream);
             if (!canPrepare) {
                 LOG.warn(
@@ -96,13 +96,13 @@ final class TransactionOutput implements StreamOutput {
                         stream,
                         options.lease());
             }
-            known = client.writer(
+            current = client.writer(
                     stream,
                     Serializers.bytes(),
                     options.forWriter(name.toString(), canPrepare ? SHORT_LEASE : options.lease()));
-            writer = known;
+            writer = current;
         }
-        return known;
+        return current;
     }
 
     private Single<Boolean> canPrepare() {
@@ -148,7 +148,7 @@ final class TransactionOutput implements StreamOutput {
         Transaction<byte[]> unfinished = open;
         open = null;
         if (unfinished != null) {
-            var unused = unfinished.abort().subscribe(() -> {}, cause -> LeasedTransactions.release(unfinished));
+            var unused = unfinished.abort().subscribe(() -> {}, cause -> LeasedTransactionTracker.release(unfinished));
         }
         leased.close();
     }

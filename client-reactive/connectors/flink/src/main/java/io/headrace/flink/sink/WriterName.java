@@ -12,11 +12,11 @@ import org.apache.flink.api.connector.sink2.WriterInitContext;
  *
  * @param sink the sink name, stable across job restarts
  * @param subtask the zero-based subtask index
- * @param subtasks the current sink parallelism
- * @param start a random ID for this attempt
+ * @param parallelism the current sink parallelism
+ * @param attemptId a random ID for this attempt
  */
-record WriterName(String sink, int subtask, int subtasks, String start) {
-    private static final Pattern IN_SINK = Pattern.compile("\\.(\\d{1,9})\\.([0-9a-f]+)");
+record WriterName(String sink, int subtask, int parallelism, String attemptId) {
+    private static final Pattern SUFFIX = Pattern.compile("\\.(\\d{1,9})\\.([0-9a-f]+)");
 
     /**
      * Creates a name for a new attempt.
@@ -24,12 +24,12 @@ record WriterName(String sink, int subtask, int subtasks, String start) {
      * @param sink the configured sink name, or empty to derive it from the job and operator IDs
      */
     static WriterName of(String sink, WriterInitContext context) {
-        String known = sink.isEmpty()
+        String sinkName = sink.isEmpty()
                 ? "flink-" + context.getJobInfo().getJobId() + "-"
                         + context.metricGroup().getAllVariables().getOrDefault("<operator_id>", "sink")
                 : sink;
         return new WriterName(
-                known,
+                sinkName,
                 context.getTaskInfo().getIndexOfThisSubtask(),
                 context.getTaskInfo().getNumberOfParallelSubtasks(),
                 UUID.randomUUID().toString().substring(0, 8));
@@ -40,23 +40,23 @@ record WriterName(String sink, int subtask, int subtasks, String start) {
      * subtasks are distributed among the remaining ones.
      */
     boolean replaces(String other) {
-        Matcher parts = partsOf(other);
+        Matcher parts = matchSuffix(other);
         return parts.matches()
-                && Integer.parseInt(parts.group(1)) % subtasks == subtask
-                && !parts.group(2).equals(start);
+                && Integer.parseInt(parts.group(1)) % parallelism == subtask
+                && !parts.group(2).equals(attemptId);
     }
 
     /** Returns whether the name belongs to any writer of this sink. */
-    boolean isOfSameSink(String other) {
-        return partsOf(other).matches();
+    boolean isSameSink(String other) {
+        return matchSuffix(other).matches();
     }
 
-    private Matcher partsOf(String other) {
-        return IN_SINK.matcher(other.startsWith(sink) ? other.substring(sink.length()) : "");
+    private Matcher matchSuffix(String other) {
+        return SUFFIX.matcher(other.startsWith(sink) ? other.substring(sink.length()) : "");
     }
 
     @Override
     public String toString() {
-        return sink + "." + subtask + "." + start;
+        return sink + "." + subtask + "." + attemptId;
     }
 }

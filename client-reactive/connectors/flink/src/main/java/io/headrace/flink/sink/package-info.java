@@ -3,8 +3,8 @@
 /**
  * Internal implementation of {@link io.headrace.flink.HeadraceSink}.
  *
- * <p>{@link io.headrace.flink.sink.EventsWriter} and {@link io.headrace.flink.sink.TransactionCommitter} run on task
- * threads. Acknowledgements arrive from the client's event loops through {@link io.headrace.flink.sink.TaskThread}.
+ * <p>{@link io.headrace.flink.sink.HeadraceSinkWriter} and {@link io.headrace.flink.sink.TransactionCommitter} run on task
+ * threads. Acknowledgements arrive from the client's event loops through {@link io.headrace.flink.sink.MailboxWaiter}.
  */
 @NullMarked
 package io.headrace.flink.sink;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class EventEmitter<T> implements RecordEmitter<Event<byte[]>, T, SegmentState> {
 
     /** Buffers one event's records, so that downstream exceptions are not reported as deserialization errors. */
-    private static final class Records<T> implements Collector<T> {
+    private static final class RecordBuffer<T> implements Collector<T> {
         private final List<T> all = new ArrayList<>();
 
         @Override
@@ -36,7 +36,7 @@ final class EventEmitter<T> implements RecordEmitter<Event<byte[]>, T, SegmentSt
     private final EventDeserializer<T> deserializer;
     private final Counter bytes;
     private final Counter errors;
-    private final Records<T> records = new Records<>();
+    private final RecordBuffer<T> records = new RecordBuffer<>();
 
     EventEmitter(EventDeserializer<T> deserializer, SourceReaderMetricGroup metrics) {
         this.deserializer = deserializer;
@@ -49,12 +49,12 @@ final class EventEmitter<T> implements RecordEmitter<Event<byte[]>, T, SegmentSt
         records.all.clear();
         bytes.inc(event.pointer().length());
         try {
-            deserializer.deserialize(state.describe(event), records);
+            deserializer.deserialize(state.toRawEvent(event), records);
         } catch (IOException | RuntimeException e) {
             errors.inc();
             throw new IOException("the event at " + event.pointer() + " could not be deserialized: " + e, e);
         }
         records.all.forEach(output::collect);
-        state.pass(event);
+        state.advancePast(event);
     }
 }

@@ -48,8 +48,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Has no dependency on Flink or on a clock. Not thread-safe.
  */
 final class SegmentLedger {
-    private static final int NOBODY = -1;
-    private static final int ANYBODY = -2;
+    private static final int NO_READER = -1;
+    private static final int ANY_READER = -2;
     private static final long NOT_READY = -1;
 
     /**
@@ -57,12 +57,12 @@ final class SegmentLedger {
      *
      * @param predecessors the qualified names of all its predecessors
      */
-    record Follower(SegmentSplit split, Collection<String> predecessors) {}
+    record SuccessorSplit(SegmentSplit split, Collection<String> predecessors) {}
 
     private enum Phase {
         /** Waiting for predecessors or for a reader. */
-        FREE,
-        READ,
+        UNASSIGNED,
+        ASSIGNED,
         /** The reader was reset and has not yet reported its position. */
         LOST,
         FINISHED
@@ -76,14 +76,14 @@ final class SegmentLedger {
         /** Null until looked up. */
         private @Nullable List<String> successors;
 
-        private Phase phase = Phase.FREE;
+        private Phase phase = Phase.UNASSIGNED;
         /**
-         * The reader that holds or has finished the segment, or {@link SegmentLedger#NOBODY} once it is permanently
+         * The reader that holds or has finished the segment, or {@link SegmentLedger#NO_READER} once it is permanently
          * finished.
          */
-        private int reader = NOBODY;
+        private int reader = NO_READER;
         /** The reader that finished the segment. Preferred for the successors because it holds back the watermark. */
-        private int finisher = NOBODY;
+        private int finisher = NO_READER;
         /** The time at which the segment became assignable, disregarding rule 7. */
         private long readyMillis = NOT_READY;
 
@@ -95,18 +95,18 @@ final class SegmentLedger {
             }
         }
 
-        void free(SegmentSplit from) {
+        void unassign(SegmentSplit from) {
             split = from;
-            phase = Phase.FREE;
-            reader = NOBODY;
+            phase = Phase.UNASSIGNED;
+            reader = NO_READER;
             readyMillis = NOT_READY;
         }
 
-        void finish(int by, long length) {
+        void finish(int readerId, long length) {
             split = split.finishedAt(length);
             phase = Phase.FINISHED;
-            reader = by;
-            finisher = by;
+            reader = readerId;
+            finisher = readerId;
         }
     }
 
@@ -114,7 +114,7 @@ final class SegmentLedger {
     private final Set<Integer> readers = new TreeSet<>();
 
     /** Readers that have yet to register and may report segments. */
-    private final Set<Integer> awaited = new TreeSet<>();
+    private final Set<Integer> pendingReaders = new TreeSet<>();
 
     /** The provisionally finished segments at the start of each checkpoint, by checkpoint ID. */
     private final NavigableMap<Long, List<String>> finishedAt = new TreeMap<>();
@@ -127,20 +127,20 @@ final class SegmentLedger {
             entries.put(segment.split().splitId(), entry);
         }
         for (int reader = 0; reader < parallelism; reader++) {
-            awaited.add(reader);
+            pendingReaders.add(reader);
         }
-        forget();
+        pruneFinished();
     }
 
     /** Adds the initial segments to read. */
-    void begin(Collection<SegmentSplit> segments) {
+    void addInitialSegments(Collection<SegmentSplit> segments) {
         segments.forEach(split -> entries.putIfAbsent(split.splitId(), new Entry(split, Set.of())));
     }
 
     /** Records that a reader has reached the end of a segment. */
     void finish(int reader, String segment, long length) {
         Entry entry = entries.get(segment);
-        if (entry != null && entry.phase == Phase.READ && entry.reader == reader) {
+        if (entry != null && entry.phase == Phase.ASSIGNED && entry.reader == reader) {
             entry.finish(reader, length);
         }
     }
@@ -149,9 +149,9 @@ final class SegmentLedger {
      * Returns the finished segments that need a successor lookup. Returns none until all readers have registered,
      * because successors would not wait for predecessors that are still unreported.
      */
-    List<String> unfollowed() {
+    List<String> awaitingSuccessors() {
         List<String> segments = new ArrayList<>();
-        if (!awaited.isEmpty()) {
+        if (!pendingReaders.isEmpty()) {
             return segments;
         }
         entries.forEach((name, entry) -> {
@@ -166,34 +166,35 @@ final class SegmentLedger {
      * Sets the successors of a finished segment. The list is empty at the end of the stream or at the stopping
      * position.
      */
-    void follow(String segment, List<Follower> followers) {
+    void setSuccessors(String segment, List<SuccessorSplit> successorSplits) {
         Entry entry = entries.get(segment);
         if (entry == null) {
             return;
         }
-        entry.successors =
-                followers.stream().map(follower -> follower.split().splitId()).toList();
-        for (Follower follower : followers) {
+        entry.successors = successorSplits.stream()
+                .map(successor -> successor.split().splitId())
+                .toList();
+        for (SuccessorSplit successor : successorSplits) {
             entries.computeIfAbsent(
-                    follower.split().splitId(), absent -> new Entry(follower.split(), follower.predecessors()));
+                    successor.split().splitId(), absent -> new Entry(successor.split(), successor.predecessors()));
         }
-        forget();
+        pruneFinished();
     }
 
     /**
      * Records that a reader was reset to the last completed checkpoint.
      *
-     * @param given the splits assigned to the reader since that checkpoint
+     * @param assigned the splits assigned to the reader since that checkpoint
      */
-    void reset(int reader, Collection<SegmentSplit> given) {
+    void reset(int reader, Collection<SegmentSplit> assigned) {
         readers.remove(reader);
-        awaited.add(reader);
+        pendingReaders.add(reader);
         for (Entry entry : entries.values()) {
-            if (entry.phase == Phase.READ && entry.reader == reader) {
+            if (entry.phase == Phase.ASSIGNED && entry.reader == reader) {
                 entry.phase = Phase.LOST;
             }
         }
-        given.forEach(split -> reopen(reader, split));
+        assigned.forEach(split -> reopen(reader, split));
     }
 
     /**
@@ -202,11 +203,11 @@ final class SegmentLedger {
      * @param reported the segments in the reader's checkpoint
      */
     void register(int reader, Collection<SegmentSplit> reported) {
-        awaited.remove(reader);
+        pendingReaders.remove(reader);
         readers.add(reader);
         for (SegmentSplit split : reported) {
             if (split.isFinished()) {
-                refinish(reader, split);
+                restoreFinished(reader, split);
             } else {
                 reopen(reader, split);
             }
@@ -221,83 +222,83 @@ final class SegmentLedger {
     private void reopen(int reader, SegmentSplit split) {
         Entry entry = entries.computeIfAbsent(split.splitId(), absent -> new Entry(split, Set.of()));
         if (entry.phase == Phase.LOST || (entry.phase == Phase.FINISHED && entry.reader == reader)) {
-            entry.free(split);
+            entry.unassign(split);
         }
     }
 
-    private void refinish(int reader, SegmentSplit split) {
+    private void restoreFinished(int reader, SegmentSplit split) {
         Entry entry = entries.get(split.splitId());
         if (entry == null) {
             entry = new Entry(split, Set.of());
             entries.put(split.splitId(), entry);
             // Only provisionally finished: the reader may be reset to the same checkpoint again.
             entry.finish(reader, split.offset());
-        } else if (entry.phase == Phase.LOST || entry.phase == Phase.FREE) {
+        } else if (entry.phase == Phase.LOST || entry.phase == Phase.UNASSIGNED) {
             entry.finish(reader, split.offset());
         }
     }
 
     /** Starts a checkpoint and returns the state of all segments that are not being read. */
-    List<KnownSegment> checkpoint(long number) {
+    List<KnownSegment> checkpoint(long checkpointId) {
         List<KnownSegment> known = new ArrayList<>();
         List<String> finished = new ArrayList<>();
         entries.forEach((name, entry) -> {
-            if (entry.phase != Phase.READ) {
+            if (entry.phase != Phase.ASSIGNED) {
                 known.add(new KnownSegment(
                         entry.split, List.copyOf(entry.predecessors), Optional.ofNullable(entry.successors)));
             }
-            if (entry.phase == Phase.FINISHED && entry.reader != NOBODY) {
+            if (entry.phase == Phase.FINISHED && entry.reader != NO_READER) {
                 finished.add(name);
             }
         });
-        finishedAt.put(number, finished);
+        finishedAt.put(checkpointId, finished);
         return known;
     }
 
     /** Completes a checkpoint. Segments that were finished when it started become permanently finished. */
-    void complete(long number) {
-        for (String segment : Objects.requireNonNullElse(finishedAt.get(number), List.<String>of())) {
+    void complete(long checkpointId) {
+        for (String segment : Objects.requireNonNullElse(finishedAt.get(checkpointId), List.<String>of())) {
             Entry entry = entries.get(segment);
             if (entry != null && entry.phase == Phase.FINISHED) {
-                entry.reader = NOBODY;
+                entry.reader = NO_READER;
             }
         }
-        finishedAt.headMap(number, true).clear();
-        forget();
+        finishedAt.headMap(checkpointId, true).clear();
+        pruneFinished();
     }
 
     /** Discards a failed checkpoint. */
-    void abort(long number) {
-        finishedAt.remove(number);
+    void abort(long checkpointId) {
+        finishedAt.remove(checkpointId);
     }
 
     /**
      * Removes permanently finished segments whose successors have all started, and unlinks them from those successors.
      * Until then, they are needed for stream cuts.
      */
-    private void forget() {
-        entries.entrySet().removeIf(one -> {
-            Entry entry = one.getValue();
+    private void pruneFinished() {
+        entries.entrySet().removeIf(mapping -> {
+            Entry entry = mapping.getValue();
             List<String> successors = entry.successors;
             if (entry.phase != Phase.FINISHED
-                    || entry.reader != NOBODY
+                    || entry.reader != NO_READER
                     || successors == null
-                    || successors.stream().anyMatch(this::isFree)) {
+                    || successors.stream().anyMatch(this::isUnassigned)) {
                 return false;
             }
             for (String successor : successors) {
                 Entry next = entries.get(successor);
                 if (next != null) {
-                    next.predecessors.remove(one.getKey());
+                    next.predecessors.remove(mapping.getKey());
                 }
             }
             return true;
         });
     }
 
-    private boolean isFree(String segment) {
+    private boolean isUnassigned(String segment) {
         Entry entry = entries.get(segment);
-        return entry != null && entry.phase == Phase.FREE;
+        return entry != null && entry.phase == Phase.UNASSIGNED;
     }
 
     /** Returns the registered readers that have not been reset or retired. */
@@ -315,14 +316,14 @@ final class SegmentLedger {
      */
     Map<Integer, List<SegmentSplit>> assign(int parallelism, long nowMillis, long handOverWaitMillis) {
         Map<Integer, List<SegmentSplit>> assigned = new LinkedHashMap<>();
-        if (!awaited.isEmpty() || readers.isEmpty()) {
+        if (!pendingReaders.isEmpty() || readers.isEmpty()) {
             return assigned;
         }
         List<Entry> ready = new ArrayList<>();
         Map<Integer, Integer> loads = new TreeMap<>();
         readers.forEach(reader -> loads.put(reader, 0));
         for (Entry entry : entries.values()) {
-            if (entry.phase == Phase.READ) {
+            if (entry.phase == Phase.ASSIGNED) {
                 loads.merge(entry.reader, 1, Integer::sum);
             } else if (isReady(entry)) {
                 ready.add(entry);
@@ -333,17 +334,17 @@ final class SegmentLedger {
         ready.sort(Comparator.comparing((Entry entry) -> SegmentNames.stream(entry.split.splitId()))
                 .thenComparing(entry -> entry.split.low())
                 .thenComparing(entry -> entry.split.splitId()));
-        int last = NOBODY;
+        int last = NO_READER;
         for (Entry entry : ready) {
             if (entry.readyMillis == NOT_READY) {
                 entry.readyMillis = nowMillis;
             }
-            int reader = nowMillis - entry.readyMillis >= handOverWaitMillis ? ANYBODY : whoMay(entry);
-            if (reader == ANYBODY) {
-                reader = choose(entry, loads, last, share);
+            int reader = nowMillis - entry.readyMillis >= handOverWaitMillis ? ANY_READER : eligibleReader(entry);
+            if (reader == ANY_READER) {
+                reader = chooseReader(entry, loads, last, share);
             }
-            if (reader != NOBODY) {
-                entry.phase = Phase.READ;
+            if (reader != NO_READER) {
+                entry.phase = Phase.ASSIGNED;
                 entry.reader = reader;
                 loads.merge(reader, 1, Integer::sum);
                 assigned.computeIfAbsent(reader, absent -> new ArrayList<>()).add(entry.split);
@@ -354,10 +355,10 @@ final class SegmentLedger {
     }
 
     private boolean isReady(Entry entry) {
-        return entry.phase == Phase.FREE
+        return entry.phase == Phase.UNASSIGNED
                 && entry.predecessors.stream().allMatch(name -> {
-                    Entry before = entries.get(name);
-                    return before != null && isFollowed(before);
+                    Entry predecessor = entries.get(name);
+                    return predecessor != null && isResolved(predecessor);
                 });
     }
 
@@ -365,30 +366,30 @@ final class SegmentLedger {
      * Returns whether a segment is finished and its successors are known. Without the second condition, a pruned
      * segment could be re-added by a late successor lookup.
      */
-    private static boolean isFollowed(Entry entry) {
+    private static boolean isResolved(Entry entry) {
         return entry.phase == Phase.FINISHED && entry.successors != null;
     }
 
-    /** Returns the only reader that rule 7 allows for a segment, or {@link #ANYBODY} or {@link #NOBODY}. */
-    private int whoMay(Entry entry) {
-        int only = ANYBODY;
+    /** Returns the only reader that rule 7 allows for a segment, or {@link #ANY_READER} or {@link #NO_READER}. */
+    private int eligibleReader(Entry entry) {
+        int only = ANY_READER;
         for (String name : entry.predecessors) {
-            Entry before = entries.get(name);
-            if (before != null && before.reader != NOBODY) {
-                if (only != ANYBODY && only != before.reader) {
-                    return NOBODY;
+            Entry predecessor = entries.get(name);
+            if (predecessor != null && predecessor.reader != NO_READER) {
+                if (only != ANY_READER && only != predecessor.reader) {
+                    return NO_READER;
                 }
-                only = before.reader;
+                only = predecessor.reader;
             }
         }
         return only;
     }
 
-    private int choose(Entry entry, Map<Integer, Integer> loads, int last, int share) {
+    private int chooseReader(Entry entry, Map<Integer, Integer> loads, int last, int share) {
         List<Integer> finishers = entry.predecessors.stream()
                 .map(entries::get)
-                .filter(before -> before != null && loads.containsKey(before.finisher))
-                .map(before -> before.finisher)
+                .filter(predecessor -> predecessor != null && loads.containsKey(predecessor.finisher))
+                .map(predecessor -> predecessor.finisher)
                 .toList();
         if (finishers.isEmpty() && loads.getOrDefault(last, share) < share) {
             return last;
@@ -397,14 +398,14 @@ final class SegmentLedger {
                 .filter(load -> finishers.isEmpty() ? load.getValue() < share : finishers.contains(load.getKey()))
                 .min(Map.Entry.comparingByValue())
                 .map(Map.Entry::getKey)
-                .orElse(NOBODY);
+                .orElse(NO_READER);
     }
 
     /** Returns the segments that are blocked only on a checkpoint (rule 7). */
     Set<String> awaitingCheckpoint() {
         Set<String> waiting = new HashSet<>();
         entries.forEach((name, entry) -> {
-            if (isReady(entry) && whoMay(entry) == NOBODY) {
+            if (isReady(entry) && eligibleReader(entry) == NO_READER) {
                 waiting.add(name);
             }
         });
@@ -412,33 +413,33 @@ final class SegmentLedger {
     }
 
     /**
-     * Returns a predicate for streams that may have {@linkplain #open open} segments. It matches every stream until all
+     * Returns a predicate for streams that may have {@linkplain #openSegments open} segments. It matches every stream until all
      * readers have registered.
      */
     Predicate<String> openStreams() {
-        if (!awaited.isEmpty()) {
+        if (!pendingReaders.isEmpty()) {
             return stream -> true;
         }
-        return open().stream().map(SegmentNames::stream).collect(Collectors.toSet())::contains;
+        return openSegments().stream().map(SegmentNames::stream).collect(Collectors.toSet())::contains;
     }
 
     /** Returns whether all successors of a finished segment have been assigned. */
-    boolean isPassed(String segment) {
+    boolean areSuccessorsAssigned(String segment) {
         Entry entry = entries.get(segment);
         List<String> successors = entry == null ? List.of() : entry.successors;
-        return successors != null && successors.stream().noneMatch(this::isFree);
+        return successors != null && successors.stream().noneMatch(this::isUnassigned);
     }
 
     /** Returns whether all segments are finished and no successors remain. */
     boolean isDone() {
-        return entries.values().stream().allMatch(SegmentLedger::isFollowed);
+        return entries.values().stream().allMatch(SegmentLedger::isResolved);
     }
 
     /** Returns the segments that are unfinished or whose successors are unknown. */
-    List<String> open() {
+    List<String> openSegments() {
         List<String> open = new ArrayList<>();
         entries.forEach((name, entry) -> {
-            if (!isFollowed(entry)) {
+            if (!isResolved(entry)) {
                 open.add(name);
             }
         });
@@ -446,9 +447,9 @@ final class SegmentLedger {
     }
 
     /** Returns the number of unfinished segments without a reader. */
-    long unassigned() {
+    long unassignedCount() {
         return entries.values().stream()
-                .filter(entry -> entry.phase == Phase.FREE || entry.phase == Phase.LOST)
+                .filter(entry -> entry.phase == Phase.UNASSIGNED || entry.phase == Phase.LOST)
                 .count();
     }
 }

@@ -14,7 +14,7 @@ import org.apache.flink.api.connector.source.SourceSplit;
 public record SegmentSplit(String splitId, double low, long offset, long end, boolean isFinished)
         implements SourceSplit {
 
-    SegmentSplit at(long next) {
+    SegmentSplit withOffset(long next) {
         return new SegmentSplit(splitId, low, next, end, isFinished);
     }
 

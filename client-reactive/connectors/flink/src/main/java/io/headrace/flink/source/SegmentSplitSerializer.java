@@ -17,13 +17,13 @@ public final class SegmentSplitSerializer implements SimpleVersionedSerializer<S
 
     @Override
     public byte[] serialize(SegmentSplit split) throws IOException {
-        return Versions.write(out -> write(split, out));
+        return SavepointSerialization.write(out -> write(split, out));
     }
 
     @Override
     public SegmentSplit deserialize(int version, byte[] bytes) throws IOException {
-        Versions.check(version, VERSION);
-        return Versions.read(bytes, SegmentSplitSerializer::read);
+        SavepointSerialization.checkVersion(version, VERSION);
+        return SavepointSerialization.read(bytes, SegmentSplitSerializer::read);
     }
 
     static void write(SegmentSplit split, DataOutputStream out) throws IOException {

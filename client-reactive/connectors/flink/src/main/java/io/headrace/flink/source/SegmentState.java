@@ -19,7 +19,7 @@ final class SegmentState {
     }
 
     SegmentSplit toSplit() {
-        return split.at(offset);
+        return split.withOffset(offset);
     }
 
     long offset() {
@@ -27,12 +27,12 @@ final class SegmentState {
     }
 
     /** Advances the position past a processed event. */
-    void pass(Event<byte[]> event) {
+    void advancePast(Event<byte[]> event) {
         offset = event.pointer().offset() + event.pointer().length();
     }
 
     /** Wraps an event for the deserializer. */
-    RawEvent describe(Event<byte[]> event) {
+    RawEvent toRawEvent(Event<byte[]> event) {
         return new RawEvent() {
             @Override
             public byte[] value() {

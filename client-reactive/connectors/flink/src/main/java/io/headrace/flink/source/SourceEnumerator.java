@@ -6,8 +6,8 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.connector.SharedClient;
 import io.headrace.flink.StartingPosition;
-import io.headrace.flink.source.SegmentLedger.Follower;
-import io.headrace.flink.source.StreamSearch.Begun;
+import io.headrace.flink.source.SegmentLedger.SuccessorSplit;
+import io.headrace.flink.source.SplitDiscoverer.DiscoveredStream;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,12 +38,12 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     /** The interval for checking timeouts and retrying failed lookups. */
     private static final long TICK_MILLIS = 250;
 
-    private static final Duration HAND_OVER_WAIT = Duration.ofMinutes(1);
+    private static final Duration DEFAULT_HANDOVER_WAIT = Duration.ofMinutes(1);
 
     private final SplitEnumeratorContext<SegmentSplit> context;
     private final SourceSettings settings;
     private final SegmentLedger ledger = new SegmentLedger();
-    private final CheckpointCuts cuts = new CheckpointCuts();
+    private final CheckpointCutCollector cuts = new CheckpointCutCollector();
 
     /** The stopping offsets of each discovered stream. */
     private final SortedMap<String, Map<Long, Long>> ends = new TreeMap<>();
@@ -58,32 +58,32 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     private final Set<String> triggeredFor = new HashSet<>();
 
     /** Maps each finished segment to the subtask that holds back the watermark for it. */
-    private final Map<String, Integer> holding = new HashMap<>();
+    private final Map<String, Integer> watermarkHolds = new HashMap<>();
 
     /** Subtasks that have been notified that their initial assignment is complete. */
-    private final Set<Integer> served = new HashSet<>();
+    private final Set<Integer> initializedSubtasks = new HashSet<>();
 
     /** Subtasks that have been notified that all splits are finished. */
-    private final Set<Integer> ended = new HashSet<>();
+    private final Set<Integer> finishedSubtasks = new HashSet<>();
 
     /** Subtasks that are closing or closed. Non-empty while the job is stopping or restarting. */
-    private final Set<Integer> ending = new HashSet<>();
+    private final Set<Integer> closingSubtasks = new HashSet<>();
 
     /** Whether the starting position has been resolved. */
-    private boolean isBegun;
+    private boolean isInitialized;
 
-    private boolean isSearching;
-    private boolean isFollowing;
+    private boolean isDiscovering;
+    private boolean isFetchingSuccessors;
 
     /** Whether an assignment pass is already queued on the coordinator thread. */
-    private boolean isWoken;
+    private boolean isAssignmentScheduled;
 
-    private long nextSearchMillis;
+    private long nextDiscoveryMillis;
     private volatile long unassigned;
     private volatile boolean isClosed;
     private @Nullable SharedClient client;
-    private @Nullable StreamSearch search;
-    private @Nullable JobCheckpoints checkpoints;
+    private @Nullable SplitDiscoverer discoverer;
+    private @Nullable EarlyCheckpointTrigger checkpoints;
 
     /**
      * Creates an enumerator.
@@ -94,9 +94,9 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
             SplitEnumeratorContext<SegmentSplit> context, SourceSettings settings, @Nullable SourceState state) {
         this.context = context;
         this.settings = settings;
-        this.nextSearchMillis = nowMillis();
+        this.nextDiscoveryMillis = nowMillis();
         if (state != null) {
-            isBegun = state.isBegun();
+            isInitialized = state.isInitialized();
             ends.putAll(state.ends());
             sealed.putAll(state.sealed());
             ledger.restore(state.segments(), context.currentParallelism());
@@ -107,104 +107,105 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     public void start() {
         SharedClient shared = SharedClient.of(settings.connection());
         client = shared;
-        search = new StreamSearch(shared.client(), settings);
-        checkpoints = new JobCheckpoints(context);
+        discoverer = new SplitDiscoverer(shared.client(), settings);
+        checkpoints = new EarlyCheckpointTrigger(context);
         context.metricGroup().setUnassignedSplitsGauge(() -> unassigned);
-        context.callAsync(() -> true, (tick, never) -> goOn(), 0, TICK_MILLIS);
+        context.callAsync(() -> true, (tick, ignored) -> onTick(), 0, TICK_MILLIS);
     }
 
     private static long nowMillis() {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
-    private void goOn() {
-        search();
-        follow();
+    private void onTick() {
+        discoverStreams();
+        fetchSuccessors();
         assign();
     }
 
-    private void search() {
-        StreamSearch questions = search;
-        if (questions == null || isSearching || nowMillis() < nextSearchMillis) {
+    private void discoverStreams() {
+        SplitDiscoverer lookup = discoverer;
+        if (lookup == null || isDiscovering || nowMillis() < nextDiscoveryMillis) {
             return;
         }
-        isSearching = true;
+        isDiscovering = true;
         Set<String> known = Set.copyOf(ends.keySet());
         // Streams created after the job started are read from the beginning.
-        boolean isNew = isBegun && settings.streams().isEmpty();
+        boolean isNew = isInitialized && settings.streams().isEmpty();
         StartingPosition start = isNew ? StartingPosition.earliest() : settings.start();
-        Map<String, Long> read = new HashMap<>(sealed);
-        read.keySet().removeIf(ledger.openStreams());
-        context.callAsync(() -> questions.begin(known, read, start), this::found);
+        Map<String, Long> fullyRead = new HashMap<>(sealed);
+        fullyRead.keySet().removeIf(ledger.openStreams());
+        context.callAsync(() -> lookup.discover(known, fullyRead, start), this::onStreamsDiscovered);
     }
 
-    private void found(@Nullable List<Begun> begun, @Nullable Throwable failure) {
-        isSearching = false;
+    private void onStreamsDiscovered(@Nullable List<DiscoveredStream> discovered, @Nullable Throwable failure) {
+        isDiscovering = false;
         if (isClosed) {
             return;
         }
-        if (begun == null) {
-            if (!isBegun) {
-                String why = failure == null ? "no response" : failure.getMessage();
-                throw new IllegalStateException("failed to resolve the starting position: " + why, failure);
+        if (discovered == null) {
+            if (!isInitialized) {
+                String reason = failure == null ? "no response" : failure.getMessage();
+                throw new IllegalStateException("failed to resolve the starting position: " + reason, failure);
             }
             LOG.warn("Stream discovery failed; will retry", failure);
         } else {
-            for (Begun one : begun) {
-                if (sealed.remove(one.stream()) != null && !settings.streams().isEmpty()) {
-                    throw new IllegalStateException(StreamSearch.deleted(one.stream()));
+            for (DiscoveredStream entry : discovered) {
+                if (sealed.remove(entry.stream()) != null && !settings.streams().isEmpty()) {
+                    throw new IllegalStateException(SplitDiscoverer.streamDeletedMessage(entry.stream()));
                 }
                 LOG.info(
                         "Starting to read {} with {} segments",
-                        one.stream(),
-                        one.segments().size());
-                ends.put(one.stream(), one.ends());
-                ledger.begin(one.segments());
+                        entry.stream(),
+                        entry.segments().size());
+                ends.put(entry.stream(), entry.ends());
+                ledger.addInitialSegments(entry.segments());
             }
-            isBegun = true;
+            isInitialized = true;
         }
-        boolean isOver = begun != null
+        boolean isDiscoveryDone = discovered != null
                 && (settings.end() != null || settings.discoveryInterval().isZero());
-        nextSearchMillis = isOver
+        nextDiscoveryMillis = isDiscoveryDone
                 ? Long.MAX_VALUE
                 : nowMillis()
                         + Math.max(TICK_MILLIS, settings.discoveryInterval().toMillis());
-        follow();
+        fetchSuccessors();
         assign();
     }
 
     /**
      * Schedules one assignment pass after the queued events, since thousands of segments may finish at the same time.
      */
-    private void wake() {
-        if (!isWoken) {
-            isWoken = true;
+    private void scheduleAssignment() {
+        if (!isAssignmentScheduled) {
+            isAssignmentScheduled = true;
             context.runInCoordinatorThread(() -> {
-                isWoken = false;
-                follow();
+                isAssignmentScheduled = false;
+                fetchSuccessors();
                 assign();
             });
         }
     }
 
-    private void follow() {
-        StreamSearch questions = search;
-        List<String> finished = ledger.unfollowed();
-        if (questions == null || isFollowing || finished.isEmpty()) {
+    private void fetchSuccessors() {
+        SplitDiscoverer lookup = discoverer;
+        List<String> finished = ledger.awaitingSuccessors();
+        if (lookup == null || isFetchingSuccessors || finished.isEmpty()) {
             return;
         }
-        isFollowing = true;
-        List<String> open = ledger.open();
-        Map<String, Map<Long, Long>> endsNow = Map.copyOf(ends);
-        context.callAsync(() -> questions.follow(finished, open, endsNow), this::followed);
+        isFetchingSuccessors = true;
+        List<String> open = ledger.openSegments();
+        Map<String, Map<Long, Long>> endsCopy = Map.copyOf(ends);
+        context.callAsync(() -> lookup.findSuccessors(finished, open, endsCopy), this::onSuccessorsFetched);
     }
 
-    private void followed(@Nullable Map<String, List<Follower>> followers, @Nullable Throwable failure) {
-        isFollowing = false;
+    private void onSuccessorsFetched(
+            @Nullable Map<String, List<SuccessorSplit>> successors, @Nullable Throwable failure) {
+        isFetchingSuccessors = false;
         if (isClosed) {
             return;
         }
-        if (followers == null) {
+        if (successors == null) {
             if (failure instanceof NotFoundException) {
                 throw new IllegalStateException(
                         "failed to look up successor segments: " + failure.getMessage(), failure);
@@ -212,17 +213,17 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
             LOG.warn("Successor lookup failed; will retry", failure);
             return;
         }
-        followers.forEach(ledger::follow);
+        successors.forEach(ledger::setSuccessors);
         if (settings.end() == null) {
-            noteSealed(followers);
+            recordSealedStreams(successors);
         }
-        follow();
+        fetchSuccessors();
         assign();
     }
 
-    private void noteSealed(Map<String, List<Follower>> followers) {
+    private void recordSealedStreams(Map<String, List<SuccessorSplit>> successors) {
         Map<String, Long> last = new TreeMap<>();
-        followers.forEach((segment, next) -> {
+        successors.forEach((segment, next) -> {
             if (next.isEmpty()) {
                 last.put(SegmentNames.stream(segment), SegmentNames.id(segment));
             }
@@ -235,7 +236,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
 
     private void assign() {
         Map<Integer, ReaderInfo> registered = context.registeredReaders();
-        if (!ending.isEmpty() || !registered.keySet().containsAll(ledger.readers())) {
+        if (!closingSubtasks.isEmpty() || !registered.keySet().containsAll(ledger.readers())) {
             return; // assigning splits to a closed subtask would fail the job
         }
         Map<Integer, List<SegmentSplit>> assigned = ledger.assign(
@@ -243,12 +244,12 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         if (!assigned.isEmpty()) {
             context.assignSplits(new SplitsAssignment<>(assigned));
         }
-        unassigned = ledger.unassigned();
+        unassigned = ledger.unassignedCount();
         triggerCheckpoint();
-        releaseTime();
-        tellShared(registered.keySet());
-        if (settings.end() != null && isBegun && ledger.isDone()) {
-            registered.keySet().stream().filter(ended::add).forEach(subtask -> {
+        releaseWatermarkHolds();
+        notifyInitialAssignment(registered.keySet());
+        if (settings.end() != null && isInitialized && ledger.isDone()) {
+            registered.keySet().stream().filter(finishedSubtasks::add).forEach(subtask -> {
                 ledger.retire(subtask);
                 context.signalNoMoreSplits(subtask);
             });
@@ -256,8 +257,10 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     }
 
     private Duration handOverWait() {
-        boolean waitsInVain = settings.end() != null && checkpoints != null && checkpoints.areDisabled();
-        return Objects.requireNonNullElse(settings.handOverWait(), waitsInVain ? Duration.ZERO : HAND_OVER_WAIT);
+        boolean isBoundedWithoutCheckpoints =
+                settings.end() != null && checkpoints != null && checkpoints.isCheckpointingDisabled();
+        return Objects.requireNonNullElse(
+                settings.handOverWait(), isBoundedWithoutCheckpoints ? Duration.ZERO : DEFAULT_HANDOVER_WAIT);
     }
 
     /**
@@ -280,31 +283,31 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
      * watermark, which would make all events of idle subtasks late. The final watermark of an idle subtask would also
      * be ignored.
      */
-    private void tellShared(Set<Integer> registered) {
+    private void notifyInitialAssignment(Set<Integer> registered) {
         if (settings.end() == null
-                && isBegun
+                && isInitialized
                 && registered.size() == context.currentParallelism()
-                && !served.containsAll(registered)
-                && ledger.unfollowed().isEmpty()) {
+                && !initializedSubtasks.containsAll(registered)
+                && ledger.awaitingSuccessors().isEmpty()) {
             registered.stream()
-                    .filter(served::add)
-                    .forEach(subtask -> context.sendEventToSourceReader(subtask, new SegmentsShared()));
+                    .filter(initializedSubtasks::add)
+                    .forEach(subtask -> context.sendEventToSourceReader(subtask, new InitialAssignmentComplete()));
         }
     }
 
     /** Notifies subtasks to release their watermark holds once the successors are assigned. */
-    private void releaseTime() {
+    private void releaseWatermarkHolds() {
         Map<Integer, Set<String>> released = new TreeMap<>();
-        holding.entrySet().removeIf(one -> {
-            boolean isPassed = ledger.isPassed(one.getKey());
-            if (isPassed) {
-                released.computeIfAbsent(one.getValue(), absent -> new HashSet<>())
-                        .add(one.getKey());
+        watermarkHolds.entrySet().removeIf(entry -> {
+            boolean canRelease = ledger.areSuccessorsAssigned(entry.getKey());
+            if (canRelease) {
+                released.computeIfAbsent(entry.getValue(), absent -> new HashSet<>())
+                        .add(entry.getKey());
             }
-            return isPassed;
+            return canRelease;
         });
         released.forEach(
-                (subtask, segments) -> context.sendEventToSourceReader(subtask, new SegmentsFollowed(segments)));
+                (subtask, segments) -> context.sendEventToSourceReader(subtask, new SuccessorsAssigned(segments)));
     }
 
     @Override
@@ -312,7 +315,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         ReaderInfo reader = context.registeredReaders().get(subtask);
         if (reader != null) {
             ledger.register(subtask, reader.getReportedSplitsOnRegistration());
-            follow();
+            fetchSuccessors();
             assign();
         }
     }
@@ -320,10 +323,10 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     @Override
     public void addSplitsBack(List<SegmentSplit> splits, int subtask) {
         ledger.reset(subtask, splits);
-        holding.values().removeIf(holder -> holder == subtask);
-        served.remove(subtask);
-        ended.remove(subtask);
-        ending.remove(subtask);
+        watermarkHolds.values().removeIf(holder -> holder == subtask);
+        initializedSubtasks.remove(subtask);
+        finishedSubtasks.remove(subtask);
+        closingSubtasks.remove(subtask);
     }
 
     @Override
@@ -336,17 +339,17 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         if (event instanceof SegmentsFinished finished) {
             finished.lengths().forEach((segment, length) -> {
                 ledger.finish(subtask, segment, length);
-                holding.put(segment, subtask);
+                watermarkHolds.put(segment, subtask);
             });
-            if (context.registeredReaders().containsKey(subtask) && !ending.contains(subtask)) {
+            if (context.registeredReaders().containsKey(subtask) && !closingSubtasks.contains(subtask)) {
                 context.sendEventToSourceReader(
                         subtask, new SegmentsAcknowledged(finished.lengths().keySet()));
             }
-            wake();
-        } else if (event instanceof PlacesAtCheckpoint places) {
-            cuts.add(subtask, places);
-        } else if (event instanceof SubtaskEnding && !ended.contains(subtask)) {
-            ending.add(subtask);
+            scheduleAssignment();
+        } else if (event instanceof CheckpointPositionsEvent positions) {
+            cuts.add(subtask, positions);
+        } else if (event instanceof SubtaskClosing && !finishedSubtasks.contains(subtask)) {
+            closingSubtasks.add(subtask);
         }
     }
 
@@ -354,7 +357,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     public SourceState snapshotState(long checkpoint) {
         List<KnownSegment> segments = ledger.checkpoint(checkpoint);
         cuts.begin(checkpoint, segments);
-        return new SourceState(isBegun, ends, sealed, segments);
+        return new SourceState(isInitialized, ends, sealed, segments);
     }
 
     @Override

@@ -10,13 +10,13 @@ import java.util.TreeMap;
 /**
  * The enumerator's checkpointed state. Assigned segments are stored in the subtasks' state instead.
  *
- * @param isBegun whether the starting position has been resolved
+ * @param isInitialized whether the starting position has been resolved
  * @param ends the stopping offsets by segment ID for each discovered {@code scope/stream}; the inner maps are empty if
  *     the source is unbounded
  * @param sealed a final segment ID for each sealed {@code scope/stream}
  */
 public record SourceState(
-        boolean isBegun,
+        boolean isInitialized,
         SortedMap<String, Map<Long, Long>> ends,
         SortedMap<String, Long> sealed,
         List<KnownSegment> segments) {

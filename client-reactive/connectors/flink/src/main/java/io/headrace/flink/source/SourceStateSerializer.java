@@ -24,8 +24,8 @@ public final class SourceStateSerializer implements SimpleVersionedSerializer<So
 
     @Override
     public byte[] serialize(SourceState state) throws IOException {
-        return Versions.write(out -> {
-            out.writeBoolean(state.isBegun());
+        return SavepointSerialization.write(out -> {
+            out.writeBoolean(state.isInitialized());
             out.writeInt(state.ends().size());
             for (Map.Entry<String, Map<Long, Long>> stream : state.ends().entrySet()) {
                 out.writeUTF(stream.getKey());
@@ -52,32 +52,32 @@ public final class SourceStateSerializer implements SimpleVersionedSerializer<So
 
     @Override
     public SourceState deserialize(int version, byte[] bytes) throws IOException {
-        Versions.check(version, VERSION);
-        return Versions.read(bytes, in -> {
-            boolean isBegun = in.readBoolean();
+        SavepointSerialization.checkVersion(version, VERSION);
+        return SavepointSerialization.read(bytes, in -> {
+            boolean isInitialized = in.readBoolean();
             SortedMap<String, Map<Long, Long>> ends = new TreeMap<>();
-            for (int left = in.readInt(); left > 0; left--) {
+            for (int remaining = in.readInt(); remaining > 0; remaining--) {
                 String stream = in.readUTF();
                 Map<Long, Long> offsets = new TreeMap<>();
-                for (int more = in.readInt(); more > 0; more--) {
+                for (int remainingOffsets = in.readInt(); remainingOffsets > 0; remainingOffsets--) {
                     offsets.put(in.readLong(), in.readLong());
                 }
                 ends.put(stream, offsets);
             }
             List<KnownSegment> segments = new ArrayList<>();
-            for (int left = in.readInt(); left > 0; left--) {
+            for (int remaining = in.readInt(); remaining > 0; remaining--) {
                 SegmentSplit split = SegmentSplitSerializer.read(in);
-                List<String> predecessors = names(in);
-                boolean isFollowed = in.readBoolean();
-                List<String> successors = names(in);
-                segments.add(
-                        new KnownSegment(split, predecessors, isFollowed ? Optional.of(successors) : Optional.empty()));
+                List<String> predecessors = readNames(in);
+                boolean hasSuccessors = in.readBoolean();
+                List<String> successors = readNames(in);
+                segments.add(new KnownSegment(
+                        split, predecessors, hasSuccessors ? Optional.of(successors) : Optional.empty()));
             }
             SortedMap<String, Long> sealed = new TreeMap<>();
-            for (int left = version == 1 ? 0 : in.readInt(); left > 0; left--) {
+            for (int remaining = version == 1 ? 0 : in.readInt(); remaining > 0; remaining--) {
                 sealed.put(in.readUTF(), in.readLong());
             }
-            return new SourceState(isBegun, ends, sealed, segments);
+            return new SourceState(isInitialized, ends, sealed, segments);
         });
     }
 
@@ -88,9 +88,9 @@ public final class SourceStateSerializer implements SimpleVersionedSerializer<So
         }
     }
 
-    private static List<String> names(DataInputStream in) throws IOException {
+    private static List<String> readNames(DataInputStream in) throws IOException {
         List<String> names = new ArrayList<>();
-        for (int left = in.readInt(); left > 0; left--) {
+        for (int remaining = in.readInt(); remaining > 0; remaining--) {
             names.add(in.readUTF());
         }
         return names;

@@ -5,7 +5,7 @@
  *
  * <p>Each source has one {@link io.headrace.flink.source.SourceEnumerator} on the JobManager, which assigns segments to
  * subtasks according to the rules in {@link io.headrace.flink.source.SegmentLedger}. Each subtask has a
- * {@link io.headrace.flink.source.SegmentsReader}. Events pass from the client's event loop through Flink's fetcher
+ * {@link io.headrace.flink.source.HeadraceSourceReader}. Events pass from the client's event loop through Flink's fetcher
  * thread to the task thread, where they are deserialized.
  *
  * <p>A subtask reports finished segments to the enumerator, which then assigns their successors. Flink does not keep

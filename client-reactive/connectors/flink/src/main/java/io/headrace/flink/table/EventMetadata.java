@@ -41,7 +41,7 @@ enum EventMetadata {
         return type.notNull();
     }
 
-    Object valueIn(RawEvent event) {
+    Object read(RawEvent event) {
         return switch (this) {
             case STREAM -> StringData.fromString(event.stream());
             case SEGMENT -> event.segment();

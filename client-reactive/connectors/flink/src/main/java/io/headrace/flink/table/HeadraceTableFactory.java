@@ -65,18 +65,19 @@ public final class HeadraceTableFactory implements DynamicTableSourceFactory, Dy
     }
 
     private TableFactoryHelper helper(Context context) {
-        ForeignOptions.refuse(context.getCatalogTable().getOptions().keySet());
+        UnsupportedOptionValidator.validate(
+                context.getCatalogTable().getOptions().keySet());
         return FactoryUtil.createTableFactoryHelper(this, context);
     }
 
     private static ConfigOption<String> format(TableFactoryHelper helper) {
         ReadableConfig options = helper.getOptions();
-        boolean isPlain = options.getOptional(FactoryUtil.FORMAT).isPresent();
-        if (isPlain == options.getOptional(TableOptions.VALUE_FORMAT).isPresent()) {
+        boolean hasFormat = options.getOptional(FactoryUtil.FORMAT).isPresent();
+        if (hasFormat == options.getOptional(TableOptions.VALUE_FORMAT).isPresent()) {
             throw new ValidationException(
                     "exactly one of 'format' and 'value.format' must be set, for example 'format' = 'json'");
         }
-        return isPlain ? FactoryUtil.FORMAT : TableOptions.VALUE_FORMAT;
+        return hasFormat ? FactoryUtil.FORMAT : TableOptions.VALUE_FORMAT;
     }
 
     private static List<String> keyColumns(Context context, ReadableConfig options) {

@@ -22,14 +22,14 @@ record KeyColumns(List<RowData.FieldGetter> columns) implements SerializableFunc
      * @throws ValidationException if a column does not exist or has no stable string representation
      */
     static KeyColumns of(DataType type, List<String> names) {
-        List<String> known = DataType.getFieldNames(type);
+        List<String> fieldNames = DataType.getFieldNames(type);
         List<DataType> types = DataType.getFieldDataTypes(type);
         return new KeyColumns(names.stream()
                 .map(name -> {
-                    int index = known.indexOf(name);
+                    int index = fieldNames.indexOf(name);
                     if (index < 0) {
                         throw new ValidationException(
-                                "routing key column '" + name + "' does not exist; available columns: " + known);
+                                "routing key column '" + name + "' does not exist; available columns: " + fieldNames);
                     }
                     LogicalType column = types.get(index).getLogicalType();
                     if (column.is(LogicalTypeFamily.CONSTRUCTED) || column.is(LogicalTypeFamily.BINARY_STRING)) {

@@ -35,13 +35,13 @@ final class RowDeserializer implements EventDeserializer<RowData> {
     @Override
     public void deserialize(RawEvent event, Collector<RowData> records) throws IOException {
         format.deserialize(
-                event.value(), metadata.length == 0 ? records : new WithMetadata(metadataOf(event), records));
+                event.value(), metadata.length == 0 ? records : new MetadataAppender(metadataOf(event), records));
     }
 
     private RowData metadataOf(RawEvent event) {
         GenericRowData row = new GenericRowData(metadata.length);
         for (int i = 0; i < metadata.length; i++) {
-            row.setField(i, metadata[i].valueIn(event));
+            row.setField(i, metadata[i].read(event));
         }
         return row;
     }
@@ -51,7 +51,7 @@ final class RowDeserializer implements EventDeserializer<RowData> {
         return type;
     }
 
-    private record WithMetadata(RowData metadata, Collector<RowData> records) implements Collector<RowData> {
+    private record MetadataAppender(RowData metadata, Collector<RowData> records) implements Collector<RowData> {
 
         @Override
         public void collect(RowData row) {

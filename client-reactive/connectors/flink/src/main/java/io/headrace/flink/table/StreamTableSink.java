@@ -90,7 +90,8 @@ final class StreamTableSink implements DynamicTableSink, SupportsWritingMetadata
                 .serializer(metadata.isEmpty() ? encoder : new FirstColumns(encoder, width))
                 .deliveryGuarantee(options.get(TableOptions.GUARANTEE))
                 .name(options.get(TableOptions.SINK_NAME))
-                .failOnLostTransaction(options.get(TableOptions.LOST_TRANSACTION) == TableOptions.Lost.FAIL);
+                .failOnLostTransaction(
+                        options.get(TableOptions.LOST_TRANSACTION) == TableOptions.LostTransactionPolicy.FAIL);
         options.getOptional(TableOptions.LEASE).ifPresent(sink::transactionLease);
         if (metadata.contains(STREAM)) {
             sink.streamOf(new TextColumn(width + metadata.indexOf(STREAM)));

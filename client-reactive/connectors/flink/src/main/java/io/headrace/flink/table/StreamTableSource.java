@@ -27,7 +27,7 @@ import org.apache.flink.table.types.DataType;
 /** A table source. Rows contain the physical columns, the format's metadata and the event metadata, in that order. */
 final class StreamTableSource implements ScanTableSource, SupportsReadingMetadata, SupportsSourceWatermark {
     /** The prefix for format metadata, as in the Kafka connector. */
-    private static final String OF_FORMAT = "value.";
+    private static final String FORMAT_METADATA_PREFIX = "value.";
 
     private final ReadableConfig options;
     private final DecodingFormat<DeserializationSchema<RowData>> format;
@@ -52,24 +52,24 @@ final class StreamTableSource implements ScanTableSource, SupportsReadingMetadat
     @Override
     public Map<String, DataType> listReadableMetadata() {
         Map<String, DataType> all = new LinkedHashMap<>();
-        format.listReadableMetadata().forEach((key, type) -> all.put(OF_FORMAT + key, type));
-        for (EventMetadata own : EventMetadata.values()) {
-            all.put(own.key(), own.type());
+        format.listReadableMetadata().forEach((key, type) -> all.put(FORMAT_METADATA_PREFIX + key, type));
+        for (EventMetadata column : EventMetadata.values()) {
+            all.put(column.key(), column.type());
         }
         return all;
     }
 
     @Override
     public void applyReadableMetadata(List<String> keys, DataType type) {
-        List<String> ofFormat = keys.stream()
-                .filter(key -> key.startsWith(OF_FORMAT))
-                .map(key -> key.substring(OF_FORMAT.length()))
+        List<String> formatKeys = keys.stream()
+                .filter(key -> key.startsWith(FORMAT_METADATA_PREFIX))
+                .map(key -> key.substring(FORMAT_METADATA_PREFIX.length()))
                 .toList();
-        if (!ofFormat.isEmpty()) {
-            format.applyReadableMetadata(ofFormat);
+        if (!formatKeys.isEmpty()) {
+            format.applyReadableMetadata(formatKeys);
         }
         metadata = keys.stream()
-                .filter(key -> !key.startsWith(OF_FORMAT))
+                .filter(key -> !key.startsWith(FORMAT_METADATA_PREFIX))
                 .map(EventMetadata::of)
                 .toList();
         producedType = type;
@@ -90,7 +90,7 @@ final class StreamTableSource implements ScanTableSource, SupportsReadingMetadat
                 .streams(options.get(TableOptions.STREAM).toArray(new String[0]))
                 .streamPattern(options.get(TableOptions.STREAM_PATTERN))
                 .startingAt(start())
-                .failOnDataLoss(options.get(TableOptions.TRUNCATED) == TableOptions.Missing.FAIL)
+                .failOnDataLoss(options.get(TableOptions.TRUNCATED) == TableOptions.TruncationPolicy.FAIL)
                 .watermarksFromWriters(hasSourceWatermark)
                 .retentionGroup(options.get(TableOptions.RETENTION_GROUP))
                 .deserializer(new RowDeserializer(
@@ -98,7 +98,7 @@ final class StreamTableSource implements ScanTableSource, SupportsReadingMetadat
                         metadata,
                         context.createTypeInformation(producedType)));
         options.getOptional(TableOptions.DISCOVERY_INTERVAL).ifPresent(source::discoveryInterval);
-        options.getOptional(TableOptions.HAND_OVER_WAIT).ifPresent(source::handOverWait);
+        options.getOptional(TableOptions.HANDOVER_WAIT).ifPresent(source::handOverWait);
         if (options.get(TableOptions.BOUNDED_MODE) != TableOptions.BoundedMode.UNBOUNDED) {
             source.boundedBy(end());
         }
@@ -117,7 +117,8 @@ final class StreamTableSource implements ScanTableSource, SupportsReadingMetadat
             case LATEST_OFFSET -> StartingPosition.latest();
             case TIMESTAMP -> StartingPosition.time(time(TableOptions.STARTUP_MODE, TableOptions.STARTUP_MILLIS));
             case SPECIFIC_OFFSETS -> StartingPosition.cuts(cuts(TableOptions.STARTUP_MODE, TableOptions.STARTUP_CUTS));
-            case GROUP_OFFSETS -> StartingPosition.group(needed(TableOptions.STARTUP_MODE, TableOptions.STARTUP_GROUP));
+            case GROUP_OFFSETS ->
+                StartingPosition.group(requireOption(TableOptions.STARTUP_MODE, TableOptions.STARTUP_GROUP));
         };
     }
 
@@ -130,15 +131,15 @@ final class StreamTableSource implements ScanTableSource, SupportsReadingMetadat
     }
 
     private Instant time(ConfigOption<?> mode, ConfigOption<Long> option) {
-        return Instant.ofEpochMilli(needed(mode, option));
+        return Instant.ofEpochMilli(requireOption(mode, option));
     }
 
     private String[] cuts(ConfigOption<?> mode, ConfigOption<List<String>> option) {
-        List<String> cuts = needed(mode, option);
+        List<String> cuts = requireOption(mode, option);
         return cuts.toArray(new String[0]);
     }
 
-    private <T> T needed(ConfigOption<?> mode, ConfigOption<T> option) {
+    private <T> T requireOption(ConfigOption<?> mode, ConfigOption<T> option) {
         return options.getOptional(option)
                 .orElseThrow(() -> new ValidationException(
                         "'" + mode.key() + "' = '" + options.get(mode) + "' requires option '" + option.key() + "'"));

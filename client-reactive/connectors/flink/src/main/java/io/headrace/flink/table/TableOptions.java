@@ -76,14 +76,14 @@ final class TableOptions {
             .noDefaultValue()
             .withDescription("Interval for discovering new streams that match the pattern and sealed streams"
                     + " that were recreated. 0 disables discovery.");
-    static final ConfigOption<Duration> HAND_OVER_WAIT = key("scan.hand-over-wait")
+    static final ConfigOption<Duration> HANDOVER_WAIT = key("scan.hand-over-wait")
             .durationType()
             .noDefaultValue()
             .withDescription(
                     "Maximum time that a merged segment waits for the checkpoint that preserves per-key order.");
-    static final ConfigOption<Missing> TRUNCATED = key("scan.truncated")
-            .enumType(Missing.class)
-            .defaultValue(Missing.FAIL)
+    static final ConfigOption<TruncationPolicy> TRUNCATED = key("scan.truncated")
+            .enumType(TruncationPolicy.class)
+            .defaultValue(TruncationPolicy.FAIL)
             .withDescription("Behavior when retention deletes unread data: fail or skip.");
 
     static final ConfigOption<String> RETENTION_GROUP = key("scan.retention-group")
@@ -103,9 +103,9 @@ final class TableOptions {
             .noDefaultValue()
             .withDescription("How long transactions stay open after a job failure on servers that do not support"
                     + " prepared transactions.");
-    static final ConfigOption<Lost> LOST_TRANSACTION = key("sink.lost-transaction")
-            .enumType(Lost.class)
-            .defaultValue(Lost.FAIL)
+    static final ConfigOption<LostTransactionPolicy> LOST_TRANSACTION = key("sink.lost-transaction")
+            .enumType(LostTransactionPolicy.class)
+            .defaultValue(LostTransactionPolicy.FAIL)
             .withDescription("Behavior when a transaction is lost before it is committed: fail or ignore.");
 
     static final Set<ConfigOption<?>> OPTIONAL = Set.of(
@@ -126,7 +126,7 @@ final class TableOptions {
             BOUNDED_CUTS,
             BOUNDED_MILLIS,
             DISCOVERY_INTERVAL,
-            HAND_OVER_WAIT,
+            HANDOVER_WAIT,
             TRUNCATED,
             RETENTION_GROUP,
             GUARANTEE,
@@ -147,7 +147,7 @@ final class TableOptions {
 
         @Override
         public String toString() {
-            return inOptions(this);
+            return toOptionValue(this);
         }
     }
 
@@ -159,31 +159,31 @@ final class TableOptions {
 
         @Override
         public String toString() {
-            return inOptions(this);
+            return toOptionValue(this);
         }
     }
 
-    enum Missing {
+    enum TruncationPolicy {
         FAIL,
         SKIP;
 
         @Override
         public String toString() {
-            return inOptions(this);
+            return toOptionValue(this);
         }
     }
 
-    enum Lost {
+    enum LostTransactionPolicy {
         FAIL,
         IGNORE;
 
         @Override
         public String toString() {
-            return inOptions(this);
+            return toOptionValue(this);
         }
     }
 
-    private static String inOptions(Enum<?> value) {
+    private static String toOptionValue(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

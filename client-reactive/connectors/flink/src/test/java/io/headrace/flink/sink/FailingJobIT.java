@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
-import static io.headrace.flink.Jobs.awaitLong;
+import static io.headrace.flink.FlinkJobUtils.awaitLong;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
@@ -9,9 +9,9 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.connector.HeadraceServer;
-import io.headrace.connector.Leases;
-import io.headrace.flink.FlinkProcesses;
-import io.headrace.flink.sink.KillingSink.Moment;
+import io.headrace.connector.LeaseExpiryWaiter;
+import io.headrace.flink.FlinkProcessCluster;
+import io.headrace.flink.sink.CrashInjectingSink.CrashPoint;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,9 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
 final class FailingJobIT {
-    private static final Duration TIME = Duration.ofMinutes(Long.getLong("headrace.minutes", 60));
+    private static final Duration DURATION = Duration.ofMinutes(Long.getLong("headrace.minutes", 60));
     private static final Duration ROUND = Duration.ofSeconds(80);
-    private static final long RESTARTS = 200 * TIME.toMinutes() / 60;
+    private static final long RESTARTS = 200 * DURATION.toMinutes() / 60;
     private static final StreamName STREAM = StreamName.of("shop/numbers");
     private static final String ENDLESS = "100000000";
 
@@ -38,25 +38,26 @@ final class FailingJobIT {
     private static final Duration LEASE = Duration.ofMinutes(1);
 
     /** The TaskManager's resource usage. */
-    private record Use(long threads, int metaspaceKib, long sockets) {
+    private record ResourceUsage(long threads, int metaspaceKib, long sockets) {
         /** Measures usage once the job has recovered. */
-        static Use of(FlinkProcesses flink, String job) throws Exception {
+        static ResourceUsage measure(FlinkProcessCluster flink, String job) throws Exception {
             awaitLong(() -> flink.metaspace().isPresent());
             flink.awaitNextCheckpoint(job);
-            return new Use(flink.threads(), flink.metaspace().orElseThrow() >> 10, flink.sockets());
+            return new ResourceUsage(flink.threads(), flink.metaspace().orElseThrow() >> 10, flink.sockets());
         }
     }
 
     @Test
-    void nothingIsLeftBehind(@TempDir Path folder, @TempDir Path moments) throws Exception {
-        try (HeadraceServer server = HeadraceServer.start(Files.createDirectory(folder.resolve("server")));
+    void leaksNoResourcesAcrossRestarts(@TempDir Path directory, @TempDir Path markerDir) throws Exception {
+        try (HeadraceServer server = HeadraceServer.start(Files.createDirectory(directory.resolve("server")));
                 HeadraceClient client = HeadraceClient.connect(URI.create(server.controller()));
-                FlinkProcesses flink = FlinkProcesses.start(Files.createDirectory(folder.resolve("flink")))) {
+                FlinkProcessCluster flink =
+                        FlinkProcessCluster.start(Files.createDirectory(directory.resolve("flink")))) {
             var unused = client.administration().createScope(STREAM.scope()).blockingGet();
             unused = client.administration()
                     .createStream(STREAM, StreamConfiguration.fixed(3))
                     .blockingGet();
-            Files.createFile(moments.resolve(KillingSink.BY_EXCEPTION));
+            Files.createFile(markerDir.resolve(CrashInjectingSink.THROW_MARKER));
             String job = flink.submit(
                     NumbersJob.class,
                     server.controller(),
@@ -64,27 +65,27 @@ final class FailingJobIT {
                     ENDLESS,
                     "200",
                     "2",
-                    moments.toString(),
+                    markerDir.toString(),
                     "-",
                     "EXACTLY_ONCE",
                     "reading");
             long begin = System.nanoTime();
-            Moment.awaitAll(moments);
-            Use first = Use.of(flink, job);
+            CrashPoint.awaitAll(markerDir);
+            ResourceUsage first = ResourceUsage.measure(flink, job);
             // A round causes at most five restarts, and fewer if both subtasks fail at the same time.
             for (int round = 1;
-                    System.nanoTime() - begin < TIME.toNanos()
+                    System.nanoTime() - begin < DURATION.toNanos()
                             || flink.restarts(job).orElse(0) < RESTARTS;
                     round++) {
-                long due = begin + Math.min(ROUND.toNanos() * round, TIME.toNanos());
+                long due = begin + Math.min(ROUND.toNanos() * round, DURATION.toNanos());
                 awaitLong(() -> System.nanoTime() > due);
-                Moment.repeat(moments);
-                Moment.awaitAll(moments);
+                CrashPoint.resetAll(markerDir);
+                CrashPoint.awaitAll(markerDir);
             }
-            Use last = Use.of(flink, job);
+            ResourceUsage last = ResourceUsage.measure(flink, job);
             int restarts = flink.restarts(job).orElseThrow();
             flink.stop(job);
-            Leases.awaitEnd(client, STREAM, LEASE);
+            LeaseExpiryWaiter.awaitExpiry(client, STREAM, LEASE);
             List<Integer> numbers = client.reader(STREAM, Serializers.utf8())
                     .until(client.administration().tail(STREAM).blockingGet())
                     .events()

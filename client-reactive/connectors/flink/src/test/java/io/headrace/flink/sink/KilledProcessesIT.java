@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
-import static io.headrace.flink.Jobs.awaitLong;
+import static io.headrace.flink.FlinkJobUtils.awaitLong;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
@@ -10,9 +10,9 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.connector.HeadraceServer;
-import io.headrace.connector.Leases;
-import io.headrace.flink.FlinkProcesses;
-import io.headrace.flink.sink.KillingSink.Moment;
+import io.headrace.connector.LeaseExpiryWaiter;
+import io.headrace.flink.FlinkProcessCluster;
+import io.headrace.flink.sink.CrashInjectingSink.CrashPoint;
 import io.reactivex.rxjava3.core.Flowable;
 import java.io.IOException;
 import java.net.URI;
@@ -36,28 +36,28 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Kills processes while a job is writing and verifies that events are stored exactly once, in order per key. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class KilledProcessesIT {
-    private static final String ALL = "headrace.faults";
+    private static final String FAULTS_PROPERTY = "headrace.faults";
     private static final String COUNT = "2000";
     /** Large enough that the job is still writing when the last fault is injected. */
-    private static final String MANY = "8000";
+    private static final String LARGE_COUNT = "8000";
 
     private static final String PER_SECOND = "200";
     /** The sink's lease for unprepared transactions. */
     private static final Duration LEASE = Duration.ofMinutes(1);
 
     /** Exceeds both the maximum lifetime of an unprepared transaction and the retention of transaction outcomes. */
-    private static final Duration AWAY = Duration.ofHours(25);
+    private static final Duration JOB_DOWNTIME = Duration.ofHours(25);
 
     private static final Duration OUTAGE = Duration.ofMinutes(5);
 
     private final HeadraceServer server;
     private final HeadraceClient client;
-    private final FlinkProcesses flink;
+    private final FlinkProcessCluster flink;
 
-    KilledProcessesIT(@TempDir Path folder) throws IOException {
-        server = HeadraceServer.start(Files.createDirectory(folder.resolve("server")));
+    KilledProcessesIT(@TempDir Path directory) throws IOException {
+        server = HeadraceServer.start(Files.createDirectory(directory.resolve("server")));
         client = HeadraceClient.connect(URI.create(server.controller()));
-        flink = FlinkProcesses.start(Files.createDirectory(folder.resolve("flink")));
+        flink = FlinkProcessCluster.start(Files.createDirectory(directory.resolve("flink")));
         var unused = client.administration().createScope("shop").blockingGet();
     }
 
@@ -69,39 +69,39 @@ final class KilledProcessesIT {
     }
 
     @Test
-    void aTaskManagerDiesBeforeItCommitsACheckpoint(@TempDir Path moments) throws Exception {
-        StreamName stream = stream("committing");
-        leaveOnly(Moment.CHECKPOINT_COMPLETE, moments);
-        submit(stream, "400", "2", moments.toString(), "-");
-        check(stream, 400);
-        assertThat(moments.resolve(Moment.CHECKPOINT_COMPLETE.name())).exists();
+    void recoversFromTaskManagerCrashBeforeCommit(@TempDir Path markerDir) throws Exception {
+        StreamName stream = createStream("committing");
+        enableOnly(CrashPoint.CHECKPOINT_COMPLETE, markerDir);
+        submit(stream, "400", "2", markerDir.toString(), "-");
+        assertExactlyOnce(stream, 400);
+        assertThat(markerDir.resolve(CrashPoint.CHECKPOINT_COMPLETE.name())).exists();
     }
 
     /** After the restart, only the final checkpoint can trigger cleanup of the previous attempt's transactions. */
     @Test
-    void aJobFailsWhenItHasWrittenEverything(@TempDir Path moments) throws Exception {
-        StreamName stream = stream("ending");
-        leaveOnly(Moment.PREPARED, moments);
-        Files.createFile(moments.resolve(KillingSink.BY_EXCEPTION));
-        submit(stream, "40", "2", moments.toString(), "-");
-        check(stream, 40);
+    void recoversFromFailureAfterLastEvent(@TempDir Path markerDir) throws Exception {
+        StreamName stream = createStream("ending");
+        enableOnly(CrashPoint.PREPARED, markerDir);
+        Files.createFile(markerDir.resolve(CrashInjectingSink.THROW_MARKER));
+        submit(stream, "40", "2", markerDir.toString(), "-");
+        assertExactlyOnce(stream, 40);
     }
 
     @Test
-    @EnabledIfSystemProperty(named = ALL, matches = "on")
-    void aTaskManagerDiesInEachStepOfACheckpoint(@TempDir Path moments) throws Exception {
-        StreamName stream = stream("steps");
-        submit(stream, COUNT, "2", moments.toString(), "-");
+    @EnabledIfSystemProperty(named = FAULTS_PROPERTY, matches = "on")
+    void recoversFromTaskManagerCrashInEachCheckpointPhase(@TempDir Path markerDir) throws Exception {
+        StreamName stream = createStream("steps");
+        submit(stream, COUNT, "2", markerDir.toString(), "-");
         // No events are visible until four TaskManagers have started, which takes minutes on a busy machine.
-        Moment.awaitAll(moments);
-        check(stream, Integer.parseInt(COUNT));
+        CrashPoint.awaitAll(markerDir);
+        assertExactlyOnce(stream, Integer.parseInt(COUNT));
     }
 
     /** The previous JobManager's tasks keep writing for a while. */
     @Test
-    @EnabledIfSystemProperty(named = ALL, matches = "on")
-    void theJobManagerDiesAndTheJobGoesOnWithOtherSubtasks() throws Exception {
-        StreamName stream = stream("subtasks");
+    @EnabledIfSystemProperty(named = FAULTS_PROPERTY, matches = "on")
+    void resumesWithDifferentParallelismAfterJobManagerCrash() throws Exception {
+        StreamName stream = createStream("subtasks");
         String job = submit(stream, COUNT, "4", "-", "-");
         await(stream, 300);
         flink.replaceJobManager();
@@ -110,44 +110,45 @@ final class KilledProcessesIT {
         awaitCheckpoint(job);
         flink.replaceJobManager();
         submit(stream, COUNT, "6", "-", latestCheckpoint(job));
-        check(stream, Integer.parseInt(COUNT));
+        assertExactlyOnce(stream, Integer.parseInt(COUNT));
     }
 
     @Test
-    @EnabledIfSystemProperty(named = ALL, matches = "on")
-    void theServerDies() throws Exception {
-        StreamName stream = stream("server");
+    @EnabledIfSystemProperty(named = FAULTS_PROPERTY, matches = "on")
+    void survivesServerCrashes() throws Exception {
+        StreamName stream = createStream("server");
         submit(stream, COUNT, "2", "-", "-");
         for (int written = 300; written < 1500; written += 300) {
             await(stream, written);
             server.kill();
             server.restart();
         }
-        check(stream, Integer.parseInt(COUNT));
+        assertExactlyOnce(stream, Integer.parseInt(COUNT));
     }
 
     /** The transactions of the last checkpoint must survive the downtime. */
     @Test
-    @EnabledIfSystemProperty(named = ALL, matches = "on")
-    void theJobIsAwayForMoreThanADay(@TempDir Path moments) throws Exception {
-        StreamName stream = stream("away");
-        leaveOnly(Moment.CHECKPOINT_COMPLETE, moments);
-        flink.replaceTaskManagers(false);
-        String job = submit(stream, COUNT, "1", moments.toString(), "-");
-        awaitLong(() -> Files.exists(moments.resolve(Moment.CHECKPOINT_COMPLETE.name())));
+    @EnabledIfSystemProperty(named = FAULTS_PROPERTY, matches = "on")
+    void commitsAfterMoreThanOneDayOfDowntime(@TempDir Path markerDir) throws Exception {
+        StreamName stream = createStream("away");
+        enableOnly(CrashPoint.CHECKPOINT_COMPLETE, markerDir);
+        flink.setRestartTaskManagers(false);
+        String job = submit(stream, COUNT, "1", markerDir.toString(), "-");
+        awaitLong(() -> Files.exists(markerDir.resolve(CrashPoint.CHECKPOINT_COMPLETE.name())));
         flink.replaceJobManager();
         try {
-            server.setClock(AWAY);
-            Leases.awaitEnd(client, stream, LEASE);
-            assertThat(open(stream))
+            server.restartWithClockOffset(JOB_DOWNTIME);
+            LeaseExpiryWaiter.awaitExpiry(client, stream, LEASE);
+            assertThat(openTransactions(stream))
                     .singleElement()
-                    .matches(left -> left.isPrepared() && left.age().compareTo(AWAY) > 0);
-            flink.replaceTaskManagers(true);
+                    .matches(transaction ->
+                            transaction.isPrepared() && transaction.age().compareTo(JOB_DOWNTIME) > 0);
+            flink.setRestartTaskManagers(true);
             submit(stream, COUNT, "1", "-", latestCheckpoint(job));
-            check(stream, Integer.parseInt(COUNT));
+            assertExactlyOnce(stream, Integer.parseInt(COUNT));
         } finally {
-            flink.replaceTaskManagers(true);
-            server.setClock(Duration.ZERO);
+            flink.setRestartTaskManagers(true);
+            server.restartWithClockOffset(Duration.ZERO);
         }
     }
 
@@ -157,22 +158,22 @@ final class KilledProcessesIT {
      */
     @ParameterizedTest
     @EnumSource(names = {"AT_LEAST_ONCE", "EXACTLY_ONCE"})
-    @EnabledIfSystemProperty(named = ALL, matches = "on")
-    void theServerIsAwayForFiveMinutes(DeliveryGuarantee guarantee) throws Exception {
-        StreamName stream = stream("away-" + guarantee);
-        String job = submit(stream, MANY, "2", "-", "-", guarantee);
+    @EnabledIfSystemProperty(named = FAULTS_PROPERTY, matches = "on")
+    void survivesFiveMinuteServerOutage(DeliveryGuarantee guarantee) throws Exception {
+        StreamName stream = createStream("away-" + guarantee);
+        String job = submit(stream, LARGE_COUNT, "2", "-", "-", guarantee);
         await(stream, 300);
         server.kill();
-        long back = System.nanoTime() + OUTAGE.toNanos();
-        awaitLong(() -> System.nanoTime() > back);
+        long outageEnd = System.nanoTime() + OUTAGE.toNanos();
+        awaitLong(() -> System.nanoTime() > outageEnd);
         awaitLong(() -> guarantee == DeliveryGuarantee.EXACTLY_ONCE
-                ? flink.logged().contains("in stream " + stream + " is not committed yet")
+                ? flink.readLogs().contains("in stream " + stream + " is not committed yet")
                 : flink.restarts(job).orElse(0) >= 2);
         server.restart();
         if (guarantee == DeliveryGuarantee.EXACTLY_ONCE) {
-            check(stream, Integer.parseInt(MANY));
+            assertExactlyOnce(stream, Integer.parseInt(LARGE_COUNT));
         } else {
-            int count = Integer.parseInt(MANY);
+            int count = Integer.parseInt(LARGE_COUNT);
             assertThat(read(stream).distinct().take(count).count().blockingGet())
                     .isEqualTo(count);
         }
@@ -180,31 +181,31 @@ final class KilledProcessesIT {
 
     /** Crashes twice in each checkpoint phase. See {@link FailingJobIT} for failures that leave the process running. */
     @Test
-    @EnabledIfSystemProperty(named = ALL, matches = "on")
-    void taskManagersThatDieOftenLeaveNoTransactionOpen(@TempDir Path moments) throws Exception {
-        StreamName stream = stream("failing");
-        submit(stream, MANY, "2", moments.toString(), "-");
-        Moment.awaitAll(moments);
-        Moment.repeat(moments);
-        Moment.awaitAll(moments);
-        check(stream, Integer.parseInt(MANY));
-        Leases.awaitEnd(client, stream, LEASE);
-        assertThat(open(stream)).isEmpty();
+    @EnabledIfSystemProperty(named = FAULTS_PROPERTY, matches = "on")
+    void leavesNoOpenTransactionsAfterRepeatedCrashes(@TempDir Path markerDir) throws Exception {
+        StreamName stream = createStream("failing");
+        submit(stream, LARGE_COUNT, "2", markerDir.toString(), "-");
+        CrashPoint.awaitAll(markerDir);
+        CrashPoint.resetAll(markerDir);
+        CrashPoint.awaitAll(markerDir);
+        assertExactlyOnce(stream, Integer.parseInt(LARGE_COUNT));
+        LeaseExpiryWaiter.awaitExpiry(client, stream, LEASE);
+        assertThat(openTransactions(stream)).isEmpty();
     }
 
-    private static void leaveOnly(Moment wanted, Path moments) throws IOException {
-        for (Moment other : Moment.values()) {
-            if (other != wanted) {
-                Files.createFile(moments.resolve(other.name()));
+    private static void enableOnly(CrashPoint enabled, Path markerDir) throws IOException {
+        for (CrashPoint other : CrashPoint.values()) {
+            if (other != enabled) {
+                Files.createFile(markerDir.resolve(other.name()));
             }
         }
     }
 
-    private List<OpenTransaction> open(StreamName stream) {
+    private List<OpenTransaction> openTransactions(StreamName stream) {
         return client.transactions(stream).open().toList().blockingGet();
     }
 
-    private StreamName stream(String name) {
+    private StreamName createStream(String name) {
         StreamName stream = new StreamName("shop", name);
         var unused = client.administration()
                 .createStream(stream, StreamConfiguration.fixed(3))
@@ -212,16 +213,16 @@ final class KilledProcessesIT {
         return stream;
     }
 
-    private String submit(StreamName stream, String count, String subtasks, String moments, String checkpoint)
+    private String submit(StreamName stream, String count, String subtasks, String markerDir, String checkpoint)
             throws IOException, InterruptedException {
-        return submit(stream, count, subtasks, moments, checkpoint, DeliveryGuarantee.EXACTLY_ONCE);
+        return submit(stream, count, subtasks, markerDir, checkpoint, DeliveryGuarantee.EXACTLY_ONCE);
     }
 
     private String submit(
             StreamName stream,
             String count,
             String subtasks,
-            String moments,
+            String markerDir,
             String checkpoint,
             DeliveryGuarantee guarantee)
             throws IOException, InterruptedException {
@@ -232,7 +233,7 @@ final class KilledProcessesIT {
                 count,
                 PER_SECOND,
                 subtasks,
-                moments,
+                markerDir,
                 checkpoint,
                 guarantee.name());
     }
@@ -264,13 +265,13 @@ final class KilledProcessesIT {
      * Waits for all numbers and for all prepared transactions to complete, then verifies the stream. Unprepared
      * transactions are ignored because they expire; the server may have created one just before crashing.
      */
-    private void check(StreamName stream, int count) {
+    private void assertExactlyOnce(StreamName stream, int count) {
         await(stream, count);
         assertThat(client.transactions(stream)
                         .open()
                         .filter(OpenTransaction::isPrepared)
                         .toList()
-                        .repeatWhen(ends -> ends.delay(200, TimeUnit.MILLISECONDS))
+                        .repeatWhen(polls -> polls.delay(200, TimeUnit.MILLISECONDS))
                         .takeUntil((List<OpenTransaction> open) -> open.isEmpty())
                         .take(100, TimeUnit.SECONDS)
                         .blockingLast())
@@ -282,8 +283,8 @@ final class KilledProcessesIT {
                 .events()
                 .map(event -> Integer.parseInt(event.value()))
                 .blockingForEach(number -> {
-                    Integer before = last.put(number % 10, number);
-                    assertThat(number).as("after %s", before).isGreaterThan(before == null ? -1 : before);
+                    Integer previous = last.put(number % 10, number);
+                    assertThat(number).as("after %s", previous).isGreaterThan(previous == null ? -1 : previous);
                     numbers.add(number);
                 });
         assertThat(numbers).doesNotHaveDuplicates().hasSize(count);

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
-import io.headrace.flink.FlinkProcesses;
+import io.headrace.flink.FlinkProcessCluster;
 import io.headrace.flink.HeadraceSink;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.connector.base.DeliveryGuarantee;
@@ -21,7 +21,7 @@ final class ManyJobs {
             StreamExecutionEnvironment job = StreamExecutionEnvironment.createRemoteEnvironment(
                     arguments[0],
                     Integer.parseInt(arguments[1]),
-                    FlinkProcesses.connector().toString());
+                    FlinkProcessCluster.connector().toString());
             job.fromData("a", "b")
                     .sinkTo(HeadraceSink.<String>builder().controller(arguments[2]).stream(arguments[3])
                             .serializer(new SimpleStringSchema())

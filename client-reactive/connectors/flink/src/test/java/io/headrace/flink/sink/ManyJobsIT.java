@@ -8,7 +8,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.connector.HeadraceServer;
-import io.headrace.flink.FlinkProcesses;
+import io.headrace.flink.FlinkProcessCluster;
 import io.reactivex.rxjava3.core.Flowable;
 import java.net.URI;
 import java.nio.file.Files;
@@ -24,12 +24,12 @@ final class ManyJobsIT {
 
     @Test
     @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
-    void jobsLeaveNothingBehind(@TempDir Path folder) throws Exception {
+    void leaksNoThreadsOrClassesAcrossJobs(@TempDir Path directory) throws Exception {
         StreamName stream = StreamName.of("shop/orders");
-        try (HeadraceServer server = HeadraceServer.start(Files.createDirectory(folder.resolve("server")));
+        try (HeadraceServer server = HeadraceServer.start(Files.createDirectory(directory.resolve("server")));
                 HeadraceClient client = HeadraceClient.connect(URI.create(server.controller()));
-                FlinkProcesses flink =
-                        FlinkProcesses.startWithoutConnector(Files.createDirectory(folder.resolve("flink")))) {
+                FlinkProcessCluster flink =
+                        FlinkProcessCluster.startWithoutConnector(Files.createDirectory(directory.resolve("flink")))) {
             var unused = client.administration().createScope("shop").blockingGet();
             unused = client.administration()
                     .createStream(stream, StreamConfiguration.fixed(1))
@@ -46,12 +46,12 @@ final class ManyJobsIT {
                             .count()
                             .blockingGet())
                     .isEqualTo(2L * (JOBS + 2));
-            assertThat(flink.logged()).doesNotContain("OutOfMemoryError", "NoClassDefFoundError: io/headrace");
+            assertThat(flink.readLogs()).doesNotContain("OutOfMemoryError", "NoClassDefFoundError: io/headrace");
         }
     }
 
     /** Returns the thread count once it drops below the limit, or after one minute. */
-    private static long settledThreads(FlinkProcesses flink, long limit) {
+    private static long settledThreads(FlinkProcessCluster flink, long limit) {
         return Flowable.interval(1, TimeUnit.SECONDS)
                 .map(second -> flink.threads())
                 .takeUntil(threads -> threads < limit)

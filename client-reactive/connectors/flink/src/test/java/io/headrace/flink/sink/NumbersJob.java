@@ -20,7 +20,7 @@ import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
  * Submits a job that writes consecutive numbers from 0 as strings, using the last digit as the routing key.
  *
  * <p>Arguments: JobManager host and port, controller, stream, count, rate per second, sink parallelism, marker
- * directory for {@link KillingSink} or {@code -}, checkpoint to restore or {@code -}, delivery guarantee. With an extra
+ * directory for {@link CrashInjectingSink} or {@code -}, checkpoint to restore or {@code -}, delivery guarantee. With an extra
  * argument, the job also reads the stream and discards the events. It is then unbounded, and its source fails whenever
  * its sink does.
  */
@@ -67,7 +67,7 @@ final class NumbersJob {
                 .returns(Types.STRING)
                 .setParallelism(parallelism)
                 .uid("text");
-        texts.sinkTo(arguments[7].equals("-") ? sink : new KillingSink<>(sink, arguments[7]))
+        texts.sinkTo(arguments[7].equals("-") ? sink : new CrashInjectingSink<>(sink, arguments[7]))
                 .setParallelism(parallelism)
                 .uid("stream");
         JobClient submitted = job.executeAsync("numbers");

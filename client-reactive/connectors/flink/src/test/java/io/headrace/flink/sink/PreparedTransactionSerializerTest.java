@@ -15,7 +15,7 @@ final class PreparedTransactionSerializerTest {
 
     /** Existing savepoints use this format. */
     @Test
-    void keepsItsForm() throws IOException {
+    void preservesBinaryFormat() throws IOException {
         PreparedTransaction transaction =
                 new PreparedTransaction("a/b", new UUID(1, 2), "o.0.1", 7, Instant.ofEpochMilli(3));
         byte[] bytes = HexFormat.of()
@@ -26,13 +26,13 @@ final class PreparedTransactionSerializerTest {
     }
 
     @Test
-    void aTransactionNeedNotHaveATime() throws IOException {
+    void roundTripsTransactionWithoutTime() throws IOException {
         PreparedTransaction transaction = new PreparedTransaction("a/b", new UUID(1, 2), "o", 0, null);
         assertThat(serializer.deserialize(1, serializer.serialize(transaction))).isEqualTo(transaction);
     }
 
     @Test
-    void saysThatASavepointIsNewer() {
+    void rejectsNewerVersion() {
         assertThatThrownBy(() -> serializer.deserialize(2, new byte[0])).hasMessageContaining("newer version");
     }
 }

@@ -12,13 +12,13 @@ import io.headrace.client.OpenTransaction;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
+import io.headrace.connector.ConnectorLogCapture;
 import io.headrace.connector.HeadraceServer;
-import io.headrace.connector.Logged;
+import io.headrace.flink.FlinkJobUtils;
 import io.headrace.flink.HeadraceSink;
 import io.headrace.flink.HeadraceSinkBuilder;
 import io.headrace.flink.HeadraceSource;
 import io.headrace.flink.JobMetrics;
-import io.headrace.flink.Jobs;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,7 +64,7 @@ final class SinkIT {
             .build());
 
     @TempDir
-    static Path folder;
+    static Path directory;
 
     private static HeadraceServer server;
     private static HeadraceClient client;
@@ -73,40 +73,40 @@ final class SinkIT {
 
     @BeforeAll
     static void start() {
-        server = HeadraceServer.start(folder);
+        server = HeadraceServer.start(directory);
         client = HeadraceClient.connect(URI.create(server.controller()));
         client.administration().createScope("shop").ignoreElement().blockingAwait();
     }
 
     @AfterAll
-    static void end() {
+    static void tearDown() {
         client.close();
         server.close();
     }
 
     @AfterEach
     void cancelJobs() {
-        jobs.forEach(Jobs::cancel);
+        jobs.forEach(FlinkJobUtils::cancel);
     }
 
     @Test
-    void aSecondJobFromTheSameSavepointCommitsNothingAndSaysSo() throws Exception {
-        StreamName from = stream("twice-from");
-        StreamName to = stream("twice-to");
+    void warnsAndSkipsCommitWhenSavepointIsRestoredTwice() throws Exception {
+        StreamName from = createStream("twice-from");
+        StreamName to = createStream("twice-to");
         String message = " in stream " + to + " was already committed; skipping it";
-        try (Logged logged = new Logged()) {
-            JobClient job = copy(from, sink(to), 1, "");
+        try (ConnectorLogCapture logged = new ConnectorLogCapture()) {
+            JobClient job = startCopyJob(from, sink(to), 1, "");
             send(job, from, "order");
-            String savepoint = Jobs.savepoint(job, folder);
-            Jobs.cancel(job);
-            assertThat(open(to)).hasSize(1).allMatch(OpenTransaction::isPrepared);
+            String savepoint = FlinkJobUtils.savepoint(job, directory);
+            FlinkJobUtils.cancel(job);
+            assertThat(openTransactions(to)).hasSize(1).allMatch(OpenTransaction::isPrepared);
 
             // A successful savepoint implies that the restored transactions have been committed.
-            Jobs.savepoint(copy(from, sink(to), 1, savepoint), folder);
+            FlinkJobUtils.savepoint(startCopyJob(from, sink(to), 1, savepoint), directory);
             assertThat(read(to)).containsExactly("order");
             assertThat(logged.text()).doesNotContain(message);
 
-            Jobs.savepoint(copy(from, sink(to), 1, savepoint), folder);
+            FlinkJobUtils.savepoint(startCopyJob(from, sink(to), 1, savepoint), directory);
             assertThat(read(to)).containsExactly("order");
             assertThat(logged.text())
                     .containsPattern(
@@ -115,31 +115,31 @@ final class SinkIT {
     }
 
     @Test
-    void aLostTransactionKeepsAJobFromStartingUnlessThatIsIgnored() throws Exception {
-        StreamName from = stream("lost-from");
-        StreamName to = stream("lost-to");
-        JobClient job = copy(from, sink(to), 1, "");
+    void failsRestoreOnLostTransactionUnlessIgnored() throws Exception {
+        StreamName from = createStream("lost-from");
+        StreamName to = createStream("lost-to");
+        JobClient job = startCopyJob(from, sink(to), 1, "");
         send(job, from, "lost");
-        String savepoint = Jobs.savepoint(job, folder);
-        Jobs.cancel(job);
-        OpenTransaction lost = open(to).get(0);
+        String savepoint = FlinkJobUtils.savepoint(job, directory);
+        FlinkJobUtils.cancel(job);
+        OpenTransaction lost = openTransactions(to).get(0);
         client.transactions(to).abortAll(lost.owner().orElseThrow()).blockingAwait();
 
-        JobClient failing = copy(from, sink(to), 1, savepoint);
-        assertThatThrownBy(() -> failing.getJobExecutionResult().get(Jobs.PATIENCE_SECONDS, TimeUnit.SECONDS))
+        JobClient failing = startCopyJob(from, sink(to), 1, savepoint);
+        assertThatThrownBy(() -> failing.getJobExecutionResult().get(FlinkJobUtils.TIMEOUT_SECONDS, TimeUnit.SECONDS))
                 .hasStackTraceContaining(lost.id().toString())
                 .hasStackTraceContaining("failOnLostTransaction");
 
-        JobClient ignoring = copy(from, sink(to).failOnLostTransaction(false), 1, savepoint);
+        JobClient ignoring = startCopyJob(from, sink(to).failOnLostTransaction(false), 1, savepoint);
         send(ignoring, from, "kept");
-        Jobs.stop(ignoring, folder);
+        FlinkJobUtils.stop(ignoring, directory);
         assertThat(read(to)).containsExactly("kept");
         assertThat(METRICS.sum(ignoring, "numBytesSend")).isGreaterThanOrEqualTo("kept".length());
     }
 
     @Test
-    void anEventThatIsRefusedFailsTheJobAndIsCounted() throws Exception {
-        StreamName sealed = stream("sealed");
+    void failsJobAndCountsErrorOnRejectedEvent() throws Exception {
+        StreamName sealed = createStream("sealed");
         client.administration().sealStream(sealed).blockingAwait();
         StreamExecutionEnvironment env = environment("");
         env.fromData("order")
@@ -147,7 +147,7 @@ final class SinkIT {
                         .deliveryGuarantee(DeliveryGuarantee.AT_LEAST_ONCE)
                         .build());
         JobClient job = start(env);
-        assertThatThrownBy(() -> job.getJobExecutionResult().get(Jobs.PATIENCE_SECONDS, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> job.getJobExecutionResult().get(FlinkJobUtils.TIMEOUT_SECONDS, TimeUnit.SECONDS))
                 .hasStackTraceContaining("failed to write an event to stream " + sealed);
         assertThat(METRICS.sum(job, "numRecordsSendErrors")).isEqualTo(1);
     }
@@ -155,68 +155,68 @@ final class SinkIT {
     /** With three subtasks, the second subtask's state is not restored to the subtask that replaces it. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
-    void whatIsLeftInAStreamThatIsNotWrittenAgainIsAborted(int subtasks) throws Exception {
-        StreamName from = stream("left-from-" + subtasks);
-        StreamName usual = stream("left-usual-" + subtasks);
-        StreamName other = stream("left-other-" + subtasks);
+    void abortsOrphansInStreamNoLongerWritten(int subtasks) throws Exception {
+        StreamName from = createStream("left-from-" + subtasks);
+        StreamName defaultStream = createStream("left-usual-" + subtasks);
+        StreamName other = createStream("left-other-" + subtasks);
         String otherName = other.toString();
-        JobClient job = copy(from, sink(usual).name("left").streamOf(event -> otherName), 2, "");
+        JobClient job = startCopyJob(from, sink(defaultStream).name("left").streamOf(event -> otherName), 2, "");
         send(job, from, "kept");
-        String savepoint = Jobs.savepoint(job, folder);
+        String savepoint = FlinkJobUtils.savepoint(job, directory);
         send(job, from, "left");
         // Simulates a checkpoint that never completes.
-        Jobs.savepoint(job, folder);
-        Jobs.cancel(job);
-        assertThat(open(other)).hasSize(2).allMatch(OpenTransaction::isPrepared);
+        FlinkJobUtils.savepoint(job, directory);
+        FlinkJobUtils.cancel(job);
+        assertThat(openTransactions(other)).hasSize(2).allMatch(OpenTransaction::isPrepared);
 
-        JobClient restored = copy(from, sink(usual).name("left"), subtasks, savepoint);
+        JobClient restored = startCopyJob(from, sink(defaultStream).name("left"), subtasks, savepoint);
         eventually(() -> METRICS.sum(restored, "numRecordsSend") == 1);
         eventually(() -> {
-            Jobs.savepoint(restored, folder);
-            return open(other).isEmpty();
+            FlinkJobUtils.savepoint(restored, directory);
+            return openTransactions(other).isEmpty();
         });
-        Jobs.stop(restored, folder);
+        FlinkJobUtils.stop(restored, directory);
         assertThat(read(other)).containsExactly("kept");
-        assertThat(read(usual)).containsExactly("left");
+        assertThat(read(defaultStream)).containsExactly("left");
         client.administration().sealStream(other).blockingAwait();
     }
 
     /** For example, a new version of a job may be tested alongside the current one. */
     @Test
-    void aJobFromTheSavepointOfOneThatGoesOnLeavesItsTransactionsAlone() throws Exception {
-        StreamName from = stream("beside-from");
-        StreamName usual = stream("beside-usual");
-        StreamName other = stream("beside-other");
+    void preservesRunningJobTransactionsWhenRestoringItsSavepoint() throws Exception {
+        StreamName from = createStream("beside-from");
+        StreamName defaultStream = createStream("beside-usual");
+        StreamName other = createStream("beside-other");
         String otherName = other.toString();
-        JobClient job = copy(from, sink(usual).streamOf(event -> otherName), 1, "");
+        JobClient job = startCopyJob(from, sink(defaultStream).streamOf(event -> otherName), 1, "");
         send(job, from, "first");
-        String savepoint = Jobs.savepoint(job, folder);
+        String savepoint = FlinkJobUtils.savepoint(job, directory);
         send(job, from, "second");
-        Jobs.savepoint(job, folder);
+        FlinkJobUtils.savepoint(job, directory);
 
-        JobClient beside = copy(from, sink(stream("beside-tried")), 1, savepoint);
-        Jobs.savepoint(beside, folder);
-        Jobs.stop(beside, folder);
-        Jobs.stop(job, folder);
+        JobClient secondJob = startCopyJob(from, sink(createStream("beside-tried")), 1, savepoint);
+        FlinkJobUtils.savepoint(secondJob, directory);
+        FlinkJobUtils.stop(secondJob, directory);
+        FlinkJobUtils.stop(job, directory);
         assertThat(read(other)).containsExactly("first", "second");
     }
 
     /** The savepoint was taken with two subtasks, before any events were copied. */
     @Test
-    void aSavepointOfTheFirstReleaseIsRestored() throws Exception {
-        StreamName from = stream("released-from");
-        StreamName to = stream("released-to");
+    void restoresSavepointFromFirstRelease() throws Exception {
+        StreamName from = createStream("released-from");
+        StreamName to = createStream("released-to");
         Path savepoint = Path.of("src/test/resources/0.1.0/savepoint").toAbsolutePath();
-        JobClient job = copy(from, sink(to), 2, savepoint.toUri().toString());
+        JobClient job = startCopyJob(from, sink(to), 2, savepoint.toUri().toString());
         send(job, from, "order");
-        Jobs.savepoint(job, folder);
-        Jobs.stop(job, folder);
+        FlinkJobUtils.savepoint(job, directory);
+        FlinkJobUtils.stop(job, directory);
         assertThat(read(to)).containsExactly("order");
     }
 
     @Test
-    void withoutAGuaranteeCheckpointsDoNotWaitForEvents() throws Exception {
-        StreamName stream = stream("none");
+    void checkpointsWithoutFlushingWhenGuaranteeIsNone() throws Exception {
+        StreamName stream = createStream("none");
         StreamExecutionEnvironment env = environment("");
         env.fromSource(
                         new DataGeneratorSource<>(
@@ -234,7 +234,7 @@ final class SinkIT {
         try {
             job = start(env);
             eventually(() -> METRICS.sum(job, "numRecordsSend") == 3);
-            Jobs.savepoint(job, folder);
+            FlinkJobUtils.savepoint(job, directory);
             assertThat(METRICS.sum(job, "currentSendTime")).isZero();
         } finally {
             server.restart();
@@ -246,7 +246,7 @@ final class SinkIT {
     }
 
     @Test
-    void aSinkTellsWhatItWrites() {
+    void reportsLineage() {
         assertThat(sink(StreamName.of("shop/orders"))
                         .controller("tls://127.0.0.1:9090")
                         .build()
@@ -275,7 +275,7 @@ final class SinkIT {
     }
 
     /** Starts a job that routes all of a stream's events to the last sink subtask. */
-    private JobClient copy(StreamName from, HeadraceSinkBuilder<String> sink, int subtasks, String savepoint)
+    private JobClient startCopyJob(StreamName from, HeadraceSinkBuilder<String> sink, int subtasks, String savepoint)
             throws Exception {
         StreamExecutionEnvironment env = environment(savepoint);
         HeadraceSource<String> source = HeadraceSource.<String>builder()
@@ -285,7 +285,7 @@ final class SinkIT {
                 .build();
         env.fromSource(source, WatermarkStrategy.noWatermarks(), "source")
                 .uid("source")
-                .partitionCustom((String key, int all) -> all - 1, event -> event)
+                .partitionCustom((String key, int partitions) -> partitions - 1, event -> event)
                 .sinkTo(sink.build())
                 .setParallelism(subtasks)
                 .uid("sink");
@@ -305,7 +305,7 @@ final class SinkIT {
         eventually(() -> METRICS.sum(job, "numRecordsSend") > before);
     }
 
-    private static StreamName stream(String name) {
+    private static StreamName createStream(String name) {
         StreamName stream = new StreamName("shop", name);
         client.administration()
                 .createStream(stream, StreamConfiguration.fixed(1))
@@ -314,13 +314,13 @@ final class SinkIT {
         return stream;
     }
 
-    private static List<OpenTransaction> open(StreamName stream) {
+    private static List<OpenTransaction> openTransactions(StreamName stream) {
         return client.transactions(stream).open().toList().blockingGet();
     }
 
     /** Waits for all transactions to complete and returns the stream's events. */
     private static List<String> read(StreamName stream) {
-        eventually(() -> open(stream).isEmpty());
+        eventually(() -> openTransactions(stream).isEmpty());
         return client.reader(stream, Serializers.utf8())
                 .until(client.administration().tail(stream).blockingGet())
                 .events()

@@ -53,25 +53,25 @@ abstract class SinkSuite extends SinkTestSuiteBase<String> {
     final CheckpointingMode[] semantics;
 
     @TestContext
-    final ExternalContextFactory<Streams> streams;
+    final ExternalContextFactory<StreamContext> streams;
 
     SinkSuite(CheckpointingMode semantic, DeliveryGuarantee guarantee) {
         this.semantics = new CheckpointingMode[] {semantic};
-        this.streams = test -> new Streams(server, guarantee);
+        this.streams = test -> new StreamContext(server, guarantee);
     }
 
     static final class Server implements TestResource {
-        private final Path folder;
+        private final Path directory;
         private final HeadraceServer process;
         private final HeadraceClient client;
 
         Server() {
             try {
-                folder = Files.createTempDirectory("headrace");
+                directory = Files.createTempDirectory("headrace");
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            process = HeadraceServer.start(folder);
+            process = HeadraceServer.start(directory);
             client = HeadraceClient.connect(URI.create(process.controller()));
             var unused = client.administration().createScope("suite").blockingGet();
         }
@@ -83,18 +83,18 @@ abstract class SinkSuite extends SinkTestSuiteBase<String> {
         public void tearDown() throws IOException {
             client.close();
             process.close();
-            FileUtils.deleteDirectory(folder.toFile());
+            FileUtils.deleteDirectory(directory.toFile());
         }
     }
 
     /** Creates one stream per test case. */
-    private static final class Streams implements DataStreamSinkV2ExternalContext<String> {
+    private static final class StreamContext implements DataStreamSinkV2ExternalContext<String> {
         private final Server server;
         private final DeliveryGuarantee guarantee;
         private final StreamName stream =
                 new StreamName("suite", UUID.randomUUID().toString());
 
-        Streams(Server server, DeliveryGuarantee guarantee) {
+        StreamContext(Server server, DeliveryGuarantee guarantee) {
             this.server = server;
             this.guarantee = guarantee;
             var unused = server.client
@@ -138,10 +138,10 @@ abstract class SinkSuite extends SinkTestSuiteBase<String> {
 
     private static final class Reader implements ExternalSystemDataReader<String> {
         private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
-        private final Disposable reading;
+        private final Disposable subscription;
 
         Reader(HeadraceClient client, StreamName stream) {
-            reading = client.reader(stream, Serializers.utf8())
+            subscription = client.reader(stream, Serializers.utf8())
                     .events()
                     .subscribe(event -> events.add(event.value()), cause -> {});
         }
@@ -163,7 +163,7 @@ abstract class SinkSuite extends SinkTestSuiteBase<String> {
 
         @Override
         public void close() {
-            reading.dispose();
+            subscription.dispose();
         }
     }
 }

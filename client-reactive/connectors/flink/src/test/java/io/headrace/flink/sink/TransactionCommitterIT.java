@@ -39,8 +39,8 @@ final class TransactionCommitterIT {
     private final HeadraceServer server;
     private final HeadraceClient client;
 
-    TransactionCommitterIT(@TempDir Path folder) {
-        server = HeadraceServer.start(folder);
+    TransactionCommitterIT(@TempDir Path directory) {
+        server = HeadraceServer.start(directory);
         client = HeadraceClient.connect(URI.create(server.controller()));
         var unused = client.administration().createScope("shop").blockingGet();
     }
@@ -52,8 +52,8 @@ final class TransactionCommitterIT {
     }
 
     @Test
-    void aSavepointThatIsRestoredTwiceCountsOnce() throws Exception {
-        StreamName stream = stream();
+    void commitsOnceWhenRestoredTwice() throws Exception {
+        StreamName stream = createStream();
         Transaction<String> transaction = begin(stream, "order");
         transaction.prepare("job.0.a", 1).blockingAwait();
         PreparedTransaction prepared = new PreparedTransaction(stream.toString(), transaction.id(), "job.0.a", 1, null);
@@ -63,8 +63,8 @@ final class TransactionCommitterIT {
     }
 
     @Test
-    void transactionsWithLeasesAreCommittedToo() throws Exception {
-        StreamName stream = stream();
+    void commitsLeasedTransaction() throws Exception {
+        StreamName stream = createStream();
         Transaction<String> transaction = begin(stream, "order");
         transaction.release().blockingAwait();
         assertThat(commit(true, new PreparedTransaction(stream.toString(), transaction.id(), "job.0.a", 0, null)))
@@ -73,8 +73,8 @@ final class TransactionCommitterIT {
     }
 
     @Test
-    void aLostTransactionStopsTheJobUnlessThatIsIgnored() throws Exception {
-        StreamName stream = stream();
+    void failsOnLostTransactionUnlessIgnored() throws Exception {
+        StreamName stream = createStream();
         Transaction<String> lost = begin(stream, "lost");
         lost.prepare("job.0.a", 1).blockingAwait();
         lost.abort().blockingAwait();
@@ -93,42 +93,45 @@ final class TransactionCommitterIT {
     }
 
     @Test
-    void onlyWhatFormerStartsLeftBehindIsAborted() {
-        StreamName stream = stream();
-        Transaction<String> left = begin(stream, "left");
-        left.prepare("job.0.aaaa", 1).blockingAwait();
-        Transaction<String> ofOthers = begin(stream, "others");
-        ofOthers.prepare("job.1.aaaa", 1).blockingAwait();
-        FormerStarts starts = new FormerStarts(stream, new WriterName("job", 0, 2, "bbbb"), Set.of(), client);
+    void abortsOnlyTransactionsOfPreviousAttempts() {
+        StreamName stream = createStream();
+        Transaction<String> orphan = begin(stream, "left");
+        orphan.prepare("job.0.aaaa", 1).blockingAwait();
+        Transaction<String> otherSubtask = begin(stream, "others");
+        otherSubtask.prepare("job.1.aaaa", 1).blockingAwait();
+        OrphanTransactionCleaner cleaner =
+                new OrphanTransactionCleaner(stream, new WriterName("job", 0, 2, "bbbb"), Set.of(), client);
         Transaction<String> newer = begin(stream, "newer");
         newer.prepare("job.0.cccc", 1).blockingAwait();
-        assertThat(Completable.fromAction(starts::abortOnce)
-                        .andThen(left.status())
+        assertThat(Completable.fromAction(cleaner::abortOrphans)
+                        .andThen(orphan.status())
                         .repeat()
                         .takeUntil(status -> status == Transaction.Status.ABORTED)
                         .timeout(30, TimeUnit.SECONDS)
                         .blockingLast())
                 .isEqualTo(Transaction.Status.ABORTED);
-        assertThat(ofOthers.status().blockingGet()).isEqualTo(Transaction.Status.OPEN);
+        assertThat(otherSubtask.status().blockingGet()).isEqualTo(Transaction.Status.OPEN);
         assertThat(newer.status().blockingGet()).isEqualTo(Transaction.Status.OPEN);
     }
 
     /** Otherwise the state of a job that writes to a new stream each day would grow without bound. */
     @Test
-    void writersThatLeftNothingAndDeletedStreamsAreForgotten() {
+    void dropsCleanedWritersAndDeletedStreamsFromState() {
         WriterName name = new WriterName("job", 0, 2, "bbbb");
-        StreamName stream = stream();
-        FormerStarts present = new FormerStarts(stream, name, Set.of("job.1.aaaa"), client);
-        assertThat(present.toKeep()).extracting(WrittenStream::writer).containsExactly("job.0.bbbb", "job.1.aaaa");
-        present.abortOnce();
-        eventually(() -> present.toKeep().equals(List.of(new WrittenStream(stream.toString(), "job.0.bbbb"))));
+        StreamName stream = createStream();
+        OrphanTransactionCleaner existing = new OrphanTransactionCleaner(stream, name, Set.of("job.1.aaaa"), client);
+        assertThat(existing.snapshotState())
+                .extracting(WrittenStream::writer)
+                .containsExactly("job.0.bbbb", "job.1.aaaa");
+        existing.abortOrphans();
+        eventually(() -> existing.snapshotState().equals(List.of(new WrittenStream(stream.toString(), "job.0.bbbb"))));
 
-        StreamName none = new StreamName("shop", "none");
-        FormerStarts deleted = new FormerStarts(none, name, Set.of("job.1.aaaa"), client);
-        deleted.abortOnce();
-        eventually(() -> deleted.toKeep().isEmpty());
-        deleted.written();
-        assertThat(deleted.toKeep()).isNotEmpty();
+        StreamName missing = new StreamName("shop", "none");
+        OrphanTransactionCleaner deleted = new OrphanTransactionCleaner(missing, name, Set.of("job.1.aaaa"), client);
+        deleted.abortOrphans();
+        eventually(() -> deleted.snapshotState().isEmpty());
+        deleted.onWrite();
+        assertThat(deleted.snapshotState()).isNotEmpty();
     }
 
     /**
@@ -136,8 +139,8 @@ final class TransactionCommitterIT {
      * second.
      */
     @Test
-    void lateCommitsChangeTheSegmentsTogether() throws Exception {
-        StreamName stream = stream();
+    void batchesLateCommitsAfterScaling() throws Exception {
+        StreamName stream = createStream();
         List<PreparedTransaction> prepared = new ArrayList<>();
         for (int i = 0; i < 16; i++) {
             Transaction<String> transaction = begin(stream, String.valueOf(i));
@@ -152,7 +155,7 @@ final class TransactionCommitterIT {
         long start = System.nanoTime();
         Flowable.fromIterable(prepared)
                 .flatMapCompletable(
-                        one -> Completable.fromAction(() -> commit(true, one)).subscribeOn(Schedulers.io()))
+                        txn -> Completable.fromAction(() -> commit(true, txn)).subscribeOn(Schedulers.io()))
                 .blockingAwait();
         // Wait until all committed events are visible.
         client.reader(stream, Serializers.utf8())
@@ -172,7 +175,7 @@ final class TransactionCommitterIT {
                 .orElseThrow();
     }
 
-    private StreamName stream() {
+    private StreamName createStream() {
         StreamName stream = new StreamName("shop", UUID.randomUUID().toString());
         var unused = client.administration()
                 .createStream(stream, StreamConfiguration.fixed(1))
@@ -191,7 +194,7 @@ final class TransactionCommitterIT {
     private List<String> read(StreamName stream) {
         client.transactions(stream)
                 .open()
-                .any(one -> one.status() == Transaction.Status.COMMITTING)
+                .any(txn -> txn.status() == Transaction.Status.COMMITTING)
                 .repeat()
                 .takeWhile(isCommitting -> isCommitting)
                 .timeout(30, TimeUnit.SECONDS)

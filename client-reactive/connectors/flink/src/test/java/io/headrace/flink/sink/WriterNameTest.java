@@ -9,14 +9,14 @@ final class WriterNameTest {
     private final WriterName name = new WriterName("orders", 1, 3, "0a1b2c3d");
 
     @Test
-    void replacesFormerStartsOfItsSubtaskAndOfThoseThatAreGone() {
+    void replacesPreviousAttemptsAndRemovedSubtasks() {
         assertThat(name.replaces("orders.1.ffff0000")).isTrue();
         assertThat(name.replaces("orders.4.ffff0000")).isTrue();
         assertThat(name.replaces("orders.2.ffff0000")).isFalse();
     }
 
     @Test
-    void doesNotReplaceItselfNorOtherSinks() {
+    void doesNotReplaceItselfOrOtherSinks() {
         assertThat(name.replaces(name.toString())).isFalse();
         assertThat(name.replaces("orders.eu.1.ffff0000")).isFalse();
         assertThat(name.replaces("orders2.1.ffff0000")).isFalse();

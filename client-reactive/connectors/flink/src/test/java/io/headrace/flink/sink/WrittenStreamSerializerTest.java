@@ -13,7 +13,7 @@ final class WrittenStreamSerializerTest {
 
     /** Existing savepoints use this format. */
     @Test
-    void keepsItsForm() throws IOException {
+    void preservesBinaryFormat() throws IOException {
         WrittenStream written = new WrittenStream("a/b", "o.0.1");
         byte[] bytes = HexFormat.of().parseHex("0003612f62" + "00056f2e302e31");
         assertThat(serializer.serialize(written)).isEqualTo(bytes);
@@ -21,7 +21,7 @@ final class WrittenStreamSerializerTest {
     }
 
     @Test
-    void saysThatASavepointIsNewer() {
+    void rejectsNewerVersion() {
         assertThatThrownBy(() -> serializer.deserialize(3, new byte[0])).hasMessageContaining("newer version");
     }
 }

@@ -3,9 +3,9 @@ package io.headrace.flink.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.flink.source.LedgerSchedule.Failures;
-import io.headrace.flink.source.LedgerSchedule.Outcome;
-import io.headrace.flink.source.LedgerSchedule.Rule;
+import io.headrace.flink.source.SegmentLedgerSimulation.FailureMode;
+import io.headrace.flink.source.SegmentLedgerSimulation.Outcome;
+import io.headrace.flink.source.SegmentLedgerSimulation.Rule;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -22,11 +22,11 @@ final class SegmentLedgerTest {
 
     @ParameterizedTest
     @EnumSource
-    void eachEventIsReadOnceAndInOrder(Failures failures) {
+    void readsExactlyOnceInOrder(FailureMode failures) {
         for (int seed = 0; seed < RUNS; seed++) {
-            assertThat(new LedgerSchedule(seed, failures, Set.of()).run())
+            assertThat(new SegmentLedgerSimulation(seed, failures, Set.of()).run())
                     .as("seed %s", seed)
-                    .isEqualTo(Outcome.RIGHT);
+                    .isEqualTo(Outcome.CORRECT);
         }
     }
 
@@ -40,15 +40,16 @@ final class SegmentLedgerTest {
         "TRACK_FINISHER, REGION",
         "WAIT_FOR_CHECKPOINT, PARTIAL"
     })
-    void noRuleCanBeLeftOut(Rule broken, Failures failures) {
-        assertThat(IntStream.range(0, RUNS).mapToObj(seed -> new LedgerSchedule(seed, failures, Set.of(broken)).run()))
-                .anyMatch(outcome -> outcome != Outcome.RIGHT);
+    void failsWhenAnyRuleIsDisabled(Rule disabled, FailureMode failures) {
+        assertThat(IntStream.range(0, RUNS)
+                        .mapToObj(seed -> new SegmentLedgerSimulation(seed, failures, Set.of(disabled)).run()))
+                .anyMatch(outcome -> outcome != Outcome.CORRECT);
     }
 
     @Test
-    void neighboursGoTogetherAndReadersShareTheLoad() {
+    void groupsAdjacentSegmentsAndBalancesLoad() {
         SegmentLedger ledger = new SegmentLedger();
-        ledger.begin(IntStream.range(0, 10)
+        ledger.addInitialSegments(IntStream.range(0, 10)
                 .mapToObj(i -> new SegmentSplit("s/a/" + i + ".#epoch.0", i / 10.0, 0, Long.MAX_VALUE, false))
                 .toList());
         ledger.register(0, Set.of());

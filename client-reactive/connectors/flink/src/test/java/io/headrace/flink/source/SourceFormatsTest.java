@@ -22,33 +22,33 @@ final class SourceFormatsTest {
     private final SourceStateSerializer states = new SourceStateSerializer();
 
     @Test
-    void segmentsAreWrittenAsEver() throws IOException {
+    void preservesSplitFormat() throws IOException {
         assertThat(splits.serialize(SPLIT)).asHexString().isEqualToIgnoringCase(SPLIT_BYTES);
         assertThat(splits.deserialize(1, HexFormat.of().parseHex(SPLIT_BYTES))).isEqualTo(SPLIT);
     }
 
     @Test
-    void statesAreReadAsTheyWereWritten() throws IOException {
+    void roundTripsEnumeratorState() throws IOException {
         SourceState state = new SourceState(
                 true,
                 new TreeMap<>(Map.of("s/a", Map.of(3L, 9L), "s/b", Map.of())),
                 new TreeMap<>(Map.of("s/b", 4L)),
                 List.of(
                         new KnownSegment(SPLIT, List.of(), Optional.of(List.of("s/a/3.#epoch.3"))),
-                        new KnownSegment(SPLIT.at(0), List.of(SPLIT.splitId()), Optional.empty())));
+                        new KnownSegment(SPLIT.withOffset(0), List.of(SPLIT.splitId()), Optional.empty())));
         assertThat(states.deserialize(states.getVersion(), states.serialize(state)))
                 .isEqualTo(state);
     }
 
     @Test
-    void aStateOfTheFirstVersionHasNoSealedStreams() throws IOException {
+    void readsVersion1StateWithoutSealedStreams() throws IOException {
         byte[] bytes = HexFormat.of().parseHex("01" + "00000001" + "0003732f62" + "00000000" + "00000000");
         assertThat(states.deserialize(1, bytes))
                 .isEqualTo(new SourceState(true, new TreeMap<>(Map.of("s/b", Map.of())), new TreeMap<>(), List.of()));
     }
 
     @Test
-    void aSavepointOfANewerConnectorIsRefused() {
+    void rejectsNewerVersion() {
         assertThatThrownBy(() -> splits.deserialize(9, new byte[0]))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("written by a newer connector");

@@ -9,7 +9,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.connector.HeadraceServer;
-import io.headrace.flink.FlinkProcesses;
+import io.headrace.flink.FlinkProcessCluster;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,13 +26,13 @@ import org.junit.jupiter.api.io.TempDir;
 final class AddedJarsIT {
 
     @Test
-    void bothConnectorsCanBeAdded(@TempDir Path folder) throws Exception {
+    void worksAlongsideKafkaConnector(@TempDir Path directory) throws Exception {
         StreamName stream = StreamName.of("shop/visits");
         try (HeadraceServer server =
-                        HeadraceServer.start(Files.createDirectory(folder.resolve("server")), "--security", "on");
+                        HeadraceServer.start(Files.createDirectory(directory.resolve("server")), "--security", "on");
                 HeadraceClient client = server.connectAsAdministrator();
-                FlinkProcesses flink =
-                        FlinkProcesses.startWithoutConnector(Files.createDirectory(folder.resolve("flink")))) {
+                FlinkProcessCluster flink =
+                        FlinkProcessCluster.startWithoutConnector(Files.createDirectory(directory.resolve("flink")))) {
             var unused = client.administration().createScope("shop").blockingGet();
             unused = client.administration()
                     .createStream(stream, StreamConfiguration.fixed(1))
@@ -43,10 +43,10 @@ final class AddedJarsIT {
                             .formatted(
                                     server.controller(),
                                     stream,
-                                    server.said("user"),
-                                    server.said("passwordFile"),
-                                    server.said("trust")),
-                    FlinkProcesses.connector().toString(),
+                                    server.readyField("user"),
+                                    server.readyField("passwordFile"),
+                                    server.readyField("trust")),
+                    FlinkProcessCluster.connector().toString(),
                     kafkaConnector());
             assertThat(client.reader(stream, Serializers.utf8())
                             .until(client.administration().tail(stream).blockingGet())

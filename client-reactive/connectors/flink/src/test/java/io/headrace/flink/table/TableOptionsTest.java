@@ -40,45 +40,45 @@ final class TableOptionsTest {
             "format", "json"));
 
     @Test
-    void aTableForBothWaysNeedsLittle() {
+    void createsSourceAndSinkFromMinimalOptions() {
         read();
         write(null);
     }
 
     @Test
-    void optionsOfOtherConnectorsAreTranslated() {
-        refused("topic", "orders", "use stream = 'scope/stream'");
-        refused("properties.bootstrap.servers", "127.0.0.1:9092", "use controller");
-        refused("key.format", "raw", "routing keys are not stored");
-        refused("sink.semantic", "exactly-once", "use sink.delivery-guarantee");
-        refused("password", "secret", "use password-file");
+    void suggestsReplacementsForOtherConnectorOptions() {
+        assertRejected("topic", "orders", "use stream = 'scope/stream'");
+        assertRejected("properties.bootstrap.servers", "127.0.0.1:9092", "use controller");
+        assertRejected("key.format", "raw", "routing keys are not stored");
+        assertRejected("sink.semantic", "exactly-once", "use sink.delivery-guarantee");
+        assertRejected("password", "secret", "use password-file");
     }
 
     @Test
-    void valuesAreListed() {
-        refused("scan.startup.mode", "newest", "latest-offset");
-        refused("sink.delivery-guarantee", "twice", "exactly-once");
-        refused("scan.truncated", "ignore", "skip");
+    void listsValidEnumValues() {
+        assertRejected("scan.startup.mode", "newest", "latest-offset");
+        assertRejected("sink.delivery-guarantee", "twice", "exactly-once");
+        assertRejected("scan.truncated", "ignore", "skip");
     }
 
     @Test
-    void modesSayWhatTheyNeed() {
-        refused("scan.startup.mode", "timestamp", "scan.startup.timestamp-millis");
-        refused("scan.startup.mode", "specific-offsets", "scan.startup.specific-offsets");
-        refused("scan.startup.mode", "group-offsets", "scan.startup.group");
-        refused("scan.bounded.mode", "timestamp", "scan.bounded.timestamp-millis");
-        refused("stream-pattern", "shop/.*", "either 'stream' = 'scope/stream' or 'stream-pattern'");
+    void reportsOptionsRequiredByMode() {
+        assertRejected("scan.startup.mode", "timestamp", "scan.startup.timestamp-millis");
+        assertRejected("scan.startup.mode", "specific-offsets", "scan.startup.specific-offsets");
+        assertRejected("scan.startup.mode", "group-offsets", "scan.startup.group");
+        assertRejected("scan.bounded.mode", "timestamp", "scan.bounded.timestamp-millis");
+        assertRejected("stream-pattern", "shop/.*", "either 'stream' = 'scope/stream' or 'stream-pattern'");
     }
 
     @Test
-    void aTableThatIsWrittenHasOneStream() {
+    void rejectsSinkWithMultipleStreams() {
         options.put("stream", "shop/orders;shop/returns");
         read();
         assertThatThrownBy(() -> write(null)).hasMessageContaining("requires exactly one stream");
     }
 
     @Test
-    void routingKeysAreMadeOfTextAndNumbers() {
+    void validatesRoutingKeyColumns() {
         write(TableDistribution.ofHash(List.of("customer", "amount"), null));
         assertThatThrownBy(() -> write(TableDistribution.ofHash(List.of("photo"), null)))
                 .hasMessageContaining("use string or numeric columns");
@@ -90,7 +90,7 @@ final class TableOptionsTest {
     }
 
     @Test
-    void aColumnOfTextIsTheKeyThatOtherProgramsUse() {
+    void buildsRoutingKeyFromColumnValues() {
         GenericRowData row = GenericRowData.of(StringData.fromString("ann"), 7, null);
         assertThat(KeyColumns.of(COLUMNS.toPhysicalRowDataType(), List.of("customer"))
                         .apply(row))
@@ -100,19 +100,19 @@ final class TableOptionsTest {
                 .isEqualTo("ann|7");
     }
 
-    private void refused(String option, String value, String advice) {
-        String before = options.put(option, value);
+    private void assertRejected(String option, String value, String hint) {
+        String previous = options.put(option, value);
         assertThatThrownBy(this::read)
-                .satisfies(refusal -> assertThat(messages(refusal)).contains(advice));
+                .satisfies(error -> assertThat(messages(error)).contains(hint));
         options.remove(option);
-        if (before != null) {
-            options.put(option, before);
+        if (previous != null) {
+            options.put(option, previous);
         }
     }
 
-    private static String messages(Throwable refusal) {
+    private static String messages(Throwable error) {
         StringBuilder all = new StringBuilder();
-        for (Throwable cause = refusal; cause != null; cause = cause.getCause()) {
+        for (Throwable cause = error; cause != null; cause = cause.getCause()) {
             all.append(cause.getMessage()).append('\n');
         }
         return all.toString();

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.table;
 
-import static io.headrace.connector.Seconds.nextSecond;
+import static io.headrace.connector.SecondBoundary.awaitNextSecond;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,11 +13,11 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.Transaction;
+import io.headrace.connector.ConnectorLogCapture;
 import io.headrace.connector.HeadraceServer;
-import io.headrace.connector.Logged;
 import io.headrace.connector.OpenIdProvider;
-import io.headrace.connector.Secrets;
-import io.headrace.flink.Jobs;
+import io.headrace.connector.SecretScanner;
+import io.headrace.flink.FlinkJobUtils;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +54,7 @@ final class TablesIT {
             .build());
 
     /** Created manually because Flink's extension prevents other extensions from resolving parameters. */
-    private final Path folder = Files.createTempDirectory("headrace");
+    private final Path directory = Files.createTempDirectory("headrace");
 
     private final OpenIdProvider provider = new OpenIdProvider();
     private final HeadraceServer server;
@@ -62,8 +62,8 @@ final class TablesIT {
     private final String password;
 
     TablesIT() throws IOException, GeneralSecurityException {
-        server = provider.startServer(folder, "--watermark-period", "1s");
-        password = Files.readString(Path.of(server.said("passwordFile"))).strip();
+        server = provider.startServer(directory, "--watermark-period", "1s");
+        password = Files.readString(Path.of(server.readyField("passwordFile"))).strip();
         client = server.connectAsAdministrator();
         var unused = client.administration().createScope("shop").blockingGet();
     }
@@ -73,12 +73,12 @@ final class TablesIT {
         client.close();
         server.close();
         provider.close();
-        FileUtils.deleteDirectory(folder.toFile());
+        FileUtils.deleteDirectory(directory.toFile());
     }
 
     @Test
-    void insertedRowsAreEvents() throws Exception {
-        StreamName stream = stream("orders");
+    void writesInsertedRowsAsEvents() throws Exception {
+        StreamName stream = createStream("orders");
         StreamTableEnvironment sql = environment();
         sql.executeSql("CREATE TABLE orders (customer STRING, amount INT) DISTRIBUTED BY HASH(customer) WITH ("
                 + options(stream) + ", 'sink.delivery-guarantee' = 'exactly-once')");
@@ -94,16 +94,16 @@ final class TablesIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"password", "token"})
-    void noSecretIsInPlansCheckpointsSavepointsOrLogs(String secret) throws Exception {
-        StreamName from = stream(secret + "-from");
-        StreamName to = stream(secret + "-to");
+    void keepsSecretsOutOfPlansCheckpointsSavepointsAndLogs(String secret) throws Exception {
+        StreamName from = createStream(secret + "-from");
+        StreamName to = createStream(secret + "-to");
         String token = provider.token();
-        String[] secrets = Secrets.of(server.said("user"), password, token);
+        String[] secrets = SecretScanner.searchTerms(server.readyField("user"), password, token);
         String login = secret.equals("token")
-                ? "'token-file' = '" + Files.writeString(folder.resolve("token"), token + "\n") + "'"
+                ? "'token-file' = '" + Files.writeString(directory.resolve("token"), token + "\n") + "'"
                 : login();
-        Path checkpoints = folder.resolve(secret + "-checkpoints");
-        Path savepoints = folder.resolve(secret + "-savepoints");
+        Path checkpoints = directory.resolve(secret + "-checkpoints");
+        Path savepoints = directory.resolve(secret + "-savepoints");
         Configuration settings = new Configuration();
         settings.set(CheckpointingOptions.CHECKPOINTING_INTERVAL, Duration.ofMillis(200));
         settings.set(
@@ -111,7 +111,7 @@ final class TablesIT {
         settings.set(
                 CheckpointingOptions.EXTERNALIZED_CHECKPOINT_RETENTION,
                 ExternalizedCheckpointRetention.RETAIN_ON_CANCELLATION);
-        try (Logged logged = new Logged()) {
+        try (ConnectorLogCapture logged = new ConnectorLogCapture()) {
             StreamTableEnvironment sql =
                     StreamTableEnvironment.create(StreamExecutionEnvironment.getExecutionEnvironment(settings));
             sql.executeSql("CREATE TABLE pages (page STRING) WITH (" + options(from, login) + ")");
@@ -125,35 +125,39 @@ final class TablesIT {
             JobClient job = sql.executeSql(insertion).getJobClient().orElseThrow();
             try {
                 eventually(() -> !read(to).isEmpty());
-                Jobs.savepoint(job, savepoints);
+                FlinkJobUtils.savepoint(job, savepoints);
             } finally {
-                Jobs.cancel(job);
+                FlinkJobUtils.cancel(job);
             }
             assertThat(logged.text()).contains(from.toString()).doesNotContain(secrets);
         }
         assertThat(read(to)).containsExactly("{\"page\":\"home\"}");
-        assertThat(Secrets.contents(checkpoints)).contains(from.toString()).doesNotContain(secrets);
-        assertThat(Secrets.contents(savepoints)).contains(from.toString()).doesNotContain(secrets);
-        assertThat(server.logged()).doesNotContain(secrets);
+        assertThat(SecretScanner.readAllFiles(checkpoints))
+                .contains(from.toString())
+                .doesNotContain(secrets);
+        assertThat(SecretScanner.readAllFiles(savepoints))
+                .contains(from.toString())
+                .doesNotContain(secrets);
+        assertThat(server.readLog()).doesNotContain(secrets);
     }
 
     @Test
-    void metadataSaysWhereRowsGo() throws Exception {
-        StreamName usual = stream("usual");
-        StreamName other = stream("other");
+    void routesRowsByMetadataColumns() throws Exception {
+        StreamName defaultStream = createStream("usual");
+        StreamName other = createStream("other");
         StreamTableEnvironment sql = environment();
         sql.executeSql("CREATE TABLE notes (text STRING, target STRING METADATA FROM 'stream',"
-                + " topic STRING METADATA FROM 'routing-key') WITH (" + options(usual) + ")");
+                + " topic STRING METADATA FROM 'routing-key') WITH (" + options(defaultStream) + ")");
         sql.executeSql("INSERT INTO notes VALUES ('a', CAST(NULL AS STRING), 'x'), ('b', 'shop/other', 'x')")
                 .await();
-        assertThat(read(usual)).containsExactly("{\"text\":\"a\"}");
+        assertThat(read(defaultStream)).containsExactly("{\"text\":\"a\"}");
         assertThat(read(other)).containsExactly("{\"text\":\"b\"}");
     }
 
     @Test
-    void totalsOfWindowsAreEvents() throws Exception {
-        StreamName purchases = stream("purchases");
-        StreamName totals = stream("totals");
+    void writesWindowAggregates() throws Exception {
+        StreamName purchases = createStream("purchases");
+        StreamName totals = createStream("totals");
         write(purchases, "{\"customer\":\"ann\",\"amount\":1,\"at\":\"2026-01-01 10:10:00\"}");
         write(purchases, "{\"customer\":\"ann\",\"amount\":2,\"at\":\"2026-01-01 10:50:00\"}");
         write(purchases, "{\"customer\":\"ann\",\"amount\":4,\"at\":\"2026-01-01 11:10:00\"}");
@@ -171,9 +175,9 @@ final class TablesIT {
     }
 
     @Test
-    void windowsEndByTheTimesThatWritersNote() {
-        StreamName clicks = stream("clicks");
-        StreamName counts = stream("counts");
+    void closesWindowsOnWriterWatermarks() {
+        StreamName clicks = createStream("clicks");
+        StreamName counts = createStream("counts");
         StreamTableEnvironment sql = environment();
         sql.executeSql("CREATE TABLE clicks (`at` TIMESTAMP(3), WATERMARK FOR `at` AS SOURCE_WATERMARK()) WITH ("
                 + options(clicks) + ")");
@@ -195,7 +199,7 @@ final class TablesIT {
             assertThat(read(counts))
                     .containsExactlyInAnyOrder("{\"hour\":10,\"clicks\":10}", "{\"hour\":11,\"clicks\":20}");
         } finally {
-            Jobs.cancel(job);
+            FlinkJobUtils.cancel(job);
         }
     }
 
@@ -215,24 +219,24 @@ final class TablesIT {
      * placeholders.
      */
     @Test
-    void aPlanThatTheFirstReleaseHasCompiledRuns() throws Exception {
-        StreamName from = stream("planned-from");
-        StreamName to = stream("planned-to");
+    void runsPlanCompiledByFirstRelease() throws Exception {
+        StreamName from = createStream("planned-from");
+        StreamName to = createStream("planned-to");
         write(from, "{\"customer\":\"ann\",\"amount\":30}");
         write(from, "{\"customer\":\"bob\",\"amount\":7}");
         String plan = Files.readString(Path.of("src/test/resources/0.1.0/plan.json"))
                 .replace("tls://controller:9090", server.controller())
-                .replace("USER", server.said("user"))
-                .replace("PASSWORD_FILE", server.said("passwordFile"))
-                .replace("TRUST", server.said("trust"));
+                .replace("USER", server.readyField("user"))
+                .replace("PASSWORD_FILE", server.readyField("passwordFile"))
+                .replace("TRUST", server.readyField("trust"));
         environment().executePlan(PlanReference.fromJsonString(plan)).await();
         eventually(() -> !read(to).isEmpty());
         assertThat(read(to)).containsExactly("{\"customer\":\"ann\",\"amount\":30,\"origin\":\"shop/planned-from\"}");
     }
 
     @Test
-    void eventsAreRowsWithTheirPlaces() throws Exception {
-        StreamName stream = stream("visits");
+    void exposesEventPositionAsMetadata() throws Exception {
+        StreamName stream = createStream("visits");
         write(stream, "{\"page\":\"home\"}");
         StreamTableEnvironment sql = environment();
         sql.executeSql("CREATE TABLE visits (page STRING, `stream` STRING METADATA VIRTUAL,"
@@ -252,10 +256,10 @@ final class TablesIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"csv", "avro"})
-    void eventsInOtherFormats(String name) throws Exception {
+    void supportsCsvAndAvro(String name) throws Exception {
         StreamTableEnvironment sql = environment();
         sql.executeSql("CREATE TABLE stock (item STRING, pieces INT, price DECIMAL(6, 2)) WITH ("
-                + options(stream(name)).replace("'json'", "'" + name + "'")
+                + options(createStream(name)).replace("'json'", "'" + name + "'")
                 + ", 'scan.bounded.mode' = 'latest-offset')");
         sql.executeSql("INSERT INTO stock VALUES ('nail, long', 100, 0.05), ('saw', 3, 23.5)")
                 .await();
@@ -263,15 +267,15 @@ final class TablesIT {
     }
 
     @Test
-    void readingBeginsAndEndsWhereItIsTold() throws Exception {
-        StreamName stream = stream("log");
+    void honorsStartupAndBoundedModes() throws Exception {
+        StreamName stream = createStream("log");
         write(stream, "{\"page\":\"a\"}");
         StreamCut cut = client.administration().tail(stream).blockingGet();
         client.readerGroups("shop")
                 .create("readers", ReaderGroupConfiguration.of(stream))
                 .ignoreElement()
                 .blockingAwait();
-        String between = String.valueOf(nextSecond().toEpochMilli());
+        String between = String.valueOf(awaitNextSecond().toEpochMilli());
         write(stream, "{\"page\":\"b\"}");
         StreamTableEnvironment sql = environment();
         sql.executeSql("CREATE TABLE log (page STRING) WITH (" + options(stream)
@@ -318,14 +322,15 @@ final class TablesIT {
 
     private String options(StreamName stream, String login) {
         return "'connector' = 'headrace', 'controller' = '" + server.controller() + "', 'stream' = '" + stream + "', "
-                + login + ", 'trust' = '" + server.said("trust") + "', 'format' = 'json'";
+                + login + ", 'trust' = '" + server.readyField("trust") + "', 'format' = 'json'";
     }
 
     private String login() {
-        return "'user' = '" + server.said("user") + "', 'password-file' = '" + server.said("passwordFile") + "'";
+        return "'user' = '" + server.readyField("user") + "', 'password-file' = '" + server.readyField("passwordFile")
+                + "'";
     }
 
-    private StreamName stream(String name) {
+    private StreamName createStream(String name) {
         StreamName stream = new StreamName("shop", name);
         var unused = client.administration()
                 .createStream(stream, StreamConfiguration.fixed(2))
@@ -337,7 +342,7 @@ final class TablesIT {
         // A job finishes when its commit is accepted, slightly before the events become visible.
         eventually(() -> client.transactions(stream)
                 .open()
-                .all(one -> one.status() != Transaction.Status.COMMITTING)
+                .all(transaction -> transaction.status() != Transaction.Status.COMMITTING)
                 .blockingGet());
         return client.reader(stream, Serializers.utf8())
                 .until(client.administration().tail(stream).blockingGet())

@@ -43,31 +43,31 @@ public final class PackagesIT {
     }
 
     @Test
-    void theConnectorIsFoundByItsName(@TempDir Path folder) throws Exception {
+    void resolvesConnectorByMavenCoordinates(@TempDir Path directory) throws Exception {
         Path jar = Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator, -1))
                 .map(Path::of)
                 .filter(entry -> entry.getFileName().toString().startsWith(NAME + "-"))
                 .findFirst()
                 .orElseThrow();
         String version = jar.getFileName().toString().replace(NAME + "-", "").replace(".jar", "");
-        Path repository = folder.resolve("repository");
-        add(repository, "headrace-parent", version, CONNECTORS.resolveSibling("pom.xml"));
-        add(repository, "headrace-connectors", version, CONNECTORS.resolve("pom.xml"));
-        add(repository, NAME, version, CONNECTORS.resolve("spark/target/dependency-reduced-pom.xml"));
-        add(repository, NAME, version, jar);
+        Path repository = directory.resolve("repository");
+        install(repository, "headrace-parent", version, CONNECTORS.resolveSibling("pom.xml"));
+        install(repository, "headrace-connectors", version, CONNECTORS.resolve("pom.xml"));
+        install(repository, NAME, version, CONNECTORS.resolve("spark/target/dependency-reduced-pom.xml"));
+        install(repository, NAME, version, jar);
 
-        Path log = folder.resolve("submit.log");
-        try (HeadraceServer server = HeadraceServer.start(Files.createDirectory(folder.resolve("server")))) {
+        Path log = directory.resolve("submit.log");
+        try (HeadraceServer server = HeadraceServer.start(Files.createDirectory(directory.resolve("server")))) {
             ProcessBuilder submit = new ProcessBuilder(
                             Path.of(System.getProperty("java.home"), "bin", "java")
                                     .toString(),
                             "-cp",
-                            plainSpark(),
+                            sparkClassPath(),
                             "org.apache.spark.deploy.SparkSubmit",
                             "--master",
                             "local[1]",
                             "--conf",
-                            "spark.jars.ivy=" + folder.resolve("ivy"),
+                            "spark.jars.ivy=" + directory.resolve("ivy"),
                             "--repositories",
                             repository.toUri().toString(),
                             "--packages",
@@ -92,13 +92,13 @@ public final class PackagesIT {
         assertThat(Files.readString(log)).contains("there is no stream shop/none");
     }
 
-    private static void add(Path repository, String artifact, String version, Path file) throws IOException {
-        Path folder = Files.createDirectories(repository.resolve(Path.of("io", "headrace", artifact, version)));
+    private static void install(Path repository, String artifact, String version, Path file) throws IOException {
+        Path directory = Files.createDirectories(repository.resolve(Path.of("io", "headrace", artifact, version)));
         String type = file.toString().endsWith(".jar") ? ".jar" : ".pom";
-        Files.copy(file, folder.resolve(artifact + "-" + version + type));
+        Files.copy(file, directory.resolve(artifact + "-" + version + type));
     }
 
-    private static String plainSpark() {
+    private static String sparkClassPath() {
         return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator, -1))
                 .filter(entry -> !Path.of(entry).getFileName().toString().matches("(headrace|logback)-.*"))
                 .collect(Collectors.joining(File.pathSeparator));

@@ -19,16 +19,16 @@ public final class EventJson {
     private EventJson() {}
 
     public static JsonObject of(Event<byte[]> event) {
-        return put(new JsonObject(), event.value()).put(POSITION, Places.of(event.position()));
+        return put(new JsonObject(), event.value()).put(POSITION, ReadPositionFormat.format(event.position()));
     }
 
     public static JsonObject put(JsonObject json, byte[] bytes) {
-        String text = text(bytes);
+        String text = decodeUtf8(bytes);
         return text == null ? json.put(BASE64, Base64.getEncoder().encodeToString(bytes)) : json.put(TEXT, text);
     }
 
     /** Encodes text as UTF-8, or returns null if it contains an unpaired surrogate. */
-    public static byte @Nullable [] bytes(String text) {
+    public static byte @Nullable [] encodeUtf8(String text) {
         try {
             ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
             byte[] bytes = new byte[encoded.remaining()];
@@ -40,7 +40,7 @@ public final class EventJson {
     }
 
     /** Decodes bytes as UTF-8, or returns null if they are not valid UTF-8. */
-    public static @Nullable String text(byte[] bytes) {
+    public static @Nullable String decodeUtf8(byte[] bytes) {
         try {
             return StandardCharsets.UTF_8
                     .newDecoder()

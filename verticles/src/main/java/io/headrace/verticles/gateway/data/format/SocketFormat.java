@@ -21,26 +21,26 @@ import org.jspecify.annotations.Nullable;
 public enum SocketFormat {
     JSON("headrace.json.v1") {
         @Override
-        public SocketFrame frame(JsonObject message) {
+        public SocketFrame encode(JsonObject message) {
             return new SocketFrame.Text(message.encode());
         }
 
         @Override
-        public SocketFrame frame(JsonObject message, byte[] event) {
-            return frame(EventJson.put(message, event));
+        public SocketFrame encode(JsonObject message, byte[] event) {
+            return encode(EventJson.put(message, event));
         }
     },
 
     BINARY("headrace.binary.v1") {
         @Override
-        public SocketFrame frame(JsonObject message) {
-            return frame(message, new byte[0]);
+        public SocketFrame encode(JsonObject message) {
+            return encode(message, new byte[0]);
         }
 
         @Override
-        public SocketFrame frame(JsonObject message, byte[] event) {
+        public SocketFrame encode(JsonObject message, byte[] event) {
             JsonObject fields = message.copy();
-            Integer code = SocketOp.answers().get(String.valueOf(fields.remove("op")));
+            Integer code = SocketOp.responseCodes().get(String.valueOf(fields.remove("op")));
             if (code == null) {
                 throw new IllegalArgumentException("no op code for response " + message);
             }
@@ -77,7 +77,7 @@ public enum SocketFormat {
         return BINARY.subProtocol.equals(subProtocol) ? BINARY : JSON;
     }
 
-    public abstract SocketFrame frame(JsonObject message);
+    public abstract SocketFrame encode(JsonObject message);
 
-    public abstract SocketFrame frame(JsonObject message, byte[] event);
+    public abstract SocketFrame encode(JsonObject message, byte[] event);
 }

@@ -5,7 +5,7 @@ import io.headrace.client.NumberedWriter;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamName;
-import io.headrace.verticles.gateway.Body;
+import io.headrace.verticles.gateway.JsonBody;
 import io.headrace.verticles.gateway.ProblemException;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
@@ -24,21 +24,21 @@ public final class SocketMessage {
     private static final int MAX_LEASE_SECONDS = 600;
     private static final int DEFAULT_LEASE_SECONDS = 30;
 
-    private final Body body;
+    private final JsonBody body;
 
     /** The operation and event of a binary message. Null for a JSON message, which carries both in its body. */
-    private final @Nullable SocketOp coded;
+    private final @Nullable SocketOp binaryOp;
 
     private final byte @Nullable [] event;
 
-    private SocketMessage(Body body, @Nullable SocketOp coded, byte @Nullable [] event) {
+    private SocketMessage(JsonBody body, @Nullable SocketOp binaryOp, byte @Nullable [] event) {
         this.body = body;
-        this.coded = coded;
+        this.binaryOp = binaryOp;
         this.event = event;
     }
 
     public static SocketMessage parse(String text) {
-        return new SocketMessage(Body.parse(text), null, null);
+        return new SocketMessage(JsonBody.parse(text), null, null);
     }
 
     /** Parses a message of the binary protocol; see {@link SocketFormat}. */
@@ -51,7 +51,7 @@ public final class SocketMessage {
             throw ProblemException.badRequest(
                     "protocol version must be " + SocketFormat.VERSION + ", got " + bytes.getUnsignedByte(0));
         }
-        SocketOp op = SocketOp.coded(bytes.getUnsignedByte(1));
+        SocketOp op = SocketOp.forCode(bytes.getUnsignedByte(1));
         if (op == null) {
             throw ProblemException.badField("op", "code " + bytes.getUnsignedByte(1) + " is unknown");
         }
@@ -61,7 +61,7 @@ public final class SocketMessage {
                     "fields of " + fields + " bytes do not fit in a message of " + bytes.length() + " bytes");
         }
         int end = SocketFormat.HEADER_BYTES + (int) fields;
-        Body body = Body.parse(bytes.getString(SocketFormat.HEADER_BYTES, end, StandardCharsets.UTF_8.name()));
+        JsonBody body = JsonBody.parse(bytes.getString(SocketFormat.HEADER_BYTES, end, StandardCharsets.UTF_8.name()));
         return new SocketMessage(body, op, bytes.getBytes(end, bytes.length()));
     }
 
@@ -76,7 +76,7 @@ public final class SocketMessage {
     }
 
     public SocketOp op() {
-        SocketOp op = coded;
+        SocketOp op = binaryOp;
         if (op != null) {
             if (body.has("op") || body.has(EventJson.TEXT) || body.has(EventJson.BASE64)) {
                 throw ProblemException.badRequest("binary message must not contain the fields op, text or base64");
@@ -86,12 +86,12 @@ public final class SocketMessage {
             }
         } else {
             String name = body.text("op");
-            op = SocketOp.named(name);
+            op = SocketOp.forName(name);
             if (op == null) {
                 throw ProblemException.badField("op", "must be one of " + SocketOp.names() + ", got \"" + name + "\"");
             }
         }
-        body.only(op.fields());
+        body.allowOnly(op.fields());
         return op;
     }
 
@@ -125,7 +125,7 @@ public final class SocketMessage {
         }
         String text = body.text(given.get(0));
         if (given.get(0).equals(EventJson.TEXT)) {
-            byte[] bytes = EventJson.bytes(text);
+            byte[] bytes = EventJson.encodeUtf8(text);
             if (bytes == null) {
                 throw ProblemException.badField(
                         EventJson.TEXT, "contains an unpaired surrogate; send the bytes as base64 instead");
@@ -140,11 +140,11 @@ public final class SocketMessage {
     }
 
     public boolean hasProducer() {
-        boolean has = body.has("producer");
-        if (has != body.has("sequence")) {
+        boolean isPresent = body.has("producer");
+        if (isPresent != body.has("sequence")) {
             throw ProblemException.badField("sequence", "and producer must be specified together");
         }
-        return has;
+        return isPresent;
     }
 
     public String producer() {
@@ -156,11 +156,11 @@ public final class SocketMessage {
     }
 
     public boolean hasTransaction() {
-        boolean has = body.has("transaction");
-        if (has && (body.has("stream") || body.has("producer"))) {
+        boolean isPresent = body.has("transaction");
+        if (isPresent && (body.has("stream") || body.has("producer"))) {
             throw ProblemException.badField("transaction", "cannot be combined with stream or producer");
         }
-        return has;
+        return isPresent;
     }
 
     public UUID transaction() {
@@ -183,7 +183,7 @@ public final class SocketMessage {
 
     public ReadFrom from(StreamName stream) {
         try {
-            return Places.parse(stream, body.textOr("from", "latest"));
+            return ReadPositionFormat.parse(stream, body.textOr("from", "latest"));
         } catch (IllegalArgumentException e) {
             throw ProblemException.badField("from", "is invalid: " + e.getMessage());
         }
@@ -210,7 +210,7 @@ public final class SocketMessage {
         return names.stream().map(name -> stream("streams", name)).toList();
     }
 
-    public boolean takesOver() {
+    public boolean isTakeover() {
         return body.flag("takeover");
     }
 
@@ -219,12 +219,12 @@ public final class SocketMessage {
         return body.text(EventJson.POSITION);
     }
 
-    public static JsonObject answer(String op, String id) {
+    public static JsonObject response(String op, String id) {
         return new JsonObject().put("op", op).put("id", id);
     }
 
-    public static JsonObject problem(String id, ProblemException problem) {
-        JsonObject error = answer("error", id).put("status", problem.status());
+    public static JsonObject errorResponse(String id, ProblemException problem) {
+        JsonObject error = response("error", id).put("status", problem.status());
         if (problem.field() != null) {
             error.put("field", problem.field());
         }
@@ -232,8 +232,8 @@ public final class SocketMessage {
     }
 
     /** Creates an error response that includes the last stored sequence number. */
-    public static JsonObject problem(String id, OutOfSequenceException cause) {
-        return answer("error", id)
+    public static JsonObject errorResponse(String id, OutOfSequenceException cause) {
+        return response("error", id)
                 .put("status", 409)
                 .put("field", "sequence")
                 .put("last", cause.last())

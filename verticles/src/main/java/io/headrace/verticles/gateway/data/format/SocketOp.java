@@ -27,7 +27,7 @@ public enum SocketOp {
     ACKNOWLEDGE(12, "acknowledge", "position");
 
     /** A response code is the request code with this bit set. */
-    private static final int ANSWER = 0x80;
+    private static final int RESPONSE_BIT = 0x80;
 
     private static final Map<String, SocketOp> BY_NAME =
             Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(SocketOp::text, Function.identity()));
@@ -37,17 +37,17 @@ public enum SocketOp {
                     Function.identity(),
                     op -> Set.of(("op id " + op.fields).trim().split(" "))));
 
-    private static final Map<String, Integer> ANSWERS = Map.ofEntries(
-            Map.entry("published", ANSWER | PUBLISH.code),
-            Map.entry("subscribed", ANSWER | SUBSCRIBE.code),
-            Map.entry("ended", ANSWER | UNSUBSCRIBE.code),
-            Map.entry("producer", ANSWER | PRODUCER.code),
-            Map.entry("begun", ANSWER | BEGIN.code),
-            Map.entry("committed", ANSWER | COMMIT.code),
-            Map.entry("aborted", ANSWER | ABORT.code),
-            Map.entry("resumed", ANSWER | RESUME.code),
-            Map.entry("status", ANSWER | STATUS.code),
-            Map.entry("joined", ANSWER | JOIN.code),
+    private static final Map<String, Integer> RESPONSE_CODES = Map.ofEntries(
+            Map.entry("published", RESPONSE_BIT | PUBLISH.code),
+            Map.entry("subscribed", RESPONSE_BIT | SUBSCRIBE.code),
+            Map.entry("ended", RESPONSE_BIT | UNSUBSCRIBE.code),
+            Map.entry("producer", RESPONSE_BIT | PRODUCER.code),
+            Map.entry("begun", RESPONSE_BIT | BEGIN.code),
+            Map.entry("committed", RESPONSE_BIT | COMMIT.code),
+            Map.entry("aborted", RESPONSE_BIT | ABORT.code),
+            Map.entry("resumed", RESPONSE_BIT | RESUME.code),
+            Map.entry("status", RESPONSE_BIT | STATUS.code),
+            Map.entry("joined", RESPONSE_BIT | JOIN.code),
             Map.entry("event", 0xfe),
             Map.entry("error", 0xff));
 
@@ -61,11 +61,11 @@ public enum SocketOp {
         this.fields = fields;
     }
 
-    public static @Nullable SocketOp named(String text) {
+    public static @Nullable SocketOp forName(String text) {
         return BY_NAME.get(text);
     }
 
-    static @Nullable SocketOp coded(int code) {
+    static @Nullable SocketOp forCode(int code) {
         return code >= 1 && code <= values().length ? values()[code - 1] : null;
     }
 
@@ -75,8 +75,8 @@ public enum SocketOp {
     }
 
     /** Returns the response codes by name. */
-    public static Map<String, Integer> answers() {
-        return ANSWERS;
+    public static Map<String, Integer> responseCodes() {
+        return RESPONSE_CODES;
     }
 
     public int code() {

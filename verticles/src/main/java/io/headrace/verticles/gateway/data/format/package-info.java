@@ -2,7 +2,7 @@
 
 /**
  * JSON encodings of events, stream positions and WebSocket messages. Runs on the gateway's event loop and must not
- * access sockets. Only {@link Places} calls the client, to resolve positions.
+ * access sockets. Only {@link ReadPositionFormat} calls the client, to resolve positions.
  */
 @NullMarked
 package io.headrace.verticles.gateway.data.format;

@@ -22,12 +22,12 @@ final class SocketFormatTest {
                 .appendBytes(HexFormat.of().parseHex(eventHex.replace(" ", "")));
     }
 
-    private static Buffer sent(SocketFrame frame) {
+    private static Buffer bytesOf(SocketFrame frame) {
         return ((SocketFrame.Binary) frame).bytes();
     }
 
     @Test
-    void aPublishIsReadFromItsBytes() {
+    void parsesBinaryPublish() {
         String fields = "{\"id\":\"p\",\"stream\":\"a/b\",\"key\":\"k\",\"producer\":\"q\",\"sequence\":7}";
         assertThat(fields).hasSize(0x3f);
         SocketMessage message = SocketMessage.parse(bytes("01 01 0000003f", fields, "ff 00 fe"));
@@ -41,62 +41,62 @@ final class SocketFormatTest {
     }
 
     @Test
-    void fieldsMayBeLeftOut() {
+    void acceptsEmptyFields() {
         SocketMessage message = SocketMessage.parse(bytes("01 04 00000000", "", ""));
         assertThat(message.op()).isEqualTo(SocketOp.UNSUBSCRIBE);
         assertThat(message.id()).isEmpty();
     }
 
     @Test
-    void answersAreWrittenAsTheirBytes() {
-        JsonObject published = SocketMessage.answer("published", "p").put("sequence", 7);
-        assertThat(sent(SocketFormat.BINARY.frame(published)))
+    void encodesBinaryResponses() {
+        JsonObject published = SocketMessage.response("published", "p").put("sequence", 7);
+        assertThat(bytesOf(SocketFormat.BINARY.encode(published)))
                 .isEqualTo(bytes("01 81 00000017", "{\"id\":\"p\",\"sequence\":7}", ""));
-        JsonObject event = SocketMessage.answer("event", "s").put("position", "position:AA");
-        assertThat(sent(SocketFormat.BINARY.frame(event, new byte[] {1, (byte) 0x80})))
+        JsonObject event = SocketMessage.response("event", "s").put("position", "position:AA");
+        assertThat(bytesOf(SocketFormat.BINARY.encode(event, new byte[] {1, (byte) 0x80})))
                 .isEqualTo(bytes("01 fe 00000023", "{\"id\":\"s\",\"position\":\"position:AA\"}", "01 80"));
         // Encoding must not modify its input.
         assertThat(event.getString("op")).isEqualTo("event");
     }
 
     @Test
-    void textsAreWrittenAsJson() {
-        JsonObject event = SocketMessage.answer("event", "s");
-        assertThat(SocketFormat.JSON.frame(event.copy(), "\u00e4".getBytes(StandardCharsets.UTF_8)))
+    void encodesJsonEvents() {
+        JsonObject event = SocketMessage.response("event", "s");
+        assertThat(SocketFormat.JSON.encode(event.copy(), "\u00e4".getBytes(StandardCharsets.UTF_8)))
                 .isEqualTo(new SocketFrame.Text("{\"op\":\"event\",\"id\":\"s\",\"text\":\"\u00e4\"}"));
-        assertThat(SocketFormat.JSON.frame(event.copy(), new byte[] {(byte) 0xff}))
+        assertThat(SocketFormat.JSON.encode(event.copy(), new byte[] {(byte) 0xff}))
                 .isEqualTo(new SocketFrame.Text("{\"op\":\"event\",\"id\":\"s\",\"base64\":\"/w==\"}"));
     }
 
     @Test
-    void whatIsNoMessageIsExplained() {
-        refused("", "", "at least 6 bytes");
-        refused("01 01 000000", "", "at least 6 bytes");
-        refused("02 01 00000000", "", "version must be 1");
-        refused("01 00 00000000", "", "code 0");
-        refused("01 0d 00000000", "", "code 13");
-        refused("01 01 00000003", "{}", "do not fit");
-        refused("01 01 ffffffff", "{}", "do not fit");
-        refused("01 01 00000002", "[]", "not a JSON object");
-        refused("01 04 0000000b", "{\"op\":\"pu\"}", "binary message must not contain the fields");
-        refused("01 04 00000000", "{}", "must not contain an event");
+    void rejectsMalformedMessages() {
+        assertRejected("", "", "at least 6 bytes");
+        assertRejected("01 01 000000", "", "at least 6 bytes");
+        assertRejected("02 01 00000000", "", "version must be 1");
+        assertRejected("01 00 00000000", "", "code 0");
+        assertRejected("01 0d 00000000", "", "code 13");
+        assertRejected("01 01 00000003", "{}", "do not fit");
+        assertRejected("01 01 ffffffff", "{}", "do not fit");
+        assertRejected("01 01 00000002", "[]", "not a JSON object");
+        assertRejected("01 04 0000000b", "{\"op\":\"pu\"}", "binary message must not contain the fields");
+        assertRejected("01 04 00000000", "{}", "must not contain an event");
     }
 
-    private static void refused(String hex, String fields, String why) {
+    private static void assertRejected(String hex, String fields, String expectedMessage) {
         assertThatThrownBy(() -> SocketMessage.parse(bytes(hex, fields, "")).op())
                 .isInstanceOfSatisfying(ProblemException.class, problem -> assertThat(problem.status())
                         .isEqualTo(400))
-                .hasMessageContaining(why);
+                .hasMessageContaining(expectedMessage);
     }
 
     @Test
-    void codesAreUnique() {
-        Set<Integer> codes = new HashSet<>(SocketOp.answers().values());
-        assertThat(codes).hasSize(SocketOp.answers().size());
+    void usesUniqueOpCodes() {
+        Set<Integer> codes = new HashSet<>(SocketOp.responseCodes().values());
+        assertThat(codes).hasSize(SocketOp.responseCodes().size());
         for (SocketOp op : SocketOp.values()) {
             assertThat(codes.add(op.code())).as(op.text()).isTrue();
-            assertThat(SocketOp.coded(op.code())).isEqualTo(op);
-            assertThat(SocketOp.named(op.text())).isEqualTo(op);
+            assertThat(SocketOp.forCode(op.code())).isEqualTo(op);
+            assertThat(SocketOp.forName(op.text())).isEqualTo(op);
         }
     }
 }

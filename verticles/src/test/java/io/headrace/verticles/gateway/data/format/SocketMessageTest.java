@@ -35,50 +35,50 @@ public final class SocketMessageTest {
             "{\"op\": \"join\", \"id\": \"g\", \"group\": \"a/g\", \"reader\": \"r\", \"streams\": [\"a/b\"], \"takeover\": true, \"permits\": 3}",
             "{\"op\": \"acknowledge\", \"id\": \"g\", \"position\": \"position:AAAC\"}");
 
-    private static final String PARTS = "{}[]\":,\\0123456789eE+-.abnrtu\u00e4\ud83d\u0000 ";
+    private static final String MUTATION_CHARACTERS = "{}[]\":,\\0123456789eE+-.abnrtu\u00e4\ud83d\u0000 ";
 
     @Test
-    void mutationsAreUnderstoodOrExplained() {
+    void parsesOrRejectsMutatedJsonMessages() {
         Random random = new Random(11);
-        int understood = 0;
+        int parsed = 0;
         for (int i = 0; i < 10_000; i++) {
-            String text = mutated(MESSAGES.get(i % MESSAGES.size()), random);
+            String text = mutate(MESSAGES.get(i % MESSAGES.size()), random);
             try {
-                read(SocketMessage.parse(text));
-                understood++;
+                readAllFields(SocketMessage.parse(text));
+                parsed++;
             } catch (ProblemException problem) {
                 assertThat(problem.status()).as(text).isEqualTo(400);
                 assertThat(problem.getMessage()).as(text).isNotEmpty();
             }
         }
-        assertThat(understood).isPositive();
+        assertThat(parsed).isPositive();
     }
 
     @Test
-    void mutationsInBinaryAreUnderstoodOrExplained() {
+    void parsesOrRejectsMutatedBinaryMessages() {
         Random random = new Random(12);
-        int understood = 0;
+        int parsed = 0;
         for (int i = 0; i < 20_000; i++) {
-            byte[] bytes = binary(MESSAGES.get(i % MESSAGES.size()));
-            for (int left = random.nextInt(4); left > 0; left--) {
+            byte[] bytes = toBinary(MESSAGES.get(i % MESSAGES.size()));
+            for (int remaining = random.nextInt(4); remaining > 0; remaining--) {
                 bytes[random.nextInt(bytes.length)] = (byte) random.nextInt(256);
             }
             Buffer message = Buffer.buffer(Arrays.copyOf(bytes, bytes.length - random.nextInt(3) * random.nextInt(9)));
             try {
-                read(SocketMessage.parse(message));
-                understood++;
+                readAllFields(SocketMessage.parse(message));
+                parsed++;
             } catch (ProblemException problem) {
                 assertThat(problem.status()).isEqualTo(400);
                 assertThat(problem.getMessage()).isNotEmpty();
             }
         }
-        assertThat(understood).isGreaterThan(MESSAGES.size());
+        assertThat(parsed).isGreaterThan(MESSAGES.size());
     }
 
     /** Converts a JSON message to the binary protocol. */
-    private static byte[] binary(String text) {
+    private static byte[] toBinary(String text) {
         JsonObject fields = new JsonObject(text);
-        SocketOp op = Objects.requireNonNull(SocketOp.named(fields.getString("op")));
+        SocketOp op = Objects.requireNonNull(SocketOp.forName(fields.getString("op")));
         byte[] event = SocketMessage.parse(text).op() == SocketOp.PUBLISH ? new byte[] {1, 2, 3} : new byte[0];
         List.of("op", "text", "base64").forEach(fields::remove);
         byte[] header = fields.encode().getBytes(StandardCharsets.UTF_8);
@@ -92,16 +92,16 @@ public final class SocketMessageTest {
     }
 
     @Test
-    void aTextWithoutBytesIsRefused() {
+    void rejectsUnpairedSurrogate() {
         String publish = "{\"op\": \"publish\", \"stream\": \"a/b\", \"text\": \"%s\"}";
         assertThat(SocketMessage.parse(publish.formatted("\\ud83d\\ude00")).event())
                 .containsExactly(0xf0, 0x9f, 0x98, 0x80);
-        SocketMessage half = SocketMessage.parse(publish.formatted("a\\ud83d"));
-        assertThatThrownBy(half::event).hasMessageContaining("unpaired surrogate");
+        SocketMessage unpaired = SocketMessage.parse(publish.formatted("a\\ud83d"));
+        assertThatThrownBy(unpaired::event).hasMessageContaining("unpaired surrogate");
     }
 
     /** Reads every field. */
-    public static void read(SocketMessage message) {
+    public static void readAllFields(SocketMessage message) {
         message.id();
         switch (message.op()) {
             case PUBLISH -> {
@@ -140,18 +140,18 @@ public final class SocketMessageTest {
                 message.group();
                 message.reader();
                 message.streams();
-                message.takesOver();
+                message.isTakeover();
                 message.permits();
             }
             case ACKNOWLEDGE -> message.position();
         }
     }
 
-    private static String mutated(String text, Random random) {
+    private static String mutate(String text, Random random) {
         StringBuilder out = new StringBuilder(text);
-        for (int left = random.nextInt(4); left > 0 && out.length() > 0; left--) {
+        for (int remaining = random.nextInt(4); remaining > 0 && out.length() > 0; remaining--) {
             int at = random.nextInt(out.length());
-            char part = PARTS.charAt(random.nextInt(PARTS.length()));
+            char part = MUTATION_CHARACTERS.charAt(random.nextInt(MUTATION_CHARACTERS.length()));
             switch (random.nextInt(4)) {
                 case 0 -> out.setCharAt(at, part);
                 case 1 -> out.insert(at, part);

@@ -1,0 +1,70 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.benchmarks;
+
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Measures catch-up read throughput: one reader consumes a previously written segment from start to end. */
+final class CatchUpBenchmark {
+    private static final long BYTES = 4L << 30;
+
+    /** Bytes read from a separate stream first, so that both JVMs JIT-compile the read path. */
+    private static final long WARM_UP_BYTES = 1L << 30;
+
+    /** The read fails if no event arrives within this time. */
+    private static final long IDLE_TIMEOUT_SECONDS = 60;
+
+    private CatchUpBenchmark() {}
+
+    /**
+     * Runs the benchmark.
+     *
+     * @param directory a directory on the server's disk
+     */
+    static void measure(Subject subject, Path directory, ResultRecorder results) throws Exception {
+        double file = DiskBenchmark.sequentialRead(directory, BYTES);
+        results.add(Metric.SEQUENTIAL_READ, file);
+        var unused = measureReadThroughput(subject, "history-to-begin-with", WARM_UP_BYTES, 1_024);
+        double small = measureReadThroughput(subject, "history-of-small-events", BYTES, 1_024);
+        results.add(Metric.CATCH_UP_1_KB, small);
+        results.add(Metric.CATCH_UP_1_KB_PART, small / file);
+        double large = measureReadThroughput(subject, "history-of-large-events", BYTES, 100 * 1_024);
+        results.add(Metric.CATCH_UP_100_KB, large);
+        results.add(Metric.CATCH_UP_100_KB_PART, large / file);
+    }
+
+    /** Returns the read throughput in MB/s. */
+    private static double measureReadThroughput(Subject subject, String stream, long bytes, int eventBytes)
+            throws Exception {
+        subject.open(stream, 1);
+        long events = bytes / eventBytes;
+        SaturatingWriter writer = new SaturatingWriter(
+                subject.writer(),
+                new String[] {"key"},
+                eventBytes,
+                SaturatingWriter.MAX_IN_FLIGHT_BYTES,
+                new AtomicLong());
+        writer.write(events);
+        writer.finish();
+        new ServerResourceMonitor().awaitIdle();
+        AtomicLong read = new AtomicLong();
+        AtomicLong end = new AtomicLong();
+        long start = System.nanoTime();
+        subject.read(event -> {
+            if (read.incrementAndGet() == events) {
+                end.set(System.nanoTime());
+            }
+        });
+        long seen = 0;
+        for (long since = System.nanoTime(); end.get() == 0; TimeUnit.MILLISECONDS.sleep(1)) {
+            if (read.get() != seen) {
+                seen = read.get();
+                since = System.nanoTime();
+            } else if (System.nanoTime() - since > TimeUnit.SECONDS.toNanos(IDLE_TIMEOUT_SECONDS)) {
+                throw new IllegalStateException((events - seen) + " of " + events + " events were not read");
+            }
+        }
+        return events * eventBytes / 1e6 / ((end.get() - start) / 1e9);
+    }
+}

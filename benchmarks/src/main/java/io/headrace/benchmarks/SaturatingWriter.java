@@ -1,0 +1,76 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.benchmarks;
+
+import io.headrace.benchmarks.Subject.Writer;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Writes fixed-size events as fast as a limit on unacknowledged bytes allows. Not thread-safe. */
+final class SaturatingWriter {
+    /** Maximum unacknowledged bytes across all writers of a stream. */
+    static final int MAX_IN_FLIGHT_BYTES = 20_000_000;
+
+    private static final long TIMEOUT_SECONDS = 60;
+
+    private final Writer writer;
+    private final String[] keys;
+    private final byte[] event;
+    private final int maxInFlightEvents;
+    private final Semaphore permits;
+    private final AtomicLong acknowledged;
+    private final Runnable onAcknowledged = this::onAcknowledged;
+    private long written;
+
+    /**
+     * Creates a writer.
+     *
+     * @param keys the routing keys, used round-robin
+     * @param bytes the maximum number of unacknowledged bytes
+     * @param acknowledged the acknowledged event counter, which may be shared with other writers
+     */
+    SaturatingWriter(Writer writer, String[] keys, int eventBytes, int bytes, AtomicLong acknowledged) {
+        this.writer = writer;
+        this.keys = keys;
+        this.event = new byte[eventBytes];
+        this.maxInFlightEvents = bytes / eventBytes;
+        this.permits = new Semaphore(maxInFlightEvents);
+        this.acknowledged = acknowledged;
+    }
+
+    /** Writes until {@link System#nanoTime} reaches {@code end}. */
+    void writeUntil(long end) throws InterruptedException {
+        for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
+            if (permits.tryAcquire(left, TimeUnit.NANOSECONDS)) {
+                writeOne();
+            }
+        }
+    }
+
+    /** Writes the given number of events. */
+    void write(long events) throws InterruptedException {
+        for (long i = 0; i < events; i++) {
+            if (!permits.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                throw new IllegalStateException("no event was acknowledged for " + TIMEOUT_SECONDS + " seconds");
+            }
+            writeOne();
+        }
+    }
+
+    private void writeOne() {
+        writer.write(keys[(int) (written++ % keys.length)], event, onAcknowledged);
+    }
+
+    /** Waits until all events are acknowledged. */
+    void finish() throws InterruptedException {
+        if (!permits.tryAcquire(maxInFlightEvents, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            throw new IllegalStateException("timed out waiting for acknowledgements");
+        }
+        permits.release(maxInFlightEvents);
+    }
+
+    private void onAcknowledged() {
+        acknowledged.incrementAndGet();
+        permits.release();
+    }
+}

@@ -1,0 +1,84 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.benchmarks;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Reads the resource usage of the server processes from {@code /proc}. The system property {@code servers} lists their
+ * PIDs, separated by commas.
+ */
+final class ServerResourceMonitor {
+    /** The clock tick rate used by {@code /proc}, which is the same on all machines. */
+    private static final double TICKS_PER_SECOND = 100;
+
+    private static final int IDLE_SECONDS = 10;
+    private static final int MAX_IDLE_CHECKS = 9;
+
+    /** Allowance for the writes of an idle server, such as storage progress markers. */
+    private static final long MAX_IDLE_BYTES = 1 << 20;
+
+    private final List<Path> processes;
+
+    ServerResourceMonitor() {
+        processes = Arrays.stream(System.getProperty("servers", "").split(",", -1))
+                .filter(id -> !id.isEmpty())
+                .map(id -> Path.of("/proc", id))
+                .toList();
+    }
+
+    /** Returns the total CPU time in seconds. */
+    double cpuSeconds() throws IOException {
+        long ticks = 0;
+        for (Path process : processes) {
+            String stat = Files.readString(process.resolve("stat"));
+            // Skip the command name, which may contain any character, then read fields 14 and 15 (utime and stime).
+            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+            ticks += Long.parseLong(fields[11]) + Long.parseLong(fields[12]);
+        }
+        return ticks / TICKS_PER_SECOND;
+    }
+
+    /** Returns the total bytes submitted for writing to disk. */
+    long bytesWritten() throws IOException {
+        return sum("io", "write_bytes:");
+    }
+
+    /**
+     * Waits up to 90 seconds until the servers have written almost nothing for 10 seconds. Acknowledged writes may
+     * still cause background I/O.
+     *
+     * @return the total bytes written
+     */
+    long awaitIdle() throws IOException, InterruptedException {
+        long before = Long.MIN_VALUE;
+        long written = bytesWritten();
+        for (int i = 0; i < MAX_IDLE_CHECKS && written > before + MAX_IDLE_BYTES; i++) {
+            TimeUnit.SECONDS.sleep(IDLE_SECONDS);
+            before = written;
+            written = bytesWritten();
+        }
+        return written;
+    }
+
+    /** Returns the total resident memory in bytes. */
+    long residentBytes() throws IOException {
+        return sum("status", "VmRSS:") * 1_024;
+    }
+
+    private long sum(String file, String name) throws IOException {
+        long sum = 0;
+        for (Path process : processes) {
+            for (String line : Files.readAllLines(process.resolve(file))) {
+                if (line.startsWith(name)) {
+                    sum += Long.parseLong(line.replaceAll("\\D", ""));
+                }
+            }
+        }
+        return sum;
+    }
+}

@@ -1,0 +1,273 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.flink.source;
+
+import io.headrace.client.Administration;
+import io.headrace.client.EventReader;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.NotFoundException;
+import io.headrace.client.ReadFrom;
+import io.headrace.client.ReaderGroup;
+import io.headrace.client.ReaderGroupConfiguration.Retention;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamCut;
+import io.headrace.client.StreamName;
+import io.headrace.client.StreamSegment;
+import io.headrace.client.Successor;
+import io.headrace.client.internal.read.SuccessorSearch;
+import io.headrace.codecs.name.SegmentName;
+import io.headrace.connector.StreamPatterns;
+import io.headrace.flink.StartingPosition;
+import io.headrace.flink.StoppingPosition;
+import io.headrace.flink.source.SegmentLedger.SuccessorSplit;
+import io.reactivex.rxjava3.core.Flowable;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/**
+ * Looks up streams, starting positions and successors on the server. Methods block and must not be called on the
+ * enumerator thread. They throw {@link io.headrace.client.HeadraceException} on failure.
+ */
+final class SplitDiscoverer {
+    private static final int MAX_CONCURRENT_REQUESTS = 32;
+
+    /**
+     * A discovered stream and its initial splits.
+     *
+     * @param ends the stopping offsets by segment ID, or empty if the source is unbounded
+     */
+    record DiscoveredStream(String stream, Map<Long, Long> ends, List<SegmentSplit> segments) {}
+
+    private final HeadraceClient client;
+    private final Administration administration;
+    private final SourceSettings settings;
+
+    SplitDiscoverer(HeadraceClient client, SourceSettings settings) {
+        this.client = client;
+        this.administration = client.administration();
+        this.settings = settings;
+    }
+
+    /**
+     * Discovers new streams and resolves their starting positions.
+     *
+     * @param fullyRead the sealed, fully read streams, each with one of its segment IDs. If such a stream was recreated, it
+     *     is reported as new.
+     */
+    List<DiscoveredStream> discover(Set<String> known, Map<String, Long> fullyRead, StartingPosition start) {
+        List<DiscoveredStream> discovered = new ArrayList<>();
+        for (String stream : settings.streams().isEmpty() ? matchingStreams() : settings.streams()) {
+            StreamName name = StreamName.of(stream);
+            Long segment = fullyRead.get(stream);
+            if (!known.contains(stream)) {
+                discovered.add(discover(name, start));
+            } else if (segment != null
+                    && isDeleted(administration, name, segment)
+                    && administration.streamExists(name).blockingGet()) {
+                discovered.add(discover(name, StartingPosition.earliest()));
+            }
+        }
+        return discovered;
+    }
+
+    /**
+     * Returns whether a segment's stream was deleted. Relies on streams retaining successor metadata even for deleted
+     * segments.
+     */
+    static boolean isDeleted(Administration administration, StreamName stream, long segment) {
+        try {
+            administration.successors(stream, segment).ignoreElement().blockingAwait();
+            return false;
+        } catch (NotFoundException e) {
+            return true;
+        }
+    }
+
+    /** Returns the error message for a stream that was deleted or recreated. */
+    static String streamDeletedMessage(String stream) {
+        return "stream " + stream
+                + " was deleted, and possibly recreated, after the job read from it. To read the new stream,"
+                + " discard this source's state by assigning a new uid and allowing non-restored state";
+    }
+
+    private List<String> matchingStreams() {
+        return StreamPatterns.find(administration, Pattern.compile(settings.streamPattern()))
+                .map(StreamName::toString)
+                .sorted()
+                .toList()
+                .blockingGet();
+    }
+
+    private DiscoveredStream discover(StreamName stream, StartingPosition position) {
+        EventReader<byte[]> reader = client.reader(stream, Serializers.bytes());
+        Map<Long, Long> starts =
+                reader.from(start(stream, position)).start().blockingGet().offsets();
+        Map<Long, Long> ends = ends(stream, reader);
+        Map<Long, Double> lows = keyRangeStarts(stream, starts.keySet());
+        Set<Long> inRange =
+                new HashSet<>(result(successorSearch(stream, Map.of()).excludePastEnd(starts, ends.keySet())));
+        List<SegmentSplit> segments = new ArrayList<>();
+        starts.forEach((id, offset) -> {
+            if (inRange.contains(id)) {
+                SegmentSplit split = split(stream.toString(), id, lows.getOrDefault(id, 0.0), ends);
+                segments.add(offset == StreamCut.END_OF_SEGMENT ? split.finishedAt(0) : split.withOffset(offset));
+            }
+        });
+        return new DiscoveredStream(stream.toString(), ends, segments);
+    }
+
+    private ReadFrom start(StreamName stream, StartingPosition position) {
+        if (position instanceof StartingPosition.Latest) {
+            return ReadFrom.latest();
+        }
+        if (position instanceof StartingPosition.Time time) {
+            return ReadFrom.time(time.time());
+        }
+        if (position instanceof StartingPosition.Cuts cuts) {
+            return from(stream, cuts.cuts().stream().map(StreamCut::parse).toList());
+        }
+        if (position instanceof StartingPosition.Group group) {
+            return from(stream, groupPositions(group.group()).values());
+        }
+        return ReadFrom.earliest();
+    }
+
+    /** Returns a group's positions: its released cuts if it releases data manually, otherwise its confirmed cuts. */
+    private Map<String, StreamCut> groupPositions(String scopedName) {
+        StreamName name = StreamName.of(scopedName);
+        ReaderGroup group = client.readerGroups(name.scope()).group(name.name());
+        Map<String, StreamCut> positions = new TreeMap<>(group.confirmedCuts().blockingGet());
+        if (group.configuration().blockingGet().retention() == Retention.BY_USER) {
+            positions.putAll(group.releasedCuts().blockingGet());
+        }
+        return positions;
+    }
+
+    private static ReadFrom from(StreamName stream, Collection<StreamCut> cuts) {
+        return cuts.stream()
+                .filter(cut -> cut.stream().equals(stream))
+                .findFirst()
+                .map(ReadFrom::cut)
+                .orElse(ReadFrom.earliest());
+    }
+
+    private Map<Long, Long> ends(StreamName stream, EventReader<byte[]> reader) {
+        StoppingPosition end = settings.end();
+        if (end == null) {
+            return Map.of();
+        }
+        if (end instanceof StoppingPosition.Cuts cuts) {
+            return cuts.cuts().stream()
+                    .map(StreamCut::parse)
+                    .filter(cut -> cut.stream().equals(stream))
+                    .findFirst()
+                    .orElseThrow(() -> new IllegalArgumentException("boundedBy(...) has no stream cut for " + stream))
+                    .offsets();
+        }
+        return end instanceof StoppingPosition.Time time
+                ? reader.from(ReadFrom.time(time.time())).start().blockingGet().offsets()
+                : administration.tail(stream).blockingGet().offsets();
+    }
+
+    /** Returns the lower bound of each segment's key range. */
+    private Map<Long, Double> keyRangeStarts(StreamName stream, Set<Long> segments) {
+        Map<Long, Double> lows = new HashMap<>();
+        segments.stream().map(SegmentName::epochOf).distinct().forEach(epoch -> {
+            for (StreamSegment segment : administration.segments(stream, epoch).blockingGet()) {
+                lows.put(segment.id(), segment.low());
+            }
+        });
+        return lows;
+    }
+
+    private static SegmentSplit split(String stream, long id, double low, Map<Long, Long> ends) {
+        long end = ends.getOrDefault(id, StreamCut.END_OF_SEGMENT);
+        return new SegmentSplit(
+                SegmentNames.of(stream, id), low, 0, end == StreamCut.END_OF_SEGMENT ? Long.MAX_VALUE : end, false);
+    }
+
+    /**
+     * Looks up the successors of finished segments.
+     *
+     * @param finished the qualified names of the finished segments
+     * @param open the qualified names of all segments that are unfinished or whose successors are unknown
+     * @param ends the stopping offsets of all streams
+     */
+    Map<String, List<SuccessorSplit>> findSuccessors(
+            Collection<String> finished, Collection<String> open, Map<String, Map<Long, Long>> ends) {
+        Map<String, List<Long>> openByStream = byStream(open);
+        Map<String, List<SuccessorSplit>> successorSplits = new HashMap<>();
+        byStream(finished).forEach((stream, ids) -> {
+            Map<Long, Long> streamEnds = ends.getOrDefault(stream, Map.of());
+            List<Long> readToEnd = ids.stream()
+                    .filter(id -> streamEnds.getOrDefault(id, StreamCut.END_OF_SEGMENT) == StreamCut.END_OF_SEGMENT)
+                    .toList();
+            StreamName name = StreamName.of(stream);
+            SuccessorSearch search = successorSearch(name, fetchSuccessors(name, readToEnd));
+            List<Long> streamOpenSegments = openByStream.getOrDefault(stream, List.of());
+            ids.forEach(id -> successorSplits.put(
+                    SegmentNames.of(stream, id),
+                    readToEnd.contains(id)
+                            ? result(search.findSuccessors(id, streamOpenSegments, streamEnds.keySet())).stream()
+                                    .map(successor -> toSuccessorSplit(stream, successor, streamEnds))
+                                    .toList()
+                            : List.of()));
+        });
+        return successorSplits;
+    }
+
+    private static SuccessorSplit toSuccessorSplit(String stream, Successor successor, Map<Long, Long> ends) {
+        StreamSegment segment = successor.segment();
+        return new SuccessorSplit(
+                split(stream, segment.id(), segment.low(), ends),
+                successor.predecessors().stream()
+                        .map(id -> SegmentNames.of(stream, id))
+                        .toList());
+    }
+
+    private static Map<String, List<Long>> byStream(Collection<String> segments) {
+        Map<String, List<Long>> ids = new TreeMap<>();
+        for (String segment : segments) {
+            ids.computeIfAbsent(SegmentNames.stream(segment), absent -> new ArrayList<>())
+                    .add(SegmentNames.id(segment));
+        }
+        ids.values().forEach(list -> list.sort(Comparator.naturalOrder()));
+        return ids;
+    }
+
+    /** Fetches successors concurrently, since one scale operation may replace thousands of segments. */
+    private Map<Long, List<Successor>> fetchSuccessors(StreamName stream, List<Long> segments) {
+        return Flowable.fromIterable(segments)
+                .flatMapSingle(
+                        id -> administration.successors(stream, id).map(found -> Map.entry(id, found)),
+                        false,
+                        MAX_CONCURRENT_REQUESTS)
+                .toMap(Map.Entry::getKey, Map.Entry::getValue)
+                .blockingGet();
+    }
+
+    /** Creates the client's successor search, which also handles cuts taken during scaling. */
+    private SuccessorSearch successorSearch(StreamName stream, Map<Long, List<Successor>> known) {
+        return new SuccessorSearch(id -> {
+            List<Successor> found = known.get(id);
+            return Future.succeededFuture(
+                    found == null ? administration.successors(stream, id).blockingGet() : found);
+        });
+    }
+
+    /** Returns the result of a search. The future is already complete because the lookups block. */
+    private static <T> T result(Future<T> future) {
+        if (future.succeeded()) {
+            return future.result();
+        }
+        throw new IllegalStateException("failed to look up successor segments", future.cause());
+    }
+}

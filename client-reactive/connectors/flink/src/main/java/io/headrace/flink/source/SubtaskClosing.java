@@ -1,0 +1,12 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.flink.source;
+
+import org.apache.flink.api.connector.source.SourceEvent;
+
+/**
+ * Sent by a subtask that is closing, for example on stop-with-savepoint. Sending further events to that subtask would
+ * fail the job.
+ */
+record SubtaskClosing() implements SourceEvent {
+    private static final long serialVersionUID = 1L;
+}

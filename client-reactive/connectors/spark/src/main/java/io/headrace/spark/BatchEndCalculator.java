@@ -1,0 +1,111 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.spark;
+
+import io.headrace.client.Successor;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Computes a batch's end offsets from its start offsets. Tasks run in parallel, so a segment with events in this batch
+ * defers its successors to the next one. As a result, the segments of a batch have disjoint key ranges. Segments that
+ * were replaced together are removed together, once all are fully read.
+ */
+final class BatchEndCalculator {
+    private final SortedMap<Long, Long> target;
+    private final SegmentGraph graph;
+
+    /** Offsets by segment ID. */
+    private final SortedMap<Long, Long> offsets;
+
+    /** The segments in {@link #offsets} that earlier batches have fully read. */
+    private final SortedSet<Long> finished = new TreeSet<>();
+
+    private final Deque<Long> open;
+
+    private BatchEndCalculator(SortedMap<Long, Long> start, SortedMap<Long, Long> target, SegmentGraph graph) {
+        this.target = target;
+        this.graph = graph;
+        this.offsets = new TreeMap<>(start);
+        this.open = new ArrayDeque<>(start.keySet());
+    }
+
+    /**
+     * Returns the end offsets by segment ID. The batch covers each segment from its start offset to its end offset;
+     * segments missing from {@code start} begin at 0.
+     *
+     * @param target the offsets to read up to, by segment ID
+     */
+    static SortedMap<Long, Long> compute(
+            SortedMap<Long, Long> start, SortedMap<Long, Long> target, SegmentGraph graph) {
+        return new BatchEndCalculator(start, target, graph).find();
+    }
+
+    private SortedMap<Long, Long> find() {
+        while (!open.isEmpty()) {
+            long segment = open.remove();
+            Long last = target.get(segment);
+            long begin = offsets.getOrDefault(segment, 0L);
+            long end = last != null ? last : graph.end(segment).orElse(begin);
+            if (end > begin) {
+                offsets.put(segment, end);
+            } else if (last == null) {
+                finished.add(segment);
+                replace(segment);
+            }
+        }
+        return offsets;
+    }
+
+    /** Replaces a segment, and all segments sealed with it, with their successors if all are finished. */
+    private void replace(long segment) {
+        SortedSet<Long> replaced = new TreeSet<>();
+        SortedSet<Long> successors = new TreeSet<>();
+        Deque<Long> queue = new ArrayDeque<>(List.of(segment));
+        while (!queue.isEmpty()) {
+            long current = queue.remove();
+            if (!replaced.add(current)) {
+                continue;
+            }
+            for (Successor successor : graph.successors(current)) {
+                successors.add(successor.segment().id());
+                for (long predecessor : successor.predecessors()) {
+                    if (finished.contains(predecessor)) {
+                        queue.add(predecessor);
+                    } else if (offsets.containsKey(predecessor) || isDescendant(predecessor)) {
+                        return;
+                    }
+                    // Otherwise the predecessor is before the starting position.
+                }
+            }
+        }
+        if (!successors.isEmpty()) {
+            offsets.keySet().removeAll(replaced);
+            for (long successor : successors) {
+                if (offsets.putIfAbsent(successor, 0L) == null) {
+                    open.add(successor);
+                }
+            }
+        }
+    }
+
+    /** Returns whether a segment is a direct or indirect successor of a segment being read. */
+    private boolean isDescendant(long segment) {
+        SortedSet<Long> frontier = new TreeSet<>(offsets.keySet());
+        while (!frontier.isEmpty() && frontier.first() < segment) {
+            long oldest = frontier.first();
+            frontier.remove(oldest);
+            for (Successor successor : graph.successors(oldest)) {
+                frontier.add(successor.segment().id());
+            }
+            if (frontier.contains(segment)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,35 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.spark;
+
+import java.io.IOException;
+import java.io.Serializable;
+import java.io.UncheckedIOException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The policy for events that were deleted before they were read.
+ *
+ * @param failOnDataLoss true to fail the job, false to log a warning and continue
+ */
+record DataLossPolicy(boolean failOnDataLoss) implements Serializable {
+    private static final Logger LOG = LoggerFactory.getLogger(DataLossPolicy.class);
+
+    static DataLossPolicy of(SparkConnectorOptions options) {
+        return new DataLossPolicy(options.getBoolean(SparkConnectorOptions.FAIL_ON_DATA_LOSS, true));
+    }
+
+    /** Reports a deleted segment of unknown length. */
+    void reportDeletedSegment(String stream, long segment) {
+        report("segment " + segment + " of " + stream + " was deleted, including any unread events");
+    }
+
+    /** Reports data loss by throwing or logging, depending on the policy. */
+    void report(String message) {
+        if (failOnDataLoss) {
+            throw new UncheckedIOException(new IOException(message + "; to skip missing data, set \""
+                    + SparkConnectorOptions.FAIL_ON_DATA_LOSS + "\" to false"));
+        }
+        LOG.warn("{}", message);
+    }
+}

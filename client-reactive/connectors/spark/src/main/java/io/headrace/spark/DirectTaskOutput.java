@@ -1,0 +1,36 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.spark;
+
+import io.headrace.client.EventWriter;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamName;
+import io.reactivex.rxjava3.core.Single;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Writes events without a transaction. They are visible immediately, and a retried task duplicates them. */
+final class DirectTaskOutput implements TaskOutput {
+    private final EventWriter<byte[]> writer;
+
+    DirectTaskOutput(HeadraceClient client, StreamName stream) {
+        this.writer = client.writer(stream, Serializers.bytes());
+    }
+
+    @Override
+    public Single<byte[]> write(@Nullable String key, byte[] event) {
+        return key == null ? writer.write(event) : writer.write(key, event);
+    }
+
+    @Override
+    public Optional<UUID> finish() {
+        InterruptibleCalls.await(writer.close());
+        return Optional.empty();
+    }
+
+    @Override
+    public void abort() {
+        var unused = writer.close().onErrorComplete().subscribe();
+    }
+}

@@ -1,0 +1,169 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.mirror;
+
+import io.headrace.client.HeadraceException;
+import io.headrace.client.NotFoundException;
+import io.headrace.client.SealedException;
+import io.headrace.client.StreamName;
+import io.headrace.client.TruncatedException;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.control.MirrorCalls.Lag;
+import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.codecs.flow.Backoff;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Continuously copies a stream until it is deleted from the source. Confined to the event loop. */
+final class StreamFollower {
+    /** The poll interval for an idle stream. Recently written streams are polled more often. */
+    private static final Duration MAX_POLL_INTERVAL = Duration.ofMillis(400);
+
+    private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(20);
+
+    /** The retry delay after a non-transient failure. */
+    static final Duration PERSISTENT_FAILURE_DELAY = Duration.ofSeconds(5);
+
+    /** How long a transient failure must persist before it is reported. */
+    private static final Duration FAILURE_REPORT_DELAY = Duration.ofSeconds(10);
+
+    /** A caller waiting for the target to catch up with the source as of a given time. */
+    private record Waiter(long requestedNanos, Promise<Void> done) {}
+
+    private final ClientLoop loop;
+    private final MirrorSource source;
+    private final StreamMirror mirror;
+    private final MirrorListener listener;
+    private final Backoff backoff = ClientLoop.newBackoff();
+    private final List<Waiter> waiters = new ArrayList<>();
+    private Duration pollInterval = MIN_POLL_INTERVAL;
+    private boolean isCaughtUp;
+
+    /** The start time of the last poll that left the target caught up. */
+    private long caughtUpNanos = System.nanoTime();
+
+    private boolean isDeleted;
+    private boolean isStopped;
+    private boolean isFailing;
+    private long failingSinceNanos;
+
+    StreamFollower(ClientLoop loop, MirrorSource source, StreamMirror mirror, MirrorListener listener) {
+        this.loop = loop;
+        this.source = source;
+        this.mirror = mirror;
+        this.listener = listener;
+    }
+
+    StreamMirror mirror() {
+        return mirror;
+    }
+
+    private StreamName stream() {
+        return mirror.stream();
+    }
+
+    /** Returns whether the stream has been deleted from the source. */
+    boolean isDeleted() {
+        return isDeleted;
+    }
+
+    Lag lag() {
+        return new Lag(
+                stream(),
+                isCaughtUp ? 0 : mirror.missingBytes(),
+                isCaughtUp ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - caughtUpNanos));
+    }
+
+    void stop() {
+        isStopped = true;
+    }
+
+    /** Completes when the target has caught up with the source's current data, or the source stream is deleted. */
+    Future<Void> awaitCaughtUp() {
+        if (isDeleted) {
+            return Future.succeededFuture();
+        }
+        Waiter waiter = new Waiter(System.nanoTime(), Promise.promise());
+        waiters.add(waiter);
+        return waiter.done.future();
+    }
+
+    void poll() {
+        if (isStopped) {
+            return;
+        }
+        long startNanos = System.nanoTime();
+        @Nullable TargetSnapshot before = mirror.cachedState();
+        mirror.step().onComplete(caughtUp -> onStepCompleted(startNanos, caughtUp, before), this::onStepFailed);
+    }
+
+    private void onStepCompleted(long startNanos, boolean caughtUp, @Nullable TargetSnapshot before) {
+        backoff.reset();
+        isFailing = false;
+        boolean isIdle = Objects.equals(mirror.cachedState(), before);
+        isCaughtUp = caughtUp;
+        if (caughtUp) {
+            caughtUpNanos = startNanos;
+            waiters.removeIf(waiter -> waiter.requestedNanos - startNanos <= 0 && waiter.done.tryComplete());
+        }
+        if (isIdle) {
+            pollInterval = min(pollInterval.multipliedBy(2), MAX_POLL_INTERVAL);
+        } else {
+            pollInterval = MIN_POLL_INTERVAL;
+        }
+        // Delay the next poll even for a busy stream, so that data is copied in larger batches.
+        var unused = loop.schedule(caughtUp || isIdle ? pollInterval : Duration.ZERO, this::poll);
+    }
+
+    private static Duration min(Duration a, Duration b) {
+        return a.compareTo(b) < 0 ? a : b;
+    }
+
+    private void onStepFailed(Throwable cause) {
+        HeadraceException error = ClientErrors.of(cause);
+        if (error instanceof NotFoundException) {
+            source.head(stream()).onComplete(head -> scheduleRetry(error), headError -> {
+                if (headError instanceof NotFoundException) {
+                    isDeleted = true;
+                    waiters.forEach(waiter -> waiter.done.tryComplete());
+                    waiters.clear();
+                } else {
+                    scheduleRetry(error);
+                }
+            });
+        } else {
+            scheduleRetry(error);
+        }
+    }
+
+    private void scheduleRetry(HeadraceException cause) {
+        if (isStopped) {
+            return;
+        }
+        isCaughtUp = false;
+        long now = System.nanoTime();
+        if (!isFailing) {
+            isFailing = true;
+            failingSinceNanos = now;
+        }
+        boolean isTransient = isTransient(cause);
+        if (!isTransient) {
+            listener.onPersistentFailure(stream().toString(), String.valueOf(cause.getMessage()));
+        } else if (now - failingSinceNanos > FAILURE_REPORT_DELAY.toNanos()) {
+            listener.onTransientFailure(stream().toString(), String.valueOf(cause.getMessage()));
+        }
+        var unused = loop.schedule(isTransient ? backoff.nextWithJitter() : PERSISTENT_FAILURE_DELAY, this::poll);
+    }
+
+    /** Returns whether a failure is retryable or was caused by a source change that the next poll will detect. */
+    static boolean isTransient(HeadraceException cause) {
+        return cause.isRetryable()
+                || cause instanceof NotFoundException
+                || cause instanceof SealedException
+                || cause instanceof TruncatedException;
+    }
+}

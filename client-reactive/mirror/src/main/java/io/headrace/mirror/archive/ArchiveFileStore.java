@@ -1,0 +1,93 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.mirror.archive;
+
+import io.headrace.client.ConflictException;
+import io.headrace.client.HeadraceException;
+import io.headrace.client.RejectedException;
+import io.headrace.client.UnavailableException;
+import io.headrace.tiering.Callback;
+import io.headrace.tiering.CallbackExecutor;
+import io.headrace.tiering.ChunkInfo;
+import io.headrace.tiering.ChunkPage;
+import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.Done;
+import io.headrace.tiering.StorageException;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Reads and writes an archive's files. Each file is written in a single operation. Confined to the event loop. */
+final class ArchiveFileStore {
+    private static final int LIST_PAGE_SIZE = 1_000;
+
+    private final ChunkStorage storage;
+    private final CallbackExecutor executor;
+
+    ArchiveFileStore(ChunkStorage storage, CallbackExecutor executor) {
+        this.storage = storage;
+        this.executor = executor;
+    }
+
+    private static <T> Future<T> toFuture(Consumer<Callback<T>> operation) {
+        Promise<T> promise = Promise.promise();
+        operation.accept(Callback.of(promise::complete, failure -> promise.fail(translateError(failure))));
+        return promise.future();
+    }
+
+    private static HeadraceException translateError(StorageException failure) {
+        String message = "archive storage error: " + failure.getMessage();
+        return switch (failure.kind()) {
+            case UNAVAILABLE, REFUSED -> new UnavailableException(message, failure);
+            case ALREADY_EXISTS -> new ConflictException(message, failure);
+            // Avoid NotFoundException, which callers interpret as a deleted stream or table.
+            case NOT_FOUND ->
+                new RejectedException(
+                        message + "; the archive is corrupt or was modified by a concurrent backup", failure);
+            default -> new RejectedException(message);
+        };
+    }
+
+    /**
+     * Writes a file.
+     *
+     * @param bytes a heap buffer that may share components with other buffers, so the storage must not release it
+     */
+    Future<Void> put(String name, ByteBuf bytes) {
+        ByteBuf unreleasable = Unpooled.unreleasableBuffer(bytes);
+        return ArchiveFileStore.<Done>toFuture(done -> storage.put(name, unreleasable, executor, done))
+                .mapEmpty();
+    }
+
+    Future<ByteBuf> read(String name, long offset, int length) {
+        // The storage fills all writable bytes.
+        ByteBuf buffer = Unpooled.buffer(length, length);
+        return toFuture(read -> storage.read(name, offset, buffer, executor, read));
+    }
+
+    Future<ByteBuf> read(String name) {
+        return ArchiveFileStore.<Long>toFuture(length -> storage.length(name, executor, length))
+                .compose(length -> read(name, 0, length.intValue()));
+    }
+
+    Future<Void> delete(String name) {
+        return ArchiveFileStore.<Done>toFuture(done -> storage.delete(name, executor, done))
+                .mapEmpty();
+    }
+
+    Future<List<String>> list(String prefix) {
+        return list(prefix, null, new ArrayList<>());
+    }
+
+    private Future<List<String>> list(String prefix, @Nullable String from, List<String> found) {
+        return ArchiveFileStore.<ChunkPage>toFuture(page -> storage.list(prefix, from, LIST_PAGE_SIZE, executor, page))
+                .compose(page -> {
+                    page.chunks().stream().map(ChunkInfo::chunk).forEach(found::add);
+                    return page.next() == null ? Future.succeededFuture(found) : list(prefix, page.next(), found);
+                });
+    }
+}

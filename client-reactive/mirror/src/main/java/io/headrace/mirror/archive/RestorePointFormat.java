@@ -1,0 +1,188 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.mirror.archive;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.headrace.client.ProtocolException;
+import io.headrace.client.RejectedException;
+import io.headrace.client.StreamName;
+import io.headrace.client.StreamSegment;
+import io.headrace.client.TableConfiguration;
+import io.headrace.client.TableName;
+import io.headrace.client.internal.control.GroupCalls;
+import io.headrace.client.internal.control.MirrorCalls;
+import io.headrace.client.internal.control.MirrorCalls.Epoch;
+import io.headrace.client.internal.control.StreamConfigConverter;
+import io.headrace.codecs.control.KeyValueTableConfig;
+import io.headrace.codecs.control.MirrorBegin;
+import io.headrace.codecs.control.ReaderGroupConfiguration;
+import io.headrace.codecs.control.StreamInfo;
+import io.headrace.codecs.control.archive.ArchivePoint;
+import io.headrace.codecs.control.archive.ArchivedEntries;
+import io.headrace.codecs.control.archive.ArchivedPage;
+import io.headrace.codecs.control.archive.ArchivedPiece;
+import io.headrace.codecs.control.archive.ArchivedSegment;
+import io.headrace.codecs.control.archive.ArchivedStream;
+import io.headrace.codecs.control.archive.ArchivedTable;
+import io.headrace.codecs.name.Names;
+import io.headrace.mirror.SegmentBounds;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/** Serializes and deserializes restore points; see {@code archive.proto}. */
+final class RestorePointFormat {
+    private static final int FORMAT_VERSION = 1;
+
+    private RestorePointFormat() {}
+
+    static byte[] toBytes(ArchiveManifest contents, long timeMillis) {
+        ArchivePoint.Builder point = ArchivePoint.newBuilder()
+                .setFormat(FORMAT_VERSION)
+                .setMirror(contents.mirror.toString())
+                .setTimeMillis(timeMillis)
+                .addAllScopes(contents.scopes);
+        contents.streams.forEach((name, stream) -> point.addStreams(toProto(name, stream)));
+        contents.groups.forEach(
+                (name, group) -> point.addGroups(GroupCalls.toProto(name.scope(), Names.groupOf(name.name()), group)));
+        contents.tables.forEach((name, table) -> point.addTables(toProto(name, table)));
+        return point.build().toByteArray();
+    }
+
+    private static ArchivedStream toProto(StreamName name, StreamManifest stream) {
+        ArchivedStream.Builder proto = ArchivedStream.newBuilder()
+                .setBegin(MirrorBegin.newBuilder()
+                        .setConfiguration(StreamConfigConverter.toProto(name, stream.settings()))
+                        .addAllHistory(stream.history().stream()
+                                .map(MirrorCalls::toProtoEpoch)
+                                .toList()))
+                .putAllHead(stream.cut())
+                .setIsSealed(stream.isSealed());
+        for (SegmentManifest segment : stream.segments()) {
+            SegmentBounds bounds = segment.bounds();
+            ArchivedSegment.Builder builder = ArchivedSegment.newBuilder()
+                    .setSegmentId(segment.segment().id())
+                    .setStart(bounds.start())
+                    .setEnd(bounds.end())
+                    .setIsSealed(bounds.isSealed())
+                    .setMark(Math.max(-1, segment.mark()));
+            segment.pieces()
+                    .forEach(piece -> builder.addPieces(ArchivedPiece.newBuilder()
+                            .setFrom(piece.from())
+                            .setLength(piece.length())
+                            .setFile(piece.file())));
+            proto.addSegments(builder);
+        }
+        return proto.build();
+    }
+
+    private static ArchivedTable toProto(TableName name, TableManifest table) {
+        TableConfiguration settings = table.settings();
+        ArchivedTable.Builder proto = ArchivedTable.newBuilder()
+                .setConfiguration(KeyValueTableConfig.newBuilder()
+                        .setScope(name.scope())
+                        .setKvtName(name.name())
+                        .setPartitionCount(settings.partitions())
+                        .setPrimaryKeyLength(settings.primaryKeyBytes())
+                        .setSecondaryKeyLength(settings.secondaryKeyBytes())
+                        .setRolloverSizeBytes(settings.rolloverBytes()));
+        table.segments().forEach((id, pages) -> {
+            ArchivedEntries.Builder entries = ArchivedEntries.newBuilder();
+            pages.forEach(page -> entries.addPages(ArchivedPage.newBuilder()
+                    .setFile(page.file())
+                    .setLength(page.length())
+                    .setLastKey(page.lastKey())));
+            proto.putSegments(id, entries.build());
+        });
+        return proto.build();
+    }
+
+    /**
+     * Deserializes a restore point.
+     *
+     * @throws ProtocolException if the bytes are not a valid restore point
+     * @throws RejectedException if the format version is not supported
+     */
+    static ArchiveManifest fromBytes(byte[] bytes) {
+        ArchivePoint point;
+        try {
+            point = ArchivePoint.parseFrom(bytes);
+        } catch (InvalidProtocolBufferException e) {
+            throw new ProtocolException("archive is corrupt: cannot parse the latest restore point: " + e);
+        }
+        if (point.getFormat() != FORMAT_VERSION) {
+            throw new RejectedException("unsupported archive format " + point.getFormat() + " (expected "
+                    + FORMAT_VERSION + "); upgrade Headrace");
+        }
+        ArchiveManifest contents = new ArchiveManifest(UUID.fromString(point.getMirror()));
+        contents.scopes.addAll(point.getScopesList());
+        for (ArchivedStream stream : point.getStreamsList()) {
+            StreamInfo info = stream.getBegin().getConfiguration().getStreamInfo();
+            contents.streams.put(new StreamName(info.getScope(), info.getStream()), fromProto(stream));
+        }
+        for (ReaderGroupConfiguration group : point.getGroupsList()) {
+            contents.groups.put(
+                    new StreamName(group.getScope(), Names.readerGroupStream(group.getReaderGroupName())),
+                    GroupCalls.fromProto(group));
+        }
+        for (ArchivedTable table : point.getTablesList()) {
+            KeyValueTableConfig settings = table.getConfiguration();
+            contents.tables.put(new TableName(settings.getScope(), settings.getKvtName()), fromProto(table));
+        }
+        return contents;
+    }
+
+    private static StreamManifest fromProto(ArchivedStream stream) {
+        List<Epoch> history = stream.getBegin().getHistoryList().stream()
+                .map(MirrorCalls::fromProtoEpoch)
+                .toList();
+        Map<Long, StreamSegment> ranges = new HashMap<>();
+        history.forEach(epoch -> epoch.segments().forEach(segment -> ranges.put(segment.id(), segment)));
+        return new StreamManifest(
+                StreamConfigConverter.fromProto(stream.getBegin().getConfiguration()),
+                history,
+                stream.getSegmentsList().stream()
+                        .map(segment -> fromProto(ranges, segment))
+                        .toList(),
+                stream.getHeadMap(),
+                stream.getIsSealed());
+    }
+
+    private static SegmentManifest fromProto(Map<Long, StreamSegment> ranges, ArchivedSegment segment) {
+        StreamSegment range = ranges.get(segment.getSegmentId());
+        if (range == null) {
+            throw new ProtocolException(
+                    "archive is corrupt: segment " + segment.getSegmentId() + " does not belong to any epoch");
+        }
+        return new SegmentManifest(
+                range,
+                new SegmentBounds(segment.getStart(), segment.getEnd(), segment.getIsSealed()),
+                segment.getMark() < 0 ? SegmentManifest.NO_MARK : segment.getMark(),
+                segment.getPiecesList().stream()
+                        .map(piece -> new PieceFile(piece.getFrom(), piece.getLength(), piece.getFile()))
+                        .toList());
+    }
+
+    private static TableManifest fromProto(ArchivedTable table) {
+        KeyValueTableConfig settings = table.getConfiguration();
+        TableManifest record = new TableManifest(new TableConfiguration(
+                settings.getPartitionCount(),
+                settings.getPrimaryKeyLength(),
+                settings.getSecondaryKeyLength(),
+                settings.getRolloverSizeBytes()));
+        // Version 0.1.0 stored the segments of a recreated table after those of the deleted table.
+        List<ArchivedEntries> all = List.copyOf(new TreeMap<>(table.getSegmentsMap()).values());
+        List<ArchivedEntries> last = all.subList(Math.max(0, all.size() - settings.getPartitionCount()), all.size());
+        for (int id = 0; id < last.size(); id++) {
+            record.segments()
+                    .put(
+                            (long) id,
+                            last.get(id).getPagesList().stream()
+                                    .map(page ->
+                                            new TableManifest.Page(page.getFile(), page.getLength(), page.getLastKey()))
+                                    .toList());
+        }
+        return record;
+    }
+}

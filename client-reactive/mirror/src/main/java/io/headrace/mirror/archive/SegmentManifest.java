@@ -1,0 +1,84 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.mirror.archive;
+
+import io.headrace.client.StreamSegment;
+import io.headrace.mirror.SegmentBounds;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The metadata of an archived segment. */
+final class SegmentManifest {
+    /** Indicates that no mark is set. */
+    static final long NO_MARK = Long.MIN_VALUE;
+
+    private final StreamSegment segment;
+    private final List<PieceFile> pieces = new ArrayList<>();
+    private long start;
+    private long end;
+    private boolean isSealed;
+    private long mark = NO_MARK;
+
+    SegmentManifest(StreamSegment segment) {
+        this.segment = segment;
+    }
+
+    /** Creates an instance from stored metadata. */
+    SegmentManifest(StreamSegment segment, SegmentBounds bounds, long mark, List<PieceFile> pieces) {
+        this.segment = segment;
+        this.start = bounds.start();
+        this.end = bounds.end();
+        this.isSealed = bounds.isSealed();
+        this.mark = mark;
+        this.pieces.addAll(pieces);
+    }
+
+    StreamSegment segment() {
+        return segment;
+    }
+
+    SegmentBounds bounds() {
+        return new SegmentBounds(start, end, isSealed);
+    }
+
+    long mark() {
+        return mark;
+    }
+
+    List<PieceFile> pieces() {
+        return List.copyOf(pieces);
+    }
+
+    /** Returns the piece that contains the given offset. */
+    PieceFile pieceAt(long offset) {
+        return pieces.stream()
+                .filter(piece -> piece.from() <= offset && offset < piece.end())
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("no archived data at offset " + offset));
+    }
+
+    void mark(long offset) {
+        mark = offset;
+    }
+
+    void seal() {
+        isSealed = true;
+    }
+
+    void append(PieceFile piece) {
+        pieces.add(piece);
+        end = piece.end();
+    }
+
+    void skip(long to) {
+        if (end < to) {
+            pieces.clear();
+            start = to;
+            end = to;
+        }
+    }
+
+    void truncate(long offset) {
+        start = Math.max(start, Math.min(offset, end));
+        pieces.removeIf(piece -> piece.end() <= start);
+    }
+}

@@ -1,0 +1,106 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal;
+
+import io.headrace.client.ClientOptions;
+import io.headrace.client.StreamName;
+import io.headrace.client.internal.control.ControllerRpcClient;
+import io.headrace.client.internal.control.StreamMetadataCalls;
+import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.loop.ClientLoopGroup;
+import io.headrace.client.internal.wire.StoreConnectionPool;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpVersion;
+import io.vertx.core.net.NetClient;
+import io.vertx.core.net.NetClientOptions;
+import io.vertx.core.net.OpenSSLEngineOptions;
+import io.vertx.core.net.PemKeyCertOptions;
+import io.vertx.core.net.PemTrustOptions;
+import io.vertx.core.net.SocketAddress;
+import io.vertx.grpc.client.GrpcClient;
+import io.vertx.grpc.client.GrpcClientOptions;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Resources shared by all client objects on one event loop.
+ *
+ * @param streams the controller calls used by writers and readers
+ * @param producers callbacks that fence this loop's numbered writers, keyed by stream and producer name
+ */
+public record LoopResources(
+        ClientLoop loop,
+        StreamMetadataCalls streams,
+        StoreConnectionPool stores,
+        ClientOptions options,
+        Map<Map.Entry<StreamName, String>, Runnable> producers) {
+    private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
+
+    /** Large enough to list all segments of the largest possible stream. */
+    private static final long MAX_RESPONSE_BYTES = 4L << 20;
+
+    /** Creates a client's resources, one instance per loop. Clients of different clusters can share the same loops. */
+    public static List<LoopResources> createAll(ClientLoopGroup loops, ClientOptions options) {
+        HttpClientOptions controllerOptions = new HttpClientOptions()
+                .setProtocolVersion(HttpVersion.HTTP_2)
+                .setHttp2ClearTextUpgrade(false)
+                .setConnectTimeout(CONNECT_TIMEOUT_MILLIS)
+                .setSsl(options.isEncrypted())
+                .setUseAlpn(options.isEncrypted());
+        NetClientOptions storeOptions = new NetClientOptions()
+                .setConnectTimeout(CONNECT_TIMEOUT_MILLIS)
+                .setSsl(options.isEncrypted())
+                .setHostnameVerificationAlgorithm("HTTPS");
+        if (options.isEncrypted() && OpenSSLEngineOptions.isAvailable()) {
+            // OpenSSL uses less CPU than the JDK's TLS implementation.
+            storeOptions.setSslEngineOptions(new OpenSSLEngineOptions());
+        }
+        options.trust().ifPresent(file -> {
+            PemTrustOptions trusted = new PemTrustOptions().addCertPath(file.toString());
+            controllerOptions.setTrustOptions(trusted);
+            storeOptions.setTrustOptions(trusted);
+        });
+        // Segment stores authenticate clients with controller-issued tokens, so only controller calls need the
+        // certificate.
+        options.certificate()
+                .ifPresent(file -> controllerOptions.setKeyCertOptions(
+                        new PemKeyCertOptions().addCertPath(file.toString()).addKeyPath(file.toString())));
+        GrpcClient grpc = GrpcClient.client(
+                loops.vertx(),
+                new GrpcClientOptions().setScheduleDeadlineAutomatically(true).setMaxMessageSize(MAX_RESPONSE_BYTES),
+                controllerOptions);
+        loops.closeOnShutdown(grpc::close);
+        NetClient sockets = loops.vertx().createNetClient(storeOptions);
+        loops.closeOnShutdown(sockets::close);
+        return loops.all().stream()
+                .map(loop -> create(loop, grpc, sockets, options))
+                .toList();
+    }
+
+    public static LoopResources create(ClientLoop loop, GrpcClient grpc, NetClient sockets, ClientOptions options) {
+        ControllerRpcClient controller = new ControllerRpcClient(
+                loop,
+                grpc,
+                options.controllers().stream()
+                        .map(uri -> SocketAddress.inetSocketAddress(uri.getPort(), uri.getHost()))
+                        .toList(),
+                options.deadline(),
+                options.credentials());
+        StreamMetadataCalls streams = new StreamMetadataCalls(controller);
+        return new LoopResources(
+                loop,
+                streams,
+                new StoreConnectionPool(
+                        loop,
+                        sockets,
+                        streams,
+                        options.deadline(),
+                        options.credentials().isPresent()),
+                options,
+                new HashMap<>());
+    }
+
+    public ControllerRpcClient controller() {
+        return streams.controller();
+    }
+}

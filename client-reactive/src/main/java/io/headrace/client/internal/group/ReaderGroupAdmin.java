@@ -1,0 +1,282 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.group;
+
+import io.headrace.client.Checkpoint;
+import io.headrace.client.ConflictException;
+import io.headrace.client.NotFoundException;
+import io.headrace.client.Position;
+import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.StreamCut;
+import io.headrace.client.StreamLag;
+import io.headrace.client.StreamName;
+import io.headrace.client.UnavailableException;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.control.GroupCalls;
+import io.headrace.client.internal.group.GroupRecord.ClearCheckpointsBefore;
+import io.headrace.client.internal.group.GroupRecord.CreateCheckpoint;
+import io.headrace.client.internal.group.GroupRecord.SetUpdating;
+import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.revision.SharedState;
+import io.reactivex.rxjava3.core.Single;
+import io.reactivex.rxjava3.core.SingleEmitter;
+import io.vertx.core.Future;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
+
+/** Administers a reader group without joining it. Confined to the event loop. */
+public final class ReaderGroupAdmin {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+    private final LoopResources resources;
+    private final String scope;
+    private final String group;
+    private final GroupCalls calls;
+    private final SharedState<GroupState, GroupRecord> shared;
+
+    public ReaderGroupAdmin(LoopResources resources, String scope, String group) {
+        this.resources = resources;
+        this.scope = scope;
+        this.group = group;
+        this.calls = new GroupCalls(resources.controller());
+        this.shared = GroupModel.createReplica(resources, scope, group, change -> {});
+    }
+
+    /** Closes this instance and fails pending operations. */
+    public void close() {
+        shared.close();
+    }
+
+    /**
+     * Creates the group. Completes with false if it already exists with the same configuration, and fails with
+     * {@link ConflictException} if the configuration differs.
+     */
+    public Future<Boolean> create(ReaderGroupConfiguration settings) {
+        UUID id = UUID.randomUUID();
+        return calls.create(scope, group, new GroupConfig(settings, id, 0)).compose(stored -> {
+            if (!stored.settings().equals(settings)) {
+                return Future.failedFuture(new ConflictException(
+                        "reader group " + scope + '/' + group + " already exists with a different configuration"));
+            }
+            if (stored.generation() > 0) {
+                return Future.succeededFuture(false);
+            }
+            // Initialize the state even if the group already existed, since its creator may have failed before this
+            // step.
+            return InitialSegments.of(resources, stored)
+                    .compose(initial -> shared.initializeWith(initial.initialRecord(stored)))
+                    .map(initialized -> stored.id().equals(id));
+        });
+    }
+
+    public Future<Boolean> delete() {
+        return calls.get(scope, group)
+                .compose(config -> calls.delete(scope, group, config))
+                .recover(cause -> cause instanceof NotFoundException
+                        ? Future.succeededFuture(false)
+                        : Future.failedFuture(cause));
+    }
+
+    public Future<ReaderGroupConfiguration> settings() {
+        return calls.get(scope, group).map(GroupConfig::settings);
+    }
+
+    public Future<GroupState> state() {
+        return shared.fetch();
+    }
+
+    /**
+     * Marks a reader as offline. Other readers resume from {@code position}, or from the last checkpoint if it is
+     * empty.
+     */
+    public Future<Void> markOffline(String reader, Optional<Position> position) {
+        Map<String, Long> offsets = new TreeMap<>();
+        position.ifPresent(value ->
+                value.segments().forEach((segment, segmentPosition) -> offsets.put(segment, segmentPosition.offset())));
+        return shared.fetch()
+                .compose(fetched -> shared.update(state -> state.isOnline(reader)
+                        ? ReaderRemoval.records(state, reader, offsets)
+                        : List.<GroupRecord>of()))
+                .mapEmpty();
+    }
+
+    /** Initiates a checkpoint for all readers. Completes once the request is written. */
+    public Future<Void> beginCheckpoint(String name) {
+        return shared.fetch()
+                .compose(fetched -> shared.update(state -> {
+                    if (state.checkpoints().names().contains(name)) {
+                        throw new ConflictException("checkpoint " + name + " already exists");
+                    }
+                    if (!CheckpointState.isSilent(name)
+                            && state.checkpoints().outstanding()
+                                    >= state.config().settings().maxCheckpoints()) {
+                        throw new ConflictException("too many checkpoints in progress");
+                    }
+                    return List.of(new CreateCheckpoint(name));
+                }))
+                .mapEmpty();
+    }
+
+    /** Waits until all readers have passed a checkpoint. Polling stops when the subscriber cancels. */
+    public Single<Checkpoint> awaitCheckpoint(String name) {
+        ClientLoop loop = resources.loop();
+        return Single.create(emitter -> {
+            boolean isScheduled = loop.execute(() -> {
+                ClientLoop.Cancellable closeHook =
+                        loop.addCloseHook(() -> emitter.tryOnError(ClientLoop.closedError()));
+                emitter.setCancellable(() -> loop.execute(closeHook::cancel));
+                poll(name, emitter);
+            });
+            if (!isScheduled) {
+                emitter.tryOnError(ClientLoop.closedError());
+            }
+        });
+    }
+
+    private void poll(String name, SingleEmitter<Checkpoint> emitter) {
+        if (emitter.isDisposed()) {
+            return;
+        }
+        shared.fetch()
+                .compose(state -> state.checkpoints().isComplete(name)
+                        ? result(name, state).map(Optional::of)
+                        : Future.succeededFuture(Optional.<Checkpoint>empty()))
+                .onComplete(
+                        result -> {
+                            if (result.isPresent()) {
+                                ClientLoop.invokeSafely(emitter::onSuccess, result.get());
+                            } else {
+                                var unused = resources.loop().schedule(POLL_INTERVAL, () -> poll(name, emitter));
+                            }
+                        },
+                        cause -> ClientLoop.invokeSafely(emitter::tryOnError, ClientErrors.of(cause)));
+    }
+
+    private Future<Checkpoint> result(String name, GroupState state) {
+        Map<String, Long> offsets = state.checkpoints().offsets().get(name);
+        if (offsets == null) {
+            return Future.failedFuture(
+                    new UnavailableException("checkpoint " + name + " was cleared before its result could be read"));
+        }
+        Checkpoint result = new Checkpoint(name, StreamCutConverter.byStream(offsets));
+        return state.checkpoints().needsPruning()
+                ? shared.append(List.of(new ClearCheckpointsBefore(name))).map(cleared -> result)
+                : Future.succeededFuture(result);
+    }
+
+    /** Resets the group to a configuration derived from its current state. All readers go offline. */
+    public Future<Void> reset(Function<? super GroupState, ReaderGroupConfiguration> settings) {
+        return shared.fetch().compose(state -> {
+            GroupConfig target = new GroupConfig(
+                    settings.apply(state), state.config().id(), state.config().generation());
+            return InitialSegments.of(resources, target)
+                    .compose(
+                            initial -> shared.update(current -> current.config().equals(state.config())
+                                            ? List.of(new SetUpdating(true))
+                                            : List.<GroupRecord>of())
+                                    .compose(marked -> calls.update(scope, group, target))
+                                    .compose(generation -> applyReset(
+                                            initial, new GroupConfig(target.settings(), target.id(), generation))))
+                    .recover(cause -> cause instanceof ConflictException
+                            ? completeReset().compose(adopted -> reset(settings))
+                            : Future.failedFuture(cause));
+        });
+    }
+
+    private Future<Void> applyReset(InitialSegments initial, GroupConfig config) {
+        return shared.update(state -> state.config().generation() < config.generation()
+                        ? initial.resetRecords(config)
+                        : List.<GroupRecord>of())
+                .mapEmpty();
+    }
+
+    /**
+     * Applies the controller's configuration to the state. This completes a reset started by another client, which may
+     * have failed.
+     */
+    Future<Void> completeReset() {
+        return calls.get(scope, group).compose(stored -> InitialSegments.of(resources, stored)
+                .compose(initial -> applyReset(initial, stored)));
+    }
+
+    /**
+     * Computes the number of unread bytes after the last checkpoint, or after the readers' reported positions if no
+     * checkpoint exists.
+     */
+    public Future<Long> unreadBytes() {
+        return shared.fetch().compose(state -> {
+            SortedMap<String, Long> read = state.checkpoints().last().isEmpty()
+                    ? state.lastRead()
+                    : state.checkpoints().last();
+            Future<Long> sum = Future.succeededFuture(0L);
+            for (StreamCut cut : StreamCutConverter.byStream(read).values()) {
+                sum = sum.compose(before -> GroupLagCalculator.compute(resources, cut.stream(), cut.offsets(), state)
+                        .map(lag -> before + lag.bytes()));
+            }
+            return sum;
+        });
+    }
+
+    /** Computes the lag of each stream, keyed by {@code scope/stream}. */
+    public Future<SortedMap<String, StreamLag>> lag() {
+        return shared.fetch().compose(state -> {
+            SortedMap<String, Long> positions = new TreeMap<>();
+            // Include future segments, since they may follow segments that are already fully read.
+            state.future().keySet().forEach(segment -> positions.put(segment, 0L));
+            GroupView.lastRead(state).values().forEach(cut -> positions.putAll(StreamCutConverter.bySegment(cut)));
+            Map<String, StreamCut> cuts = StreamCutConverter.byStream(positions);
+            SortedMap<String, StreamLag> lags = new TreeMap<>();
+            Future<Void> done = Future.succeededFuture();
+            for (String stream : state.config().settings().streams().keySet()) {
+                StreamCut cut = cuts.get(stream);
+                Map<Long, Long> offsets = cut == null ? Map.of() : cut.offsets();
+                StreamName name = StreamName.of(stream);
+                done = done.compose(before -> GroupLagCalculator.compute(resources, name, offsets, state))
+                        .compose(lag -> GroupLagCalculator.withTime(resources, name, lag))
+                        .map(lag -> {
+                            lags.put(stream, lag);
+                            return null;
+                        });
+            }
+            return done.map(lags);
+        });
+    }
+
+    /** Fetches the cuts up to which the group has released data, keyed by {@code scope/stream}. */
+    public Future<SortedMap<String, StreamCut>> releasedCuts() {
+        return settings().compose(settings -> {
+            SortedMap<String, StreamCut> cuts = new TreeMap<>();
+            Future<Void> done = Future.succeededFuture();
+            for (String stream : settings.streams().keySet()) {
+                done = done.compose(before -> calls.releasedCut(scope, group, StreamName.of(stream)))
+                        .map(cut -> {
+                            cut.ifPresent(value -> cuts.put(stream, value));
+                            return null;
+                        });
+            }
+            return done.map(cuts);
+        });
+    }
+
+    /** Notifies the controller that the group no longer needs the data before these cuts. */
+    public Future<Void> release(List<StreamCut> cuts) {
+        return shared.fetch().compose(state -> {
+            Future<Void> done = Future.succeededFuture();
+            for (StreamCut cut : cuts) {
+                done = done.compose(before -> calls.release(scope, group, state.config(), cut));
+            }
+            return done;
+        });
+    }
+
+    /** Advances unassigned segments past skipped damaged ranges and completes with their new offsets. */
+    public Future<SortedMap<String, Long>> skipDamage() {
+        return DamageSkipper.skip(resources, shared);
+    }
+}

@@ -1,0 +1,235 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.loop;
+
+import io.headrace.client.ClosedException;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.codecs.flow.Backoff;
+import io.reactivex.rxjava3.core.Completable;
+import io.reactivex.rxjava3.core.Single;
+import io.reactivex.rxjava3.plugins.RxJavaPlugins;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.internal.ContextInternal;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client event loop. Objects bound to a loop must be accessed only from its thread, as enforced by {@link #checkInLoop}.
+ */
+public final class ClientLoop {
+    /** An effectively infinite timeout. */
+    public static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE / 2);
+
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(3);
+
+    private final ContextInternal context;
+
+    /** Tasks to run when the loop closes, in registration order. */
+    private final Set<Runnable> closeHooks = new LinkedHashSet<>();
+
+    /** Asynchronous tasks to complete before the loop closes. */
+    private final Set<Supplier<Future<Void>>> shutdownHooks = new LinkedHashSet<>();
+
+    /** Non-null once the loop has started closing. */
+    private @Nullable Future<Void> closeFuture;
+
+    private volatile boolean isClosed;
+
+    ClientLoop(ContextInternal context) {
+        this.context = context;
+    }
+
+    /**
+     * Schedules {@code task} for a later turn of this loop. Thread-safe.
+     *
+     * @return false if the loop is closed, in which case the task never runs and the caller must notify any waiters
+     */
+    public boolean execute(Runnable task) {
+        if (isClosed) {
+            return false;
+        }
+        try {
+            context.runOnContext(ignored -> task.run());
+            return true;
+        } catch (RejectedExecutionException e) {
+            return false; // the thread terminated after the check above
+        }
+    }
+
+    /**
+     * Registers a task that fails pending work when the loop closes. Runs it immediately if the loop is already closed.
+     *
+     * @return a handle that cancels the registration
+     */
+    public Cancellable addCloseHook(Runnable task) {
+        checkInLoop();
+        if (isClosed) {
+            task.run();
+            return () -> {};
+        }
+        Runnable hook = () -> task.run();
+        closeHooks.add(hook);
+        return () -> closeHooks.remove(hook);
+    }
+
+    /**
+     * Registers an asynchronous task, such as leaving a reader group, to complete before the loop closes. The loop
+     * waits for it only briefly.
+     *
+     * @return a handle that cancels the registration
+     */
+    public Cancellable addShutdownHook(Supplier<Future<Void>> task) {
+        checkInLoop();
+        Supplier<Future<Void>> hook = () -> task.get();
+        shutdownHooks.add(hook);
+        return () -> shutdownHooks.remove(hook);
+    }
+
+    /** Runs the registered hooks. Once the result succeeds, the loop's thread can be stopped. */
+    Future<Void> close() {
+        Promise<Void> done = Promise.promise();
+        execute(() -> startClose().onComplete(ignored -> done.tryComplete()));
+        return isClosed ? Future.succeededFuture() : done.future();
+    }
+
+    private Future<Void> startClose() {
+        Future<Void> existing = closeFuture;
+        if (existing != null) {
+            return existing;
+        }
+        Promise<Void> done = Promise.promise();
+        closeFuture = done.future();
+        List<Future<Void>> hookResults =
+                List.copyOf(shutdownHooks).stream().map(ClientLoop::tryInvoke).toList();
+        Promise<Void> waited = Promise.promise();
+        Cancellable timeout = schedule(SHUTDOWN_TIMEOUT, waited::tryComplete);
+        Future.join(hookResults).onComplete(all -> waited.tryComplete());
+        waited.future().onComplete(ignored -> {
+            timeout.cancel();
+            isClosed = true;
+            List.copyOf(closeHooks).forEach(task -> invokeSafely(Runnable::run, task));
+            closeHooks.clear();
+            done.tryComplete();
+        });
+        return done.future();
+    }
+
+    /**
+     * Invokes a callback that may run user code. Any exception is routed to RxJava's undeliverable error handler, so
+     * that the caller can continue with other callbacks.
+     */
+    public static <T> void invokeSafely(Consumer<? super T> callback, T argument) {
+        try {
+            callback.accept(argument);
+        } catch (Throwable e) {
+            RxJavaPlugins.onError(e);
+        }
+    }
+
+    /**
+     * Returns whether the loop has started closing. Tasks passed to {@link #addShutdownHook} after that point are not run.
+     */
+    boolean isClosing() {
+        return closeFuture != null;
+    }
+
+    /** Creates the exception for calls on a closed loop. */
+    public static ClosedException closedError() {
+        return new ClosedException("client is closed");
+    }
+
+    public boolean inLoop() {
+        return context.nettyEventLoop().inEventLoop();
+    }
+
+    /** Throws if the caller is not on this loop, which indicates a bug in this module. */
+    public void checkInLoop() {
+        if (!inLoop()) {
+            throw new IllegalStateException(
+                    "must be called on the owning event loop, but was called on " + Thread.currentThread());
+        }
+    }
+
+    /** Schedules {@code task} to run on this loop after {@code delay}. The minimum delay is one millisecond. */
+    public Cancellable schedule(Duration delay, Runnable task) {
+        checkInLoop();
+        long id = context.setTimer(Math.max(1, delay.toMillis()), fired -> task.run());
+        return () -> context.owner().cancelTimer(id);
+    }
+
+    /** Creates the client's standard retry backoff, from 10 ms to 500 ms. */
+    public static Backoff newBackoff() {
+        return new Backoff(10, 500);
+    }
+
+    /**
+     * Invokes {@code call} and retries transient failures with backoff until the deadline expires or the loop closes.
+     *
+     * @param call receives the remaining time
+     */
+    public <T> Future<T> retry(Duration deadline, Function<Duration, Future<T>> call) {
+        Promise<T> result = Promise.promise();
+        Cancellable closeHook = addCloseHook(() -> result.tryFail(closedError()));
+        attempt(call, System.nanoTime() + deadline.toNanos(), newBackoff(), result);
+        return result.future().onComplete(ignored -> closeHook.cancel());
+    }
+
+    private <T> void attempt(
+            Function<Duration, Future<T>> call, long deadlineNanos, Backoff backoff, Promise<T> result) {
+        call.apply(Duration.ofNanos(deadlineNanos - System.nanoTime())).onComplete(result::tryComplete, cause -> {
+            Duration delay = backoff.nextWithJitter();
+            boolean isExpired = deadlineNanos - System.nanoTime() <= delay.toNanos();
+            if (isExpired || !ClientErrors.of(cause).isRetryable()) {
+                result.tryFail(cause);
+            } else if (!result.future().isComplete()) {
+                schedule(delay, () -> attempt(call, deadlineNanos, backoff, result));
+            }
+        });
+    }
+
+    /** Returns a {@link Single} that runs the operation on this loop for each subscription. */
+    public <T> Single<T> single(Supplier<Future<T>> operation) {
+        return Single.create(emitter -> submit(operation, emitter::onSuccess, emitter::tryOnError));
+    }
+
+    /** Like {@link #single}, for an operation without a result. */
+    public Completable completable(Supplier<Future<Void>> operation) {
+        return Completable.create(emitter -> submit(operation, done -> emitter.onComplete(), emitter::tryOnError));
+    }
+
+    private <T> void submit(
+            Supplier<Future<T>> operation, Consumer<? super T> onSuccess, Consumer<Throwable> onFailure) {
+        boolean isScheduled = execute(() -> {
+            Cancellable closeHook = addCloseHook(() -> onFailure.accept(closedError()));
+            tryInvoke(operation)
+                    .onComplete(ignored -> closeHook.cancel())
+                    .onComplete(result -> invokeSafely(onSuccess, result), cause -> invokeSafely(onFailure, cause));
+        });
+        if (!isScheduled) {
+            onFailure.accept(closedError());
+        }
+    }
+
+    /** Invokes the operation, which may run user code, and converts any exception to a failed future. */
+    private static <T> Future<T> tryInvoke(Supplier<Future<T>> operation) {
+        try {
+            return operation.get();
+        } catch (Throwable e) {
+            return Future.failedFuture(e);
+        }
+    }
+
+    /** A handle to a scheduled task. */
+    @FunctionalInterface
+    public interface Cancellable {
+        /** Cancels the task if it has not run yet. */
+        void cancel();
+    }
+}

@@ -1,0 +1,289 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.read;
+
+import io.headrace.client.DamagedDataException;
+import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
+import io.headrace.client.HeadraceException;
+import io.headrace.client.Position.SegmentPosition;
+import io.headrace.client.ProtocolException;
+import io.headrace.client.TruncatedException;
+import io.headrace.codecs.wire.EventFrames;
+import io.netty.buffer.ByteBuf;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The read state of one segment in a {@link LaneScheduler}: its buffered data and emitted offset. Confined to the event loop.
+ */
+public final class SegmentLane<T> implements SegmentFetcher.Sink {
+    private final LaneScheduler<T> scheduler;
+    private final SegmentPosition startPosition;
+    private final long endOffset;
+    private final Consumer<SegmentLane<T>> onFinished;
+
+    private final EventFrameBuffer frames;
+
+    /** The offset of the next event, or {@link SegmentPosition#FINISHED} at the end of the segment. */
+    private long offset;
+
+    private SegmentFetcher fetcher;
+    private boolean fetcherEnded;
+    private boolean isStopped;
+    private boolean isDataDeleted;
+    private boolean isReady;
+    private boolean isPaused;
+
+    /** Set if the next data to fetch has been deleted. Handled after all buffered events have been emitted. */
+    private @Nullable TruncatedException truncated;
+
+    /** Set if the next data to fetch is in a damaged range. Deferred like {@link #truncated}. */
+    private @Nullable DamagedDataException damaged;
+
+    SegmentLane(
+            LaneScheduler<T> scheduler,
+            String segment,
+            SegmentPosition startPosition,
+            long endOffset,
+            Consumer<SegmentLane<T>> onFinished) {
+        this.scheduler = scheduler;
+        this.startPosition = startPosition;
+        this.endOffset = endOffset;
+        this.onFinished = onFinished;
+        this.offset = startPosition.offset();
+        this.frames = new EventFrameBuffer(scheduler.options().maxEventBytes());
+        this.fetcher = new SegmentFetcher(scheduler.resources(), segment, startPosition.offset(), endOffset, this);
+    }
+
+    public String segment() {
+        return fetcher.segment();
+    }
+
+    /** Returns the offset of the next event, or {@link SegmentPosition#FINISHED} at the end of the segment. */
+    public long offset() {
+        return offset;
+    }
+
+    public SegmentPosition position() {
+        return new SegmentPosition(offset, startPosition.range());
+    }
+
+    /** Returns the next offset to fetch. For a finished lane, this is the end offset. */
+    long fetchOffset() {
+        return fetcher.offset();
+    }
+
+    /** Starts reading, or finishes immediately if the range is empty. */
+    void start() {
+        if (offset < 0 || offset >= endOffset) {
+            finish();
+        } else {
+            scheduler.requestFetch(this);
+        }
+    }
+
+    /** Stops emitting and discards buffered data. */
+    void stop() {
+        isStopped = true;
+        fetcher.close();
+        discardBuffered();
+    }
+
+    private void discardBuffered() {
+        frames.clear();
+        scheduler.release(this);
+    }
+
+    /** Returns the number of bytes needed to complete the partial event. */
+    int missingBytes() {
+        return (int) Math.max(0, (long) EventFrames.HEADER_BYTES + frames.partialEventSize() - frames.bufferedBytes());
+    }
+
+    /**
+     * Returns whether the subscription failed because unread data was deleted. If so, no data remains before
+     * {@link #offset}.
+     */
+    public boolean isDataDeleted() {
+        return isDataDeleted;
+    }
+
+    /** Pauses the lane. Data that arrives while it is paused is buffered. */
+    void pause() {
+        isPaused = true;
+    }
+
+    void resume() {
+        if (!isPaused) {
+            return;
+        }
+        isPaused = false;
+        if (isReady) {
+            scheduler.markReady(this);
+        } else {
+            scheduler.requestFetch(this);
+        }
+    }
+
+    boolean isPaused() {
+        return isPaused;
+    }
+
+    boolean isStopped() {
+        return isStopped;
+    }
+
+    void read(int bytes) {
+        if (!isStopped) {
+            fetcher.read(bytes);
+        }
+    }
+
+    /** Emits the next event, if available. Returns whether more events may be buffered. */
+    boolean emitNext(Consumer<Event<T>> emitter) {
+        ByteBuf payload = isStopped ? null : frames.next();
+        if (payload != null) {
+            Event<T> event = event(payload);
+            scheduler.release(this);
+            if (mayRead() && frames.bufferedBytes() < scheduler.lowWaterMarkBytes()) {
+                scheduler.requestFetch(this);
+            }
+            emitter.accept(event);
+            if (frames.bufferedBytes() > 0) {
+                return true;
+            }
+        }
+        isReady = false;
+        if (mayRead() && frames.partialEventSize() > scheduler.options().maxValueBytes()) {
+            skip(emitter);
+        } else {
+            onEmpty();
+        }
+        return false;
+    }
+
+    private boolean mayRead() {
+        return !fetcherEnded && truncated == null && damaged == null && !fetcher.isReading();
+    }
+
+    /** Emits the partially fetched event without its value and resumes reading after it. */
+    private void skip(Consumer<Event<T>> emitter) {
+        EventPointer pointer =
+                new EventPointer(segment(), offset, EventFrames.HEADER_BYTES + frames.partialEventSize());
+        offset += pointer.length();
+        discardBuffered();
+        fetcher.seek(offset);
+        scheduler.requestFetch(this);
+        emitter.accept(scheduler.createEvent(null, pointer, offset));
+    }
+
+    private Event<T> event(ByteBuf payload) {
+        int length = EventFrames.sizeOf(payload);
+        EventPointer pointer = new EventPointer(segment(), offset, length);
+        T value = scheduler.deserialize(payload);
+        offset += length;
+        return scheduler.createEvent(value, pointer, offset);
+    }
+
+    /** Called when no complete event is buffered. */
+    private void onEmpty() {
+        if (isStopped || scheduler.isDone()) {
+            return;
+        }
+        TruncatedException truncation = truncated;
+        if (truncation != null) {
+            onEmptyAndTruncated(truncation);
+        } else if (damaged != null) {
+            onEmptyAndDamaged(damaged);
+        } else if (!fetcherEnded) {
+            scheduler.requestRemainder(this, frames.partialEventSize());
+        } else if (frames.bufferedBytes() > 0) {
+            scheduler.fail(new ProtocolException("segment " + segment() + " ends in the middle of an event"));
+        } else {
+            finish();
+        }
+    }
+
+    private void onEmptyAndTruncated(TruncatedException truncation) {
+        if (!scheduler.options().skipTruncated()) {
+            isDataDeleted = true;
+            offset = truncation.startOffset() < 0 ? SegmentPosition.FINISHED : truncation.startOffset();
+            scheduler.onDataDeleted(this, truncation);
+            return;
+        }
+        truncated = null;
+        discardBuffered();
+        if (truncation.startOffset() < 0) {
+            finish();
+            return;
+        }
+        offset = truncation.startOffset();
+        fetcher.seek(offset);
+        scheduler.updatePosition(this);
+        scheduler.requestFetch(this);
+    }
+
+    private void onEmptyAndDamaged(DamagedDataException damage) {
+        if (damage.resumeOffset() < 0) {
+            scheduler.fail(damage);
+            return;
+        }
+        damaged = null;
+        discardBuffered();
+        offset = Math.min(damage.resumeOffset(), endOffset);
+        fetcher = new SegmentFetcher(scheduler.resources(), segment(), offset, endOffset, this);
+        scheduler.updatePosition(this);
+        scheduler.requestFetch(this);
+    }
+
+    private void finish() {
+        offset = offset >= endOffset ? endOffset : SegmentPosition.FINISHED;
+        stop();
+        onFinished.accept(this);
+    }
+
+    @Override
+    public void onBytes(ByteBuf bytes) {
+        frames.add(bytes);
+        markReady();
+    }
+
+    @Override
+    public void onEnd() {
+        fetcherEnded = true;
+        onEndOfInput();
+    }
+
+    @Override
+    public void onTruncated(long startOffset) {
+        truncated = new TruncatedException(
+                "segment " + segment() + " was truncated past read offset " + fetcher.offset(), startOffset);
+        onEndOfInput();
+    }
+
+    /** Handles the end of input even without demand, since the end of a segment may be signaled at any time. */
+    private void onEndOfInput() {
+        if (frames.bufferedBytes() == 0) {
+            onEmpty();
+            scheduler.wake();
+        } else {
+            markReady();
+        }
+    }
+
+    @Override
+    public void onFailed(HeadraceException cause) {
+        if (cause instanceof DamagedDataException damage) {
+            damaged = damage;
+            onEndOfInput();
+        } else {
+            scheduler.fail(cause);
+        }
+    }
+
+    private void markReady() {
+        if (!isReady) {
+            isReady = true;
+            scheduler.markReady(this);
+        }
+    }
+}

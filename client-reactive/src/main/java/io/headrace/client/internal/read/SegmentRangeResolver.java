@@ -1,0 +1,99 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.read;
+
+import io.headrace.client.ReadFrom;
+import io.headrace.client.SegmentRange;
+import io.headrace.client.StreamCut;
+import io.headrace.client.StreamName;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
+import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
+import io.vertx.core.Future;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Resolves the segment ranges between two stream positions. Must be called on the event loop. */
+public final class SegmentRangeResolver {
+    private SegmentRangeResolver() {}
+
+    /** Resolves the start offsets, keyed by segment ID. */
+    public static Future<Map<Long, Long>> startOffsets(LoopResources resources, StreamName stream, ReadFrom from) {
+        return StartPositionResolver.resolve(resources, stream, from).map(positions -> {
+            Map<Long, Long> offsets = new TreeMap<>();
+            positions.forEach((id, position) -> offsets.put(id, position.offset()));
+            return offsets;
+        });
+    }
+
+    /**
+     * Resolves the ranges between two positions, ordered by segment ID. A null {@code end} denotes the stream's current
+     * tail.
+     */
+    public static Future<List<SegmentRange>> between(
+            LoopResources resources, StreamName stream, ReadFrom from, @Nullable StreamCut end) {
+        return startOffsets(resources, stream, from)
+                .compose(starts -> endOffsets(resources, stream, end).compose(ends -> resources
+                        .streams()
+                        .segmentsBetween(stream, starts, ends)
+                        .compose(ids -> ranges(resources, stream, ids, starts, ends))));
+    }
+
+    /** Fetches the write time of the oldest data between two positions, if any. See {@link #between}. */
+    public static Future<Optional<Instant>> oldestWriteTime(
+            LoopResources resources, StreamName stream, ReadFrom from, @Nullable StreamCut end) {
+        return between(resources, stream, from, end)
+                .compose(ranges -> {
+                    Map<Long, Long> positions = new TreeMap<>();
+                    ranges.stream()
+                            .filter(range -> range.length() > 0)
+                            .forEach(range -> positions.put(range.segmentId(), range.fromOffset()));
+                    return resources.streams().writeTimes(stream, positions);
+                })
+                .map(times ->
+                        times.values().stream().min(Comparator.naturalOrder()).map(Instant::ofEpochMilli));
+    }
+
+    private static Future<Map<Long, Long>> endOffsets(
+            LoopResources resources, StreamName stream, @Nullable StreamCut end) {
+        return end != null ? Future.succeededFuture(end.offsets()) : SegmentOperations.tailOffsets(resources, stream);
+    }
+
+    private static Future<List<SegmentRange>> ranges(
+            LoopResources resources, StreamName stream, List<Long> ids, Map<Long, Long> starts, Map<Long, Long> ends) {
+        List<Future<Optional<SegmentRange>>> requests = new ArrayList<>();
+        ids.stream()
+                .sorted()
+                .forEach(id -> requests.add(range(
+                        resources,
+                        stream,
+                        id,
+                        starts.get(id),
+                        Objects.requireNonNullElse(ends.get(id), StreamCut.END_OF_SEGMENT))));
+        return Future.all(requests).map(ignored -> requests.stream()
+                .flatMap(request -> request.result().stream())
+                .toList());
+    }
+
+    private static Future<Optional<SegmentRange>> range(
+            LoopResources resources, StreamName stream, long id, @Nullable Long start, long end) {
+        if (start != null && start == StreamCut.END_OF_SEGMENT) {
+            return Future.succeededFuture(Optional.empty());
+        }
+        String name = SegmentOperations.nameOf(stream, id);
+        return SegmentOperations.info(resources, name).map(info -> Optional.of(range(stream, id, start, end, info)));
+    }
+
+    private static SegmentRange range(
+            StreamName stream, long id, @Nullable Long start, long end, StreamSegmentInfo info) {
+        long from = start == null ? info.startOffset() : Math.max(start, info.startOffset());
+        long to = end == StreamCut.END_OF_SEGMENT ? info.writeOffset() : end;
+        return new SegmentRange(stream, id, from, Math.max(from, to));
+    }
+}

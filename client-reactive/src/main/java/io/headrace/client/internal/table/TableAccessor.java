@@ -1,0 +1,341 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.table;
+
+import io.headrace.client.ConflictException;
+import io.headrace.client.HeadraceException;
+import io.headrace.client.NotFoundException;
+import io.headrace.client.OverloadedException;
+import io.headrace.client.ProtocolException;
+import io.headrace.client.Serializer;
+import io.headrace.client.TableCondition;
+import io.headrace.client.TableEntry;
+import io.headrace.client.TableKeySerializer;
+import io.headrace.client.TableName;
+import io.headrace.client.TablePut;
+import io.headrace.client.TableRemoval;
+import io.headrace.client.TableVersion;
+import io.headrace.client.UnavailableException;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.table.TableLayout.Partition;
+import io.headrace.client.internal.wire.StoreConnectionPool;
+import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
+import io.headrace.client.internal.wire.StoreConnectionPool.RequestFactory;
+import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
+import io.headrace.codecs.wire.FailureReply.TableKeyBadVersion;
+import io.headrace.codecs.wire.FailureReply.TableKeyDoesNotExist;
+import io.headrace.codecs.wire.Reply;
+import io.headrace.codecs.wire.TableReply.TableEntriesUpdated;
+import io.headrace.codecs.wire.TableReply.TableKeysRead;
+import io.headrace.codecs.wire.TableReply.TableKeysRemoved;
+import io.headrace.codecs.wire.TableReply.TableRead;
+import io.headrace.codecs.wire.TableRequest;
+import io.headrace.codecs.wire.TableRequest.ReadTable;
+import io.headrace.codecs.wire.TableRequest.ReadTableKeys;
+import io.headrace.codecs.wire.TableRequest.RemoveTableKeys;
+import io.headrace.codecs.wire.TableRequest.UpdateTableEntries;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.core.Single;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Reads and updates the entries of one table. All methods except {@link #getAll} must be called on the event loop. */
+public final class TableAccessor<K, V> {
+    /** The maximum number of keys in one update. */
+    public static final int MAX_KEYS = 256;
+
+    private static final int MAX_VALUE_BYTES = (1 << 20) - (8 << 10);
+    private static final int MAX_UPDATE_BYTES = 0xffffff - (8 << 10);
+
+    /** The wire overhead per entry in bytes, excluding the key and value. */
+    private static final int ENTRY_OVERHEAD = 24;
+
+    /** The number of maximum-size entries that fit in one response. */
+    private static final int MAX_KEYS_PER_READ = 15;
+
+    private static final int MAX_CONCURRENT_READS = 4;
+
+    /** The limit on in-flight update bytes. A single update is always accepted. */
+    private static final long MAX_BYTES_IN_FLIGHT = 32 << 20;
+
+    private record Slice<K>(Partition partition, List<K> keys, List<byte[]> stored, List<Integer> indexes) {
+        Slice(Partition partition) {
+            this(partition, new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        }
+    }
+
+    private record IndexedEntry<K, V>(int index, TableEntry<K, V> entry) {}
+
+    private final LoopResources resources;
+    private final TableName table;
+    private final TableKeySerializer<K> keys;
+    private final Serializer<V> values;
+    private @Nullable Future<TableLayout> layout;
+    private long bytesInFlight;
+
+    public TableAccessor(LoopResources resources, TableName table, TableKeySerializer<K> keys, Serializer<V> values) {
+        this.resources = resources;
+        this.table = table;
+        this.keys = keys;
+        this.values = values;
+    }
+
+    /** Fetches the table layout. A successful lookup is cached. */
+    Future<TableLayout> layout() {
+        resources.loop().checkInLoop();
+        Future<TableLayout> tableLayout = layout;
+        if (tableLayout != null && !tableLayout.failed()) {
+            return tableLayout;
+        }
+        Future<TableLayout> requested = TableLayout.of(resources, table);
+        layout = requested;
+        return requested;
+    }
+
+    /** Implements {@link io.headrace.client.KeyValueTable#getAll}. May be called from any thread. */
+    public Single<List<Optional<TableEntry<K, V>>>> getAll(List<K> requestedKeys) {
+        return resources
+                .loop()
+                .single(() -> layout().map(tableLayout -> slices(tableLayout, requestedKeys)))
+                .flatMapPublisher(Flowable::fromIterable)
+                .flatMapSingle(slice -> resources.loop().single(() -> read(slice)), false, MAX_CONCURRENT_READS)
+                .collect(
+                        () -> new ArrayList<>(
+                                Collections.nCopies(requestedKeys.size(), Optional.<TableEntry<K, V>>empty())),
+                        (all, found) -> found.forEach(item -> all.set(item.index(), Optional.of(item.entry()))))
+                .map(Collections::unmodifiableList);
+    }
+
+    private List<Slice<K>> slices(TableLayout tableLayout, List<K> requestedKeys) {
+        List<Slice<K>> all = new ArrayList<>();
+        Map<Partition, Slice<K>> open = new LinkedHashMap<>();
+        for (int i = 0; i < requestedKeys.size(); i++) {
+            byte[] stored = tableLayout.encodeKey(keys.serialize(requestedKeys.get(i)));
+            Slice<K> slice = open.computeIfAbsent(partitionOf(tableLayout, stored), Slice::new);
+            slice.keys().add(requestedKeys.get(i));
+            slice.stored().add(stored);
+            slice.indexes().add(i);
+            if (slice.keys().size() == MAX_KEYS_PER_READ) {
+                all.add(slice);
+                open.remove(slice.partition());
+            }
+        }
+        all.addAll(open.values());
+        return all;
+    }
+
+    private Future<List<IndexedEntry<K, V>>> read(Slice<K> slice) {
+        String segment = slice.partition().segment();
+        List<TableRequest.TableKey> requested = slice.stored().stream()
+                .map(stored ->
+                        new TableRequest.TableKey(Unpooled.wrappedBuffer(stored), TableRequest.TableKey.NO_VERSION))
+                .toList();
+        return send(segment, (id, token) -> new ReadTable(id, segment, token, requested), TableRead.class)
+                .map(read -> {
+                    if (read.entries().size() != requested.size()) {
+                        throw new ProtocolException("expected " + requested.size() + " entries from segment " + segment
+                                + ", got " + read.entries().size());
+                    }
+                    List<IndexedEntry<K, V>> found = new ArrayList<>();
+                    for (int i = 0; i < requested.size(); i++) {
+                        TableRequest.TableEntry entry = read.entries().get(i);
+                        if (entry.key().version() >= 0) {
+                            found.add(new IndexedEntry<>(
+                                    slice.indexes().get(i), entry(slice.keys().get(i), slice.partition(), entry)));
+                        }
+                    }
+                    return found;
+                });
+    }
+
+    private TableEntry<K, V> entry(K key, Partition partition, TableRequest.TableEntry entry) {
+        return new TableEntry<>(
+                key,
+                values.deserialize(entry.value().nioBuffer()),
+                new TableVersion(partition.id(), entry.key().version()));
+    }
+
+    /** Deserializes a stored entry. */
+    TableEntry<K, V> entry(TableLayout tableLayout, Partition partition, TableRequest.TableEntry entry) {
+        return entry(key(tableLayout, entry.key()), partition, entry);
+    }
+
+    /** Deserializes a stored key. */
+    K key(TableLayout tableLayout, TableRequest.TableKey key) {
+        return keys.deserialize(tableLayout.decodeKey(ByteBufUtil.getBytes(key.data())));
+    }
+
+    /** See {@link io.headrace.client.KeyValueTable#exists}. */
+    public Future<Boolean> exists(K key) {
+        return layout().compose(tableLayout -> {
+            byte[] stored = tableLayout.encodeKey(keys.serialize(key));
+            String segment = partitionOf(tableLayout, stored).segment();
+            TableRequest.IteratorArgs singleKeyRange = new TableRequest.IteratorArgs(
+                    Unpooled.EMPTY_BUFFER, Unpooled.wrappedBuffer(stored), Unpooled.wrappedBuffer(stored));
+            return send(
+                            segment,
+                            (id, token) -> new ReadTableKeys(id, segment, token, 1, singleKeyRange),
+                            TableKeysRead.class)
+                    .map(read -> !read.keys().isEmpty());
+        });
+    }
+
+    /** See {@link io.headrace.client.KeyValueTable#putAll}. */
+    public Future<List<TableVersion>> put(List<TablePut<K, V>> puts) {
+        if (puts.isEmpty()) {
+            return Future.succeededFuture(List.of());
+        }
+        return layout().compose(tableLayout -> {
+            List<TableRequest.TableEntry> entries = new ArrayList<>();
+            UpdateBatch batch = new UpdateBatch(tableLayout);
+            for (TablePut<K, V> put : puts) {
+                byte[] value = values.serialize(put.value());
+                if (value.length > MAX_VALUE_BYTES) {
+                    throw new IllegalArgumentException(
+                            "value size must be at most " + MAX_VALUE_BYTES + " bytes, got " + value.length);
+                }
+                entries.add(new TableRequest.TableEntry(
+                        batch.add(put.key(), put.condition(), value.length), Unpooled.wrappedBuffer(value)));
+            }
+            Partition partition = batch.partition();
+            String segment = partition.segment();
+            return sendUpdate(
+                            batch,
+                            (id, token) -> new UpdateTableEntries(id, segment, token, entries, -1),
+                            TableEntriesUpdated.class)
+                    .map(updated -> updated.updatedVersions().stream()
+                            .map(version -> new TableVersion(partition.id(), version))
+                            .toList());
+        });
+    }
+
+    /** See {@link io.headrace.client.KeyValueTable#removeAll}. */
+    public Future<Void> remove(List<TableRemoval<K>> removals) {
+        if (removals.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        return layout().compose(tableLayout -> {
+            UpdateBatch batch = new UpdateBatch(tableLayout);
+            List<TableRequest.TableKey> removed = removals.stream()
+                    .map(removal -> batch.add(removal.key(), removal.condition(), 0))
+                    .toList();
+            String segment = batch.partition().segment();
+            return sendUpdate(
+                            batch,
+                            (id, token) -> new RemoveTableKeys(id, segment, token, removed, -1),
+                            TableKeysRemoved.class)
+                    .mapEmpty();
+        });
+    }
+
+    private static Partition partitionOf(TableLayout tableLayout, byte[] stored) {
+        return tableLayout.partitionOf(
+                Arrays.copyOf(stored, tableLayout.settings().primaryKeyBytes()));
+    }
+
+    private <R extends Reply> Future<R> sendUpdate(UpdateBatch batch, RequestFactory request, Class<R> expected) {
+        if (bytesInFlight > 0 && bytesInFlight + batch.bytes > MAX_BYTES_IN_FLIGHT) {
+            return Future.failedFuture(
+                    new OverloadedException("in-flight limit of " + MAX_BYTES_IN_FLIGHT + " bytes for table " + table
+                            + " would be exceeded: " + bytesInFlight + " bytes already in flight"));
+        }
+        bytesInFlight += batch.bytes;
+        return send(batch.partition().segment(), Purpose.TABLE_UPDATE, request, expected)
+                .onComplete(ignored -> bytesInFlight -= batch.bytes);
+    }
+
+    <R extends Reply> Future<R> send(String segment, RequestFactory request, Class<R> expected) {
+        return send(segment, Purpose.REQUEST, request, expected);
+    }
+
+    /** Sends a request with retries. If a retry fails its condition, an earlier attempt may have applied the update. */
+    private <R extends Reply> Future<R> send(String segment, Purpose use, RequestFactory request, Class<R> expected) {
+        int[] attempts = new int[1];
+        return resources
+                .stores()
+                .request(segment, use, (id, token) -> {
+                    attempts[0]++;
+                    return request.create(id, token);
+                })
+                .compose(reply -> expected.isInstance(reply)
+                        ? Future.succeededFuture(expected.cast(reply))
+                        : Future.failedFuture(toError(reply, attempts[0] > 1)));
+    }
+
+    private HeadraceException toError(Reply reply, boolean wasRetried) {
+        if (reply instanceof TableKeyBadVersion || reply instanceof TableKeyDoesNotExist) {
+            return wasRetried
+                    ? new UnavailableException(
+                            "no response to an update of table " + table + "; the update may have been applied")
+                    : new ConflictException("conditional update of table " + table
+                            + " failed: a key has a different version, already exists or does not exist");
+        }
+        if (reply instanceof NoSuchSegment) {
+            layout = null; // a recreated table may have a different layout
+            return new NotFoundException("table " + table + " does not exist");
+        }
+        return StoreConnectionPool.toError(table.toString(), reply);
+    }
+
+    /** The keys of one update request, which must share the same primary key. */
+    private final class UpdateBatch {
+        private final TableLayout tableLayout;
+        private byte @Nullable [] first;
+        private int count;
+        private long bytes;
+
+        UpdateBatch(TableLayout tableLayout) {
+            this.tableLayout = tableLayout;
+        }
+
+        /**
+         * Adds a key to the batch.
+         *
+         * @throws IllegalArgumentException if its primary key differs from the others, or the batch becomes too large
+         */
+        TableRequest.TableKey add(K key, TableCondition condition, int valueBytes) {
+            byte[] stored = tableLayout.encodeKey(keys.serialize(key));
+            byte[] before = first;
+            int primary = tableLayout.settings().primaryKeyBytes();
+            if (before == null) {
+                first = stored;
+            } else if (!Arrays.equals(before, 0, primary, stored, 0, primary)) {
+                throw new IllegalArgumentException("all keys in a batch update must have the same primary key");
+            }
+            bytes += stored.length + valueBytes + ENTRY_OVERHEAD;
+            if (++count > MAX_KEYS || bytes > MAX_UPDATE_BYTES) {
+                throw new IllegalArgumentException(
+                        "a batch update must not exceed " + MAX_KEYS + " keys or " + MAX_UPDATE_BYTES + " bytes");
+            }
+            return new TableRequest.TableKey(Unpooled.wrappedBuffer(stored), version(condition));
+        }
+
+        private long version(TableCondition condition) {
+            if (condition instanceof TableCondition.Is is) {
+                if (is.version().segmentId() != partition().id()) {
+                    throw new ConflictException("version " + is.version() + " belongs to a different table segment");
+                }
+                return is.version().offset();
+            }
+            return condition instanceof TableCondition.Absent
+                    ? TableRequest.TableKey.NOT_EXISTS
+                    : TableRequest.TableKey.NO_VERSION;
+        }
+
+        Partition partition() {
+            byte[] firstKey = first;
+            if (firstKey == null) {
+                throw new IllegalStateException("batch is empty");
+            }
+            return partitionOf(tableLayout, firstKey);
+        }
+    }
+}

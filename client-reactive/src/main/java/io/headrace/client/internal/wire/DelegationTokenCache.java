@@ -1,0 +1,111 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.wire;
+
+import io.headrace.codecs.name.SegmentName;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * Caches one delegation token per stream. A token is fetched before a connection is used and is renewed in the second
+ * half of its TTL, so that requests never wait for it. Confined to the event loop.
+ */
+final class DelegationTokenCache {
+    private static final int MAX_ENTRIES = 4096;
+
+    /** The TTL assumed for tokens without an expiry time. */
+    private static final Duration DEFAULT_TTL = Duration.ofMinutes(1);
+
+    private static final class Token {
+        final String text;
+        final long renewNanos;
+        final long expiryNanos;
+        boolean isRenewing;
+        boolean isStale;
+
+        Token(String text, Duration ttl) {
+            long now = System.nanoTime();
+            this.text = text;
+            this.renewNanos = now + ttl.toNanos() / 2;
+            this.expiryNanos = now + ttl.toNanos();
+        }
+    }
+
+    private final Function<SegmentName, Future<String>> source;
+
+    private final Map<String, Token> cache = new LinkedHashMap<>(16, 0.75f, true) {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, Token> eldest) {
+            return size() > MAX_ENTRIES;
+        }
+    };
+
+    /** @param source fetches a token from the controller */
+    DelegationTokenCache(Function<SegmentName, Future<String>> source) {
+        this.source = source;
+    }
+
+    private static String streamOf(SegmentName segment) {
+        return segment.scope() + "/" + segment.stream();
+    }
+
+    /** Completes once a valid token for the segment is cached. */
+    Future<Void> ensureToken(SegmentName segment) {
+        Token token = cache.get(streamOf(segment));
+        boolean isValid = token != null && !token.isStale && System.nanoTime() - token.expiryNanos < 0;
+        return isValid ? Future.succeededFuture() : fetch(segment);
+    }
+
+    /** Returns the cached token for a segment, or an empty string if none is cached. */
+    String tokenFor(SegmentName segment) {
+        Token token = cache.get(streamOf(segment));
+        if (token == null) {
+            return "";
+        }
+        if (!token.isRenewing && System.nanoTime() - token.renewNanos > 0) {
+            token.isRenewing = true;
+            var unused = fetch(segment);
+        }
+        return token.text;
+    }
+
+    /**
+     * Forces a refresh before the next connection. The current token remains available until then, since other segments
+     * of the stream may be about to use it.
+     */
+    void markStale(SegmentName segment) {
+        Token token = cache.get(streamOf(segment));
+        if (token != null) {
+            token.isStale = true;
+        }
+    }
+
+    private Future<Void> fetch(SegmentName segment) {
+        return source.apply(segment).map(text -> {
+            cache.put(streamOf(segment), new Token(text, ttlOf(text)));
+            return null;
+        });
+    }
+
+    /**
+     * Returns the time from issue to expiry. Absolute times are not used, because the server's clock may differ from
+     * the local one.
+     */
+    private static Duration ttlOf(String token) {
+        String[] parts = token.split("\\.", -1);
+        if (parts.length != 3) {
+            return DEFAULT_TTL;
+        }
+        JsonObject claims = new JsonObject(new String(Base64.getUrlDecoder().decode(parts[1]), StandardCharsets.UTF_8));
+        Long issued = claims.getLong("iat");
+        Long expires = claims.getLong("exp");
+        return issued == null || expires == null ? DEFAULT_TTL : Duration.ofSeconds(Math.max(1, expires - issued));
+    }
+}

@@ -1,0 +1,240 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.wire;
+
+import io.headrace.client.DamagedDataException;
+import io.headrace.client.HeadraceException;
+import io.headrace.client.NotFoundException;
+import io.headrace.client.ProtocolException;
+import io.headrace.client.RejectedException;
+import io.headrace.client.SealedException;
+import io.headrace.client.UnavailableException;
+import io.headrace.client.internal.control.StreamMetadataCalls;
+import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.codecs.name.SegmentName;
+import io.headrace.codecs.wire.DamageNotice;
+import io.headrace.codecs.wire.FailureReply;
+import io.headrace.codecs.wire.FailureReply.AuthTokenCheckFailed;
+import io.headrace.codecs.wire.FailureReply.InvalidEventNumber;
+import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
+import io.headrace.codecs.wire.FailureReply.SegmentIsSealed;
+import io.headrace.codecs.wire.FailureReply.WrongHost;
+import io.headrace.codecs.wire.Reply;
+import io.headrace.codecs.wire.Request;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.net.HostAndPort;
+import io.vertx.core.net.NetClient;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Pools one event loop's segment store connections and caches segment owners. Each node gets one connection per
+ * {@link Purpose} to isolate backpressure: a server that throttles writers stops reading from append and table update
+ * connections, which must not block readers. A server also tracks a limited number of writers per connection until it
+ * closes, so append connections are replaced before reaching that limit.
+ */
+public final class StoreConnectionPool {
+    private static final int MAX_CACHED_OWNERS = 4096;
+
+    /** The number of writers after which a connection is replaced. Matches the Pravega client. */
+    private static final int MAX_WRITERS = 2_000;
+
+    /** The purpose of a connection. */
+    public enum Purpose {
+        APPEND(true),
+        /**
+         * Appends to reader group state. Servers accept these while other writers are throttled, because readers depend
+         * on them.
+         */
+        GROUP_UPDATE(true),
+        TABLE_UPDATE(false),
+        REQUEST(false);
+
+        private final boolean bindsWriters;
+
+        Purpose(boolean bindsWriters) {
+            this.bindsWriters = bindsWriters;
+        }
+    }
+
+    private record Key(HostAndPort node, Purpose purpose) {}
+
+    /** An open or opening connection, and the number of writers it has been handed to. */
+    private static final class PooledConnection {
+        final Future<StoreConnection> connection;
+        int writers;
+
+        PooledConnection(Future<StoreConnection> connection) {
+            this.connection = connection;
+        }
+    }
+
+    private final ClientLoop loop;
+    private final NetClient client;
+    private final StreamMetadataCalls controller;
+    private final Duration deadline;
+    private final @Nullable DelegationTokenCache tokens;
+    private final Map<Key, PooledConnection> pool = new HashMap<>();
+
+    /**
+     * An LRU cache of segment owners. Transaction segments and transient segments for large events share their parent's
+     * owner.
+     */
+    private final Map<String, HostAndPort> owners = new LinkedHashMap<>(16, 0.75f, true) {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, HostAndPort> eldest) {
+            return size() > MAX_CACHED_OWNERS;
+        }
+    };
+
+    /**
+     * Creates an empty pool.
+     *
+     * @param useTokens whether to fetch delegation tokens; false for a client without credentials
+     */
+    public StoreConnectionPool(
+            ClientLoop loop, NetClient client, StreamMetadataCalls controller, Duration deadline, boolean useTokens) {
+        this.tokens = useTokens ? new DelegationTokenCache(controller::token) : null;
+        this.loop = loop;
+        this.client = client;
+        this.controller = controller;
+        this.deadline = deadline;
+    }
+
+    /** Obtains a connection to the store that owns a segment, which may be a transaction segment. Does not retry. */
+    public Future<StoreConnection> connect(String segment, Purpose purpose) {
+        loop.checkInLoop();
+        return tokens == null
+                ? connectToOwner(segment, purpose)
+                : tokens.ensureToken(name(segment)).compose(ready -> connectToOwner(segment, purpose));
+    }
+
+    /** Returns the delegation token for a segment, or an empty string if none is required. */
+    public String token(String segment) {
+        return tokens == null ? "" : tokens.tokenFor(name(segment));
+    }
+
+    /**
+     * Returns whether the error can be resolved by reconnecting to the segment's current owner or with a fresh token.
+     */
+    private static boolean isTransient(Reply reply) {
+        return reply instanceof WrongHost
+                || reply instanceof InvalidEventNumber
+                || (reply instanceof AuthTokenCheckFailed failed && failed.errorCode() == AuthTokenCheckFailed.EXPIRED);
+    }
+
+    /** Converts an unexpected reply for a segment to an exception. */
+    public static HeadraceException toError(String segment, Reply reply) {
+        if (reply instanceof NoSuchSegment) {
+            return new NotFoundException("segment " + segment + " does not exist");
+        }
+        if (reply instanceof SegmentIsSealed) {
+            return new SealedException("segment " + segment + " is sealed");
+        }
+        DamageNotice damage = DamageNotice.of(segment, reply);
+        if (damage != null) {
+            return new DamagedDataException(
+                    damage.message(), segment, damage.from(), damage.to(), damage.resumeOffset());
+        }
+        if (reply instanceof AuthTokenCheckFailed && !isTransient(reply)) {
+            return new RejectedException("authorization failed for " + segment + "; ask an administrator for access");
+        }
+        String message = "segment store returned " + reply + " for " + segment;
+        if (isTransient(reply)) {
+            return new UnavailableException(message);
+        }
+        return reply instanceof FailureReply ? new RejectedException(message) : new ProtocolException(message);
+    }
+
+    private static SegmentName name(String segment) {
+        return SegmentName.parse(segment)
+                .orElseThrow(() -> new IllegalArgumentException("invalid segment name \"" + segment + "\""));
+    }
+
+    private Future<StoreConnection> connectToOwner(String segment, Purpose purpose) {
+        String parent = SegmentName.primary(segment);
+        HostAndPort cached = owners.get(parent);
+        if (cached != null) {
+            return connect(cached, purpose).onFailure(cause -> owners.remove(parent, cached));
+        }
+        return controller.ownerOf(name(parent)).compose(node -> {
+            owners.put(parent, node);
+            return connect(node, purpose).onFailure(cause -> owners.remove(parent, node));
+        });
+    }
+
+    /**
+     * Invalidates a segment's cached owner and token. Called when the owner no longer hosts the segment, is unreachable
+     * or rejects the token.
+     */
+    public void invalidateOwner(String segment) {
+        owners.remove(SegmentName.primary(segment));
+        if (tokens != null) {
+            tokens.markStale(name(segment));
+        }
+    }
+
+    /** Creates a request with the given ID and delegation token. Called again for each retry. */
+    @FunctionalInterface
+    public interface RequestFactory {
+        Request create(long requestId, String token);
+    }
+
+    /** Sends a request to the segment's owner, retrying until the deadline. The request must be idempotent. */
+    public Future<Reply> request(String segment, RequestFactory request) {
+        return request(segment, Purpose.REQUEST, request);
+    }
+
+    /** Sends a request with retries, on the connection for {@code purpose}. */
+    public Future<Reply> request(String segment, Purpose purpose, RequestFactory request) {
+        return loop.retry(deadline, remaining -> connect(segment, purpose)
+                .compose(connection -> connection.request(id -> request.create(id, token(segment)), remaining))
+                .compose(reply -> isTransient(reply)
+                        ? Future.<Reply>failedFuture(toError(segment, reply))
+                        : Future.succeededFuture(reply))
+                .onFailure(cause -> invalidateOwner(segment)));
+    }
+
+    /** Sends a request with retries. A reply of an unexpected type is converted to a failure by {@link #toError}. */
+    public <R extends Reply> Future<R> call(String segment, Class<R> expected, RequestFactory request) {
+        return request(segment, request)
+                .compose(reply -> expected.isInstance(reply)
+                        ? Future.succeededFuture(expected.cast(reply))
+                        : Future.failedFuture(toError(segment, reply)));
+    }
+
+    private Future<StoreConnection> connect(HostAndPort node, Purpose purpose) {
+        Key key = new Key(node, purpose);
+        PooledConnection pooled = pool.get(key);
+        if (pooled == null) {
+            pooled = open(key);
+        }
+        if (purpose.bindsWriters && ++pooled.writers == MAX_WRITERS) {
+            pool.remove(key);
+            pooled.connection.onSuccess(StoreConnection::retire);
+        }
+        return pooled.connection;
+    }
+
+    private PooledConnection open(Key key) {
+        HostAndPort node = key.node;
+        Promise<StoreConnection> opening = Promise.promise();
+        PooledConnection pooled = new PooledConnection(opening.future());
+        pool.put(key, pooled);
+        client.connect(node.port(), node.host())
+                .onComplete(
+                        socket -> opening.complete(
+                                new StoreConnection(loop, socket, node, () -> pool.remove(key, pooled))),
+                        cause -> {
+                            pool.remove(key, pooled);
+                            opening.fail(new UnavailableException(
+                                    "failed to connect to segment store " + node + ": " + cause.getMessage(), cause));
+                        });
+        return pooled;
+    }
+}

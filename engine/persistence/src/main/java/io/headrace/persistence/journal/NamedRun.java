@@ -1,5 +1,0 @@
-/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.persistence.journal;
-
-/** A frame run and the partition it belongs to. */
-record NamedRun(String partition, FrameRun run) {}

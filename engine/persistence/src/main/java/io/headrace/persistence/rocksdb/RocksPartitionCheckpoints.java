@@ -1,0 +1,320 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.rocksdb;
+
+import io.headrace.engine.log.Callback;
+import io.headrace.engine.log.Checkpoint;
+import io.headrace.engine.log.Done;
+import io.headrace.engine.log.LogException;
+import io.headrace.engine.log.PartitionCheckpoints;
+import io.headrace.engine.partition.Loop;
+import io.headrace.engine.state.Layer;
+import io.headrace.engine.state.StateBase;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
+
+/**
+ * Manages a partition's rows and checkpoints for one owner. Database writes and chunk transfers use separate queues, so
+ * rows can be written while a checkpoint is being uploaded or other partitions are being restored, which can take
+ * minutes.
+ */
+final class RocksPartitionCheckpoints implements PartitionCheckpoints {
+    private final String partition;
+    private final boolean withRows;
+    private final Loop loop;
+    private final RocksSharedResources memory;
+    private final CheckpointChunkStore chunks;
+    private final Executor readers;
+    private final SerialQueue restoreQueue;
+    private final SerialQueue writeQueue;
+    private final SerialQueue uploadQueue;
+    private final DatabaseDirectoryManager directory;
+    private final CheckpointUploader uploads;
+    private final CheckpointVerifier verifier;
+    private final Map<String, CheckpointVerifier> verifiers;
+    private volatile boolean closed;
+
+    /** The corruption detected in a database file, or null. It can only be resolved by rebuilding the database. */
+    private volatile @Nullable RocksDBException corruption;
+
+    /** Accessed only on the event loop. */
+    private StateBase base = StateBase.EMPTY;
+
+    /** Accessed only from the write queue. Null before the restore, or if the partition has no rows. */
+    private @Nullable RocksStateBase opened;
+
+    RocksPartitionCheckpoints(
+            String partition,
+            long epoch,
+            boolean withRows,
+            Loop loop,
+            RocksCheckpointStore store,
+            SerialQueue restoreQueue,
+            SerialQueue writeQueue,
+            SerialQueue uploadQueue) {
+        this.partition = partition;
+        this.withRows = withRows;
+        this.loop = loop;
+        this.memory = store.memory();
+        this.chunks = store.chunks();
+        this.readers = store.readers();
+        this.restoreQueue = restoreQueue;
+        this.writeQueue = writeQueue;
+        this.uploadQueue = uploadQueue;
+        this.directory = new DatabaseDirectoryManager(store.directory().resolve(partition), epoch);
+        this.uploads = new CheckpointUploader(chunks, partition, epoch, () -> closed);
+        this.verifier = new CheckpointVerifier(chunks, uploads, uploadQueue, () -> closed);
+        this.verifiers = store.verifiers();
+    }
+
+    @Override
+    public void restore(@Nullable Checkpoint checkpoint, Callback<ByteBuf> restored) {
+        restoreQueue.execute(() -> {
+            try {
+                InitialState fetched = checkpoint == null ? emptyState() : fetch(checkpoint);
+                writeQueue.execute(() -> completeRestore(fetched, restored));
+            } catch (IOException | RuntimeException | Error e) {
+                runOnLoop(() -> restored.failed(toLogException("restore rows", e)));
+            }
+        });
+    }
+
+    private void completeRestore(InitialState fetched, Callback<ByteBuf> restored) {
+        ByteBuf snapshot = fetched.snapshot;
+        try {
+            // A database opened after close() would be leaked.
+            if (!closed) {
+                open(fetched);
+            }
+        } catch (RuntimeException | Error e) {
+            snapshot.release();
+            runOnLoop(() -> restored.failed(toLogException("restore rows", e)));
+            return;
+        }
+        RocksStateBase rows = opened;
+        if (closed) {
+            snapshot.release();
+            return;
+        }
+        loop.execute(() -> {
+            if (closed) {
+                snapshot.release();
+                return;
+            }
+            base = rows == null ? StateBase.EMPTY : rows;
+            verifiers.put(partition, verifier);
+            restored.done(snapshot);
+        });
+    }
+
+    /**
+     * The initial state for a new owner.
+     *
+     * @param rows the database directory, or null if the partition has no rows
+     * @param description describes the database's origin in error messages
+     * @param onOpen runs once the database is open
+     */
+    private record InitialState(ByteBuf snapshot, @Nullable Path rows, String description, Runnable onOpen) {}
+
+    private InitialState emptyState() throws IOException {
+        return new InitialState(
+                Unpooled.EMPTY_BUFFER, withRows ? directory.newPath("rows") : null, "an empty database", () -> {});
+    }
+
+    private InitialState fetch(Checkpoint checkpoint) throws IOException {
+        Manifest manifest = uploads.readManifest(checkpoint);
+        ByteBuf snapshot = chunks.load(manifest.snapshot());
+        boolean complete = false;
+        try {
+            Path rows = withRows ? directory.build(manifest, chunks) : null;
+            List<StoredFile> existingTables = uploads.existingTables(manifest);
+            complete = true;
+            return new InitialState(
+                    snapshot,
+                    rows,
+                    checkpoint.toString(),
+                    () -> uploads.onRestored(checkpoint, manifest, existingTables));
+        } finally {
+            if (!complete) {
+                snapshot.release();
+            }
+        }
+    }
+
+    private void open(InitialState fetched) {
+        closeDatabase();
+        Path path = fetched.rows;
+        if (path != null) {
+            open(path, fetched.description);
+        }
+        fetched.onOpen.run();
+    }
+
+    private void open(Path path, String description) {
+        try {
+            opened = new RocksStateBase(partition, new RowDatabase(memory, path), loop, readers);
+            directory.deleteAllExcept(path);
+        } catch (RocksDBException e) {
+            if (RowDatabase.isDiskFull(e)) {
+                directory.deleteAllExcept(path);
+            } else {
+                DatabaseDirectoryManager.delete(path);
+            }
+            throw new LogException(
+                    RowDatabase.isCorruption(e) ? LogException.Kind.CORRUPT : LogException.Kind.LOCAL,
+                    "failed to open rows from " + description + ": " + e.getMessage(),
+                    e);
+        }
+    }
+
+    private void closeDatabase() {
+        RocksStateBase rows = opened;
+        opened = null;
+        if (rows != null) {
+            rows.close();
+        }
+    }
+
+    @Override
+    public StateBase base() {
+        return base;
+    }
+
+    @Override
+    public void write(Layer layer, Callback<Done> written) {
+        writeQueue.execute(() -> {
+            RocksStateBase rows = opened;
+            if (closed || rows == null) {
+                return;
+            }
+            try {
+                RocksDBException found = corruption;
+                if (found != null) {
+                    throw found;
+                }
+                rows.database().write(layer);
+                runOnLoop(() -> written.done(Done.DONE));
+            } catch (RocksDBException e) {
+                runOnLoop(() -> written.failed(new LogException(
+                        RowDatabase.isDiskFull(e) ? LogException.Kind.LOCAL : LogException.Kind.CORRUPT,
+                        "failed to write rows of " + partition + ": " + e.getMessage(),
+                        e)));
+            } catch (RuntimeException | Error e) {
+                runOnLoop(() -> written.failed(toLogException("write rows", e)));
+            }
+        });
+    }
+
+    /**
+     * Wraps any failure, even an {@link OutOfMemoryError}, for delivery to a callback. Otherwise the partition would
+     * wait indefinitely.
+     */
+    private LogException toLogException(String description, Throwable cause) {
+        if (cause instanceof LogException logException) {
+            return logException;
+        }
+        boolean isDiskError = cause instanceof IOException
+                || cause instanceof UncheckedIOException
+                || cause instanceof RocksDBException;
+        return new LogException(
+                isDiskError ? LogException.Kind.LOCAL : LogException.Kind.UNAVAILABLE,
+                "failed to " + description + " of " + partition + ": " + cause,
+                cause);
+    }
+
+    @Override
+    public void save(long frame, ByteBuf snapshot, Callback<Checkpoint> saved) {
+        writeQueue.execute(() -> {
+            RocksStateBase rows = opened;
+            Path files = null;
+            try {
+                if (rows != null) {
+                    rows.database().flush();
+                    files = directory.newPath("checkpoint");
+                    rows.database().checkpoint(files);
+                }
+            } catch (RocksDBException | IOException | RuntimeException | Error e) {
+                snapshot.release();
+                runOnLoop(() -> saved.failed(toLogException("checkpoint rows", e)));
+                return;
+            }
+            Path links = files;
+            uploadQueue.execute(() -> upload(frame, links, snapshot, saved));
+        });
+    }
+
+    private void upload(long frame, @Nullable Path files, ByteBuf snapshot, Callback<Checkpoint> saved) {
+        try {
+            if (files != null) {
+                verify(files);
+            }
+            Checkpoint checkpoint = uploads.save(frame, files, snapshot);
+            runOnLoop(() -> saved.done(checkpoint));
+        } catch (RocksDBException | IOException | RuntimeException | Error e) {
+            runOnLoop(() -> saved.failed(toLogException("store a checkpoint", e)));
+        } finally {
+            snapshot.release();
+            if (files != null) {
+                DatabaseDirectoryManager.delete(files);
+            }
+        }
+    }
+
+    /**
+     * Verifies files before upload. A file corrupted on disk would otherwise be stored with a matching checksum, and
+     * two checkpoints later its rows would have neither an intact copy nor a log to replay them from.
+     */
+    private void verify(Path files) throws RocksDBException, IOException {
+        try {
+            RowDatabase.verify(files, uploads.newTables(files));
+        } catch (RocksDBException e) {
+            if (RowDatabase.isCorruption(e)) {
+                corruption = e;
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public void published(List<Checkpoint> kept, List<Checkpoint> dropped) {
+        uploadQueue.execute(() -> {
+            if (!closed) {
+                uploads.onPublished(kept);
+                verifier.onPublished();
+            }
+        });
+    }
+
+    @Override
+    public boolean isCorrupt() {
+        return verifier.hasLostFiles();
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        verifiers.remove(partition, verifier);
+        if (base instanceof RocksStateBase rows) {
+            rows.stop();
+        }
+        writeQueue.execute(this::closeDatabase);
+    }
+
+    /** Runs a task on the event loop unless this instance is closed, in which case the loop may have shut down too. */
+    private void runOnLoop(Runnable task) {
+        if (!closed) {
+            loop.execute(() -> {
+                if (!closed) {
+                    task.run();
+                }
+            });
+        }
+    }
+}

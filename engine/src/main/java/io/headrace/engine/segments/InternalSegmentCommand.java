@@ -1,0 +1,51 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.engine.segments;
+
+import io.headrace.engine.partition.ReplyTo;
+import io.headrace.engine.partition.Turn;
+import io.headrace.engine.segments.tier.StorageCompletionQueue;
+import java.util.function.Consumer;
+
+/** Internal commands that a partition submits to itself to continue work that spans several turns. */
+public sealed interface InternalSegmentCommand extends SegmentCommand.Internal {
+    /** Processes the storage responses queued in {@link StorageCompletionQueue}. */
+    record StorageCompleted() implements InternalSegmentCommand {}
+
+    /** Signals that a frame needed for a flush has been loaded. */
+    record FrameLoaded(long frame) implements InternalSegmentCommand {}
+
+    /**
+     * Repeats {@link SegmentCommand.Disconnected} after the commands deferred at that time have run, since they may
+     * have created new bindings for the connection.
+     */
+    record CleanUpConnection(long connection) implements InternalSegmentCommand {}
+
+    /** Loads a segment into memory. */
+    record LoadSegment(long number) implements InternalSegmentCommand {}
+
+    /**
+     * Scans marked segments one at a time and resumes untracked work, such as work left by previous owners.
+     *
+     * @param from the lowest segment ID not yet scanned
+     * @param marks the marks to match; a segment must have at least one
+     * @param changes the sequence number of the last change to write to rows before scanning; see
+     *     {@link DirtySegmentTracker}
+     */
+    record ScanSegments(long from, int marks, long changes) implements InternalSegmentCommand {}
+
+    /**
+     * A tiering task that may need rows that are not in memory. The task must access them before causing any side
+     * effects, because it is re-executed after they are loaded.
+     */
+    record StorageTask(Consumer<Turn<SegmentCommand, SegmentReply>> task) implements InternalSegmentCommand {
+        /**
+         * Schedules a task in a separate turn. Runs {@code onRejected} instead if too many commands are waiting for rows.
+         */
+        public static void schedule(
+                Turn<SegmentCommand, SegmentReply> turn,
+                Consumer<Turn<SegmentCommand, SegmentReply>> task,
+                Runnable onRejected) {
+            turn.executeLater(new StorageTask(task), ReplyTo.ifLost(reason -> onRejected.run()));
+        }
+    }
+}

@@ -1,0 +1,153 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.engine.segments;
+
+import io.headrace.engine.state.ByteMap;
+import io.headrace.engine.state.LayeredState;
+import java.nio.ByteBuffer;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The attributes of one segment. Up to {@link #MAX_INLINE} are stored inline in the segment row and are all held in
+ * memory. Beyond that, the segment permanently switches to one row per attribute, and only recently used attributes are
+ * cached.
+ *
+ * <p>Attributes of bound writers always stay in memory. If an append had to wait for the row with its writer's event
+ * number, the next append could overtake it.
+ */
+final class SegmentAttributes {
+    /** Maximum number of attributes stored inline in the segment row. */
+    static final int MAX_INLINE = 32;
+
+    /** Maximum number of cached attribute rows, excluding those of bound writers. */
+    static final int MAX_CACHED = 1024;
+
+    private final Segment segment;
+    private @Nullable AttributeTable table;
+    private @Nullable ByteMap rows;
+
+    SegmentAttributes(Segment segment) {
+        this.segment = segment;
+    }
+
+    /** Returns the ID of the map that stores a segment's attributes. */
+    static long mapId(long segment) {
+        return Long.MIN_VALUE | segment;
+    }
+
+    boolean usesRows() {
+        return rows != null;
+    }
+
+    /** Returns the number of attributes in memory, which is the total if they are stored inline. */
+    int inMemory() {
+        return table == null ? 0 : table.count();
+    }
+
+    /** Visits the in-memory attributes in ascending ID order. */
+    void forEach(AttributeTable.Visitor visitor) {
+        if (table != null) {
+            table.forEach(visitor);
+        }
+    }
+
+    /** Returns the cached value without reading rows, or {@link SegmentCommand#NO_VALUE} if none is cached. */
+    long inMemory(long idHigh, long idLow) {
+        return table == null ? SegmentCommand.NO_VALUE : table.get(idHigh, idLow);
+    }
+
+    /**
+     * Returns the value, or {@link SegmentCommand#NO_VALUE} if the attribute is not set.
+     *
+     * @throws io.headrace.engine.state.NotInMemory if the attribute's row is not in memory
+     */
+    long get(long idHigh, long idLow) {
+        long value = inMemory(idHigh, idLow);
+        ByteMap stored = rows;
+        if (value == SegmentCommand.NO_VALUE && stored != null) {
+            byte[] row = stored.get(key(idHigh, idLow));
+            if (row != null) {
+                value = ByteBuffer.wrap(row).getLong();
+                cache(idHigh, idLow, value);
+            }
+        }
+        return value;
+    }
+
+    /** Sets a value; {@link SegmentCommand#NO_VALUE} removes the attribute. Reads no rows. */
+    void put(long idHigh, long idLow, long value, LayeredState state) {
+        ByteMap stored = rows;
+        if (stored == null) {
+            cache(idHigh, idLow, value);
+            if (inMemory() > MAX_INLINE) {
+                ByteMap newRows = switchToRows(state);
+                forEach((high, low, entryValue) -> store(high, low, entryValue, newRows));
+            }
+        } else {
+            store(idHigh, idLow, value, stored);
+            cache(idHigh, idLow, value);
+        }
+    }
+
+    private static void store(long idHigh, long idLow, long value, ByteMap stored) {
+        if (value == SegmentCommand.NO_VALUE) {
+            stored.remove(key(idHigh, idLow));
+        } else {
+            stored.put(
+                    key(idHigh, idLow),
+                    ByteBuffer.allocate(Long.BYTES).putLong(value).array());
+        }
+    }
+
+    /** Switches to one row per attribute without writing any rows. */
+    ByteMap switchToRows(LayeredState state) {
+        ByteMap map = state.map(mapId(segment.id));
+        rows = map;
+        return map;
+    }
+
+    /** Drops the attribute rows when the segment is removed. */
+    void drop(LayeredState state) {
+        if (rows != null) {
+            state.drop(mapId(segment.id));
+        }
+    }
+
+    private void cache(long idHigh, long idLow, long value) {
+        AttributeTable cached = table;
+        if (cached == null) {
+            if (value == SegmentCommand.NO_VALUE) {
+                return;
+            }
+            cached = new AttributeTable();
+            table = cached;
+        }
+        cached.put(idHigh, idLow, value);
+        if (rows != null && cached.count() > MAX_CACHED + 2 * boundWriters()) {
+            AttributeTable retained = new AttributeTable();
+            cached.forEach((high, low, entryValue) -> {
+                if (isBound(high, low) || (high == idHigh && low == idLow)) {
+                    retained.put(high, low, entryValue);
+                }
+            });
+            table = retained;
+        }
+    }
+
+    private int boundWriters() {
+        SegmentBindings attached = segment.bindings;
+        return attached == null ? 0 : attached.writers.size();
+    }
+
+    private boolean isBound(long idHigh, long idLow) {
+        SegmentBindings attached = segment.bindings;
+        return attached != null && attached.writers.containsKey(new UUID(idHigh, idLow));
+    }
+
+    private static byte[] key(long idHigh, long idLow) {
+        return ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(idHigh)
+                .putLong(idLow)
+                .array();
+    }
+}

@@ -1,0 +1,95 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.engine.segments;
+
+import io.headrace.engine.partition.ReplyTo;
+import io.headrace.engine.partition.Turn;
+import io.headrace.engine.state.ScanLimitReached;
+import io.headrace.engine.tables.Table;
+import io.headrace.engine.tables.TableCommand;
+import io.headrace.engine.tables.TableReply;
+import java.util.Objects;
+
+/**
+ * Executes commands on table segments, delegating entry operations to the segment's {@link Table}.
+ *
+ * <p>An owner that was replaced but has not detected it holds stale values. Replies about specific keys, whether values
+ * or failed conditions, therefore wait until the log confirms ownership, which makes updates and lookups linearizable.
+ * Scans are not point-in-time snapshots, so their replies skip this confirmation.
+ */
+final class TableSegmentHandler {
+    private final SegmentsState state;
+
+    TableSegmentHandler(SegmentsState state) {
+        this.state = state;
+    }
+
+    void create(
+            SegmentCommand.CreateTable command,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        int keyLength = command.keyLength();
+        if (keyLength < 0 || keyLength > Table.MAX_KEY_BYTES) {
+            turn.reply(
+                    replyTo,
+                    new SegmentReply.BadArgument("key length must be between 1 and " + Table.MAX_KEY_BYTES
+                            + " bytes, or 0 for variable-length keys, got " + keyLength));
+        } else if (SegmentsMachine.checkNameAvailable(command.segment(), state, replyTo, turn)) {
+            new SegmentRecord.CreateTable(
+                            state.nextId(),
+                            turn.now(),
+                            keyLength,
+                            Math.max(0, command.rolloverBytes()),
+                            command.segment())
+                    .logTo(turn);
+            turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
+        }
+    }
+
+    /** Executes a command on the entries of a table. */
+    void execute(
+            Segment segment,
+            SegmentCommand.TableOperation operation,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        Table table = Objects.requireNonNull(segment.table);
+        TableCommand command = operation.command();
+        if (segment.sealed && command instanceof TableCommand.Change) {
+            turn.replyAfter(segment.lastChangeFrame, replyTo, new SegmentReply.Sealed(segment.name));
+            return;
+        }
+        long previousLength = table.length();
+        TableReply result;
+        try {
+            result = table.execute(command, turn.now(), turn::log);
+        } catch (ScanLimitReached end) {
+            turn.executeLater(
+                    new SegmentCommand.TableOperation(segment.name, table.continuation(command, end)), replyTo);
+            return;
+        }
+        SegmentReply reply = new SegmentReply.TableResult(result);
+        boolean isKeyOperation = command instanceof TableCommand.Get || command instanceof TableCommand.Change;
+        if (isKeyOperation && table.length() == previousLength && !(result instanceof TableReply.BadArgument)) {
+            turn.replyConfirmed(segment.lastChangeFrame, replyTo, reply);
+        } else {
+            // The last change frame covers all state that this reply depends on, including the command's own change.
+            turn.replyAfter(segment.lastChangeFrame, replyTo, reply);
+        }
+    }
+
+    void delete(
+            Segment segment,
+            SegmentCommand.DeleteTable command,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        Table table = Objects.requireNonNull(segment.table);
+        if (command.mustBeEmpty() && table.keyLength() > 0) {
+            turn.reply(replyTo, new SegmentReply.TableResult(new TableReply.Unsupported()));
+        } else if (command.mustBeEmpty() && table.count() > 0) {
+            turn.replyConfirmed(
+                    segment.lastChangeFrame, replyTo, new SegmentReply.TableResult(new TableReply.NotEmpty()));
+        } else {
+            new SegmentRecord.Delete(segment.id, turn.now()).logTo(turn);
+            turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
+        }
+    }
+}

@@ -1,0 +1,363 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.engine.segments.tier;
+
+import io.headrace.codecs.flow.Backoff;
+import io.headrace.engine.partition.Turn;
+import io.headrace.engine.segments.Chunk;
+import io.headrace.engine.segments.Chunk.Source;
+import io.headrace.engine.segments.ChunkJoin;
+import io.headrace.engine.segments.ExtentList;
+import io.headrace.engine.segments.InternalSegmentCommand;
+import io.headrace.engine.segments.Segment;
+import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.SegmentReply;
+import io.headrace.engine.segments.SegmentsState;
+import io.headrace.engine.segments.TierRecord;
+import io.headrace.tiering.StorageException;
+import io.headrace.tiering.StorageException.Kind;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Joins consecutive small chunks of a segment into larger ones, one join at a time. Each join is logged before it
+ * starts. Since the storage may consume the sources, this owner or the next retries the same join until its outcome is
+ * known. Chunks left open by a previous owner or a failed write are sealed so that they can also be joined.
+ *
+ * <p>Chunks without checksums are not joined, because that would add valid checksums to unverified data.
+ */
+final class ChunkJoiner {
+    private static final Logger LOG = LoggerFactory.getLogger(ChunkJoiner.class);
+
+    /** Maximum number of queued candidate segments. Others are reconsidered when they complete their next chunk. */
+    private static final int MAX_CANDIDATES = 1_024;
+
+    /** Number of trailing pieces examined per segment. Earlier pieces were covered by previous scans. */
+    private static final int MAX_SCANNED_PIECES = 1_024;
+
+    /**
+     * On storage that creates one object per flush, objects of at least this size are not joined. A join streams the
+     * data through this process for verification, which would triple the traffic of a busy stream.
+     */
+    private static final int LARGE_OBJECT_BYTES = 4 << 20;
+
+    private static final int MAX_EXCLUDED = 4_096;
+
+    private final SegmentsState state;
+    private final TierLimits limits;
+    private final ChunkStorageAdapter access;
+    private final StorageWriter writer;
+    private final Backoff backoff = ChunkStorageAdapter.newBackoff();
+
+    /** Segments that have completed a chunk since they were last examined. */
+    private final Set<Segment> candidates = new LinkedHashSet<>();
+
+    /** Sources of joins that failed on corrupt or missing data. Excluded so that later chunks can still be joined. */
+    private final Set<Long> excluded = new HashSet<>();
+
+    private boolean busy;
+
+    /** Whether an abandoned join was logged since the last successful one. */
+    private boolean abandonedReported;
+
+    /** Number of the most recently attempted join. */
+    private long lastAttemptedJoin;
+
+    /** Number of the last join for which a warning was logged. */
+    private long lastWarnedJoin;
+
+    /** The last unsealed chunk examined by {@link #nextUnsealed}, and the time of its last complete pass. */
+    private long unsealedCursor;
+
+    private long lastPassMillis;
+
+    ChunkJoiner(SegmentsState state, TierLimits limits, ChunkStorageAdapter access, StorageWriter writer) {
+        this.state = state;
+        this.limits = limits;
+        this.access = access;
+        this.writer = writer;
+    }
+
+    /** Queues a segment that may have joinable chunks. */
+    void addCandidate(Segment segment) {
+        if (access.supportsMerge()
+                && segment.extents() != null
+                && segment.extents().count() >= limits.minChunksPerJoin()
+                && candidates.size() < MAX_CANDIDATES
+                && candidates.add(segment)) {
+            segment.pin();
+        }
+    }
+
+    void removeCandidate(Segment segment) {
+        if (candidates.remove(segment)) {
+            segment.unpin();
+        }
+    }
+
+    void tick(Turn<SegmentCommand, SegmentReply> turn) {
+        if (busy || backoff.isBackingOff(turn.now())) {
+            return;
+        }
+        Chunk unsealed = nextUnsealed(turn.now());
+        if (unsealed != null) {
+            seal(unsealed);
+            return;
+        }
+        if (!state.chunks().joins().isEmpty()) {
+            ChunkJoin join = state.chunks().joins().iterator().next();
+            if (join.startFrame() <= turn.committedFrame() && isLoaded(join)) {
+                schedule(turn, later -> join(join));
+            }
+            return;
+        }
+        Iterator<Segment> first = candidates.iterator();
+        if (first.hasNext() && !writer.isFailing()) {
+            Segment segment = first.next();
+            schedule(turn, later -> planJoin(segment, later));
+        }
+    }
+
+    /** Schedules a task that may need to load rows. */
+    private void schedule(Turn<SegmentCommand, SegmentReply> turn, Consumer<Turn<SegmentCommand, SegmentReply>> work) {
+        busy = true;
+        InternalSegmentCommand.StorageTask.schedule(turn, work, () -> busy = false);
+    }
+
+    private void planJoin(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
+        Collection<Chunk> run = candidates.contains(segment) ? findRun(segment) : List.of();
+        busy = false;
+        removeCandidate(segment);
+        if (run.size() < limits.minChunksPerJoin()) {
+            return;
+        }
+        List<Source> sources = run.stream()
+                .map(chunk -> new Source(chunk.number(), chunk.length()))
+                .toList();
+        new TierRecord.JoinStarted(segment.id(), access.nextNumber(), access.epoch(), sources).logTo(turn);
+    }
+
+    /** Returns whether the join's segment is in memory, as required to complete the join. If not, requests a load. */
+    private boolean isLoaded(ChunkJoin join) {
+        boolean loaded = join.segment() == 0 || state.findCached(join.segment()) != null;
+        if (!loaded) {
+            access.load(join.segment());
+        }
+        return loaded;
+    }
+
+    /**
+     * Returns the first run of small chunks that is long enough to join, or a shorter, possibly empty run if there is
+     * none.
+     */
+    private Collection<Chunk> findRun(Segment segment) {
+        Map<Long, Chunk> run = new LinkedHashMap<>();
+        ExtentList extents = segment.extents();
+        if (extents == null) {
+            return run.values();
+        }
+        Chunk last = null;
+        long bytes = 0;
+        int loadedTo = 0;
+        for (int i = Math.max(0, extents.count() - MAX_SCANNED_PIECES); i < extents.count(); i++) {
+            if (extents.isInChunk(i)
+                    && (run.containsKey(extents.chunk(i)) || (last != null && extents.chunk(i) == last.number()))) {
+                // A chunk can reappear after a piece merged from another segment. A join remaps all of its pieces.
+                continue;
+            }
+            if (i >= loadedTo && mayBeSmall(segment, extents, i)) {
+                loadedTo = requireLoaded(segment, extents, i);
+            }
+            last = mayBeSmall(segment, extents, i) ? state.chunks().find(extents.chunk(i)) : null;
+            if (last != null && isSmall(last) && bytes + last.length() <= limits.rolloverBytes()) {
+                run.put(last.number(), last);
+                bytes += last.length();
+                if (run.size() < limits.maxChunksPerJoin()) {
+                    continue;
+                }
+            }
+            dropLarge(run, bytes);
+            if (run.size() >= limits.minChunksPerJoin()) {
+                return run.values();
+            }
+            run.clear();
+            bytes = 0;
+        }
+        dropLarge(run, bytes);
+        return run.values();
+    }
+
+    /**
+     * Drops leading chunks from a run while each is larger than the rest combined. A large chunk is thus copied again
+     * only if the result is at least twice its size.
+     *
+     * @param bytes the total size of the run
+     */
+    private static void dropLarge(Map<Long, Chunk> run, long bytes) {
+        long rest = bytes;
+        for (Iterator<Chunk> iterator = run.values().iterator(); iterator.hasNext(); ) {
+            Chunk first = iterator.next();
+            rest -= first.length();
+            if (first.length() <= rest) {
+                return;
+            }
+            iterator.remove();
+        }
+    }
+
+    /** Requires the chunk rows of the next pieces to be in memory. Returns the index of the first piece not covered. */
+    private int requireLoaded(Segment segment, ExtentList extents, int from) {
+        List<Long> numbers = new ArrayList<>();
+        int i = from;
+        while (i < extents.count() && numbers.size() < limits.maxChunksPerJoin()) {
+            if (mayBeSmall(segment, extents, i)) {
+                numbers.add(extents.chunk(i));
+            }
+            i++;
+        }
+        state.chunks().rows().requireLoaded(numbers);
+        return i;
+    }
+
+    /** Returns whether a piece may be in a small, complete chunk, without reading the chunk's row. */
+    private boolean mayBeSmall(Segment segment, ExtentList extents, int index) {
+        return extents.isInChunk(index)
+                && extents.end(index, segment.length()) - extents.offset(index) <= limits.rolloverBytes() / 2
+                && state.chunks().growing(extents.chunk(index)) == null;
+    }
+
+    private boolean isSmall(Chunk chunk) {
+        return chunk.length() <= limits.rolloverBytes() / 2
+                && (access.readableBeforeSeal() || chunk.length() < LARGE_OBJECT_BYTES)
+                && state.chunks().hasChecksums(chunk.number())
+                && !excluded.contains(chunk.number())
+                && !state.chunks().isJoining(chunk.number())
+                && !writer.isOpen(chunk.number());
+    }
+
+    /**
+     * Returns the next unsealed chunk that this owner is not writing to, or null if there is none or all were checked
+     * recently.
+     */
+    private @Nullable Chunk nextUnsealed(long now) {
+        Chunk next = state.chunks().growingAfter(unsealedCursor);
+        while (next != null && writer.isOpen(next.number())) {
+            unsealedCursor = next.number();
+            next = state.chunks().growingAfter(unsealedCursor);
+        }
+        if (next != null) {
+            unsealedCursor = next.number();
+        } else if (now - lastPassMillis >= limits.idleMillis()) {
+            unsealedCursor = 0;
+            lastPassMillis = now;
+        }
+        return next;
+    }
+
+    private void seal(Chunk chunk) {
+        busy = true;
+        access.seal(chunk, (length, turn) -> onSealed(chunk, turn), (failure, turn) -> {
+            if (failure.kind() == Kind.NOT_FOUND) {
+                // Treat a missing chunk as sealed, since it cannot grow. Readers and the scrubber report it.
+                onSealed(chunk, turn);
+            } else {
+                busy = false;
+                backoff.recordFailure(turn.now());
+            }
+        });
+    }
+
+    private void onSealed(Chunk chunk, Turn<SegmentCommand, SegmentReply> turn) {
+        busy = false;
+        backoff.reset();
+        if (state.chunks().growing(chunk.number()) == chunk) {
+            new TierRecord.ChunkSealed(chunk.number()).logTo(turn);
+            addCandidate(chunk.segment());
+        }
+        // Continue immediately, since a previous owner may have left thousands of unsealed chunks.
+        tick(turn);
+    }
+
+    /** Queues the segment with the given ID if it is in memory. */
+    private void addCandidate(long number) {
+        Segment segment = state.findCached(number);
+        if (segment != null) {
+            addCandidate(segment);
+        }
+    }
+
+    private void join(ChunkJoin join) {
+        state.chunks()
+                .rows()
+                .requireLoaded(join.sources().stream().map(Source::chunk).toList());
+        boolean isFirstAttempt = join.epoch() == access.epoch() && join.number() != lastAttemptedJoin;
+        lastAttemptedJoin = join.number();
+        access.merge(
+                join,
+                (length, turn) -> {
+                    busy = false;
+                    backoff.reset();
+                    new TierRecord.JoinEnded(join.number(), true).logTo(turn);
+                    abandonedReported = false;
+                    addCandidate(join.segment());
+                },
+                (failure, turn) -> {
+                    busy = false;
+                    backoff.recordFailure(turn.now());
+                    if (isPermanentFailure(
+                            failure.kind(), isFirstAttempt, access.mergeConsumesSources(join.number()))) {
+                        new TierRecord.JoinEnded(join.number(), false).logTo(turn);
+                        if (failure.isDamage()) {
+                            if (excluded.size() > MAX_EXCLUDED) {
+                                excluded.clear();
+                            }
+                            join.sources().forEach(source -> excluded.add(source.chunk()));
+                        }
+                        if (failure.isDamage() || failure.kind() == Kind.ALREADY_EXISTS) {
+                            addCandidate(join.segment());
+                        } else {
+                            reportAbandoned(failure);
+                        }
+                    } else if (!isFirstAttempt && lastWarnedJoin != join.number()) {
+                        lastWarnedJoin = join.number();
+                        LOG.warn(
+                                "Chunk join failed and is blocking joins for other segments; retrying:" + " {}",
+                                failure.getMessage());
+                    }
+                });
+    }
+
+    private void reportAbandoned(StorageException failure) {
+        if (!abandonedReported) {
+            abandonedReported = true;
+            LOG.warn("Storage rejected a chunk join, so small chunks may accumulate: {}", failure.getMessage());
+        }
+    }
+
+    /**
+     * Returns whether the join has definitely failed and cannot complete later, so that any partial target can be
+     * deleted.
+     *
+     * @param isFirstAttempt whether this was the first attempt; an earlier attempt may have consumed the sources or may still
+     *     do so. Even on the first attempt, a missing source is inconclusive, because a lower layer may have lost the
+     *     response after the sources were consumed
+     */
+    private static boolean isPermanentFailure(Kind failure, boolean isFirstAttempt, boolean consumesSources) {
+        return switch (failure) {
+            case BAD_REQUEST -> true;
+            case REFUSED -> isFirstAttempt || !consumesSources;
+            case ALREADY_EXISTS, NOT_FOUND, INVALID_OFFSET, CORRUPT, FULL -> !consumesSources;
+            case UNAVAILABLE -> false;
+        };
+    }
+}

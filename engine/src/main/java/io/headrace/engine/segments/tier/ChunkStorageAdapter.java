@@ -1,0 +1,234 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.engine.segments.tier;
+
+import io.headrace.codecs.flow.Backoff;
+import io.headrace.engine.partition.Turn;
+import io.headrace.engine.segments.Chunk;
+import io.headrace.engine.segments.ChunkCatalog;
+import io.headrace.engine.segments.ChunkJoin;
+import io.headrace.engine.segments.ExtentList;
+import io.headrace.engine.segments.InternalSegmentCommand;
+import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.SegmentReply;
+import io.headrace.tiering.ChunkName;
+import io.headrace.tiering.ChunkPage;
+import io.headrace.tiering.ChunkSlice;
+import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.ChunkWriter;
+import io.headrace.tiering.Done;
+import io.headrace.tiering.StorageException;
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Calls the storage by chunk number and delivers its responses in a partition turn. Chunks are named
+ * {@code partition-tag/number-epoch}, with a hexadecimal tag, followed by {@link ChunkName#CHECKSUM_SUFFIX} unless
+ * written by version 0.1.0.
+ */
+final class ChunkStorageAdapter {
+    private static final long INITIAL_BACKOFF_MILLIS = 100;
+    private static final long MAX_BACKOFF_MILLIS = 12_800;
+
+    /** Handles a successful response in a turn. */
+    interface SuccessHandler<T> extends BiConsumer<T, Turn<SegmentCommand, SegmentReply>> {}
+
+    /** Handles a failure in a turn. */
+    interface FailureHandler extends BiConsumer<StorageException, Turn<SegmentCommand, SegmentReply>> {}
+
+    private final TierContext tier;
+    private final ChunkCatalog chunks;
+    private final StorageCompletionQueue completions;
+    private String lastError = "";
+    private long epoch;
+    private long number;
+
+    ChunkStorageAdapter(TierContext tier, ChunkCatalog chunks, StorageCompletionQueue completions) {
+        this.tier = tier;
+        this.chunks = chunks;
+        this.completions = completions;
+    }
+
+    /** Creates the backoff for one kind of storage call, which limits the retry rate during an outage. */
+    static Backoff newBackoff() {
+        return new Backoff(INITIAL_BACKOFF_MILLIS, MAX_BACKOFF_MILLIS);
+    }
+
+    void setEpoch(long epoch) {
+        this.epoch = epoch;
+    }
+
+    /** Returns this owner's epoch. */
+    long epoch() {
+        return epoch;
+    }
+
+    /** Requests that a segment be loaded into memory. */
+    void load(long segment) {
+        tier.submitter().accept(new InternalSegmentCommand.LoadSegment(segment));
+    }
+
+    /** Returns whether a storage is configured. If not, methods that access it must not be called. */
+    boolean isConfigured() {
+        return tier.storage() != null;
+    }
+
+    private ChunkStorage storage() {
+        return Objects.requireNonNull(tier.storage(), "no long-term storage is configured");
+    }
+
+    boolean readableBeforeSeal() {
+        return storage().traits().readableBeforeSeal();
+    }
+
+    boolean supportsMerge() {
+        return storage().traits().merges();
+    }
+
+    /** Returns whether a join with this chunk as a source or target consumes its sources. */
+    boolean mergeConsumesSources(long chunk) {
+        return !chunks.hasChecksums(chunk) && storage().traits().mergeConsumesSources();
+    }
+
+    /** Returns the message of the last failure. */
+    String lastError() {
+        return lastError;
+    }
+
+    /** Allocates a chunk number that is unique within this epoch. */
+    long nextNumber() {
+        number = Math.max(number + 1, chunks.next());
+        if (number > ExtentList.MAX_CHUNK_NUMBER) {
+            throw new IllegalStateException("chunk numbers are exhausted");
+        }
+        return number;
+    }
+
+    /** Returns the common prefix of this partition's chunk names. */
+    String prefix() {
+        return chunks.directory(tier.partition());
+    }
+
+    private String name(long chunk, long chunkEpoch) {
+        return prefix() + chunks.fileName(chunk, chunkEpoch);
+    }
+
+    String name(Chunk chunk) {
+        return name(chunk.number(), chunk.epoch());
+    }
+
+    /**
+     * Returns whether a read failure indicates corrupt or missing data. Excludes chunks that an in-progress join may
+     * have consumed.
+     */
+    boolean isDamage(Chunk chunk, StorageException failure) {
+        return failure.isDamage() && !(mergeConsumesSources(chunk.number()) && chunks.isJoining(chunk.number()));
+    }
+
+    void identity(SuccessHandler<String> onSuccess, FailureHandler onFailure) {
+        storage()
+                .identity(
+                        tier.loop(),
+                        completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+    }
+
+    void create(long chunk, SuccessHandler<ChunkWriter> onSuccess, FailureHandler onFailure) {
+        storage()
+                .create(
+                        name(chunk, epoch),
+                        tier.loop(),
+                        completions.callback(onSuccess, trackError(onFailure), ChunkWriter::close));
+    }
+
+    void write(ChunkWriter writer, ByteBuf data, SuccessHandler<Long> onSuccess, FailureHandler onFailure) {
+        writer.write(
+                writer.length(),
+                data,
+                completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+    }
+
+    void seal(ChunkWriter writer, SuccessHandler<Long> onSuccess, FailureHandler onFailure) {
+        writer.seal(completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+    }
+
+    void put(long chunk, ByteBuf data, SuccessHandler<Done> onSuccess, FailureHandler onFailure) {
+        storage()
+                .put(
+                        name(chunk, epoch),
+                        data,
+                        tier.loop(),
+                        completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+    }
+
+    void seal(Chunk chunk, SuccessHandler<Long> onSuccess, FailureHandler onFailure) {
+        storage()
+                .seal(
+                        name(chunk.number(), chunk.epoch()),
+                        tier.loop(),
+                        completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+    }
+
+    void read(Chunk chunk, int offset, ByteBuf into, SuccessHandler<ByteBuf> onSuccess, FailureHandler onFailure) {
+        storage()
+                .read(
+                        name(chunk.number(), chunk.epoch()),
+                        offset,
+                        into,
+                        tier.loop(),
+                        completions.callback(onSuccess, trackError(onFailure), ByteBuf::release));
+    }
+
+    void delete(Chunk chunk, SuccessHandler<Done> onSuccess, FailureHandler onFailure) {
+        delete(name(chunk.number(), chunk.epoch()), onSuccess, onFailure);
+    }
+
+    void delete(String name, SuccessHandler<Done> onSuccess, FailureHandler onFailure) {
+        storage()
+                .delete(
+                        name,
+                        tier.loop(),
+                        completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+    }
+
+    void list(@Nullable String from, int limit, SuccessHandler<ChunkPage> onSuccess, FailureHandler onFailure) {
+        storage()
+                .list(
+                        prefix(),
+                        from,
+                        limit,
+                        tier.loop(),
+                        completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+    }
+
+    /** Joins chunks. The source chunks' rows must be in memory. */
+    void merge(ChunkJoin target, SuccessHandler<Long> onSuccess, FailureHandler onFailure) {
+        List<ChunkSlice> slices = target.sources().stream()
+                .map(source -> new ChunkSlice(name(source.chunk(), epochOf(source.chunk())), source.length()))
+                .toList();
+        storage()
+                .merge(
+                        name(target.number(), target.epoch()),
+                        slices,
+                        tier.loop(),
+                        completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+    }
+
+    private long epochOf(long chunk) {
+        Chunk row = chunks.find(chunk);
+        if (row == null) {
+            throw new IllegalStateException("join source chunk " + chunk + " does not exist");
+        }
+        return row.epoch;
+    }
+
+    private static void ignore(Object value) {}
+
+    private FailureHandler trackError(FailureHandler onFailure) {
+        return (failure, turn) -> {
+            lastError = String.valueOf(failure.getMessage());
+            onFailure.accept(failure, turn);
+        };
+    }
+}

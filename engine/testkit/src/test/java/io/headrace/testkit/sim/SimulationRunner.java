@@ -1,0 +1,57 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.testkit.sim;
+
+import io.netty.buffer.PoolArenaMetric;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.util.ResourceLeakDetector;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+
+/**
+ * Runs a simulation with many seeds. {@code -Dheadrace.seed=n} selects a single seed, and {@code -Dheadrace.seeds=n}
+ * sets the number of seeds. Each run must release all buffers. Allocations are counted exactly, so the sampling leak
+ * detector can stay disabled.
+ */
+public final class SimulationRunner {
+    private SimulationRunner() {}
+
+    public static void run(int defaultCount, LongConsumer simulation) {
+        Long single = Long.getLong("headrace.seed");
+        long first = single == null ? 1 : single;
+        long count = single == null ? Integer.getInteger("headrace.seeds", defaultCount) : 1;
+        for (long seed = first; seed < first + count; seed++) {
+            run(seed, simulation);
+        }
+    }
+
+    private static void run(long seed, LongConsumer simulation) {
+        try {
+            runWithLeakCheck(() -> simulation.accept(seed));
+        } catch (RuntimeException | AssertionError e) {
+            throw new AssertionError("seed " + seed + " failed; reproduce with -Dheadrace.seed=" + seed + ": " + e, e);
+        }
+    }
+
+    /** Runs a simulation with the leak detector disabled, and verifies that all buffers were released. */
+    public static void runWithLeakCheck(Runnable simulation) {
+        ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
+        try {
+            long before = activeAllocations();
+            simulation.run();
+            long leaked = activeAllocations() - before;
+            if (leaked != 0) {
+                throw new AssertionError(leaked + " buffers leaked");
+            }
+        } finally {
+            ResourceLeakDetector.setLevel(level);
+        }
+    }
+
+    private static long activeAllocations() {
+        var metric = PooledByteBufAllocator.DEFAULT.metric();
+        return Stream.concat(metric.directArenas().stream(), metric.heapArenas().stream())
+                .mapToLong(PoolArenaMetric::numActiveAllocations)
+                .sum();
+    }
+}

@@ -1,0 +1,108 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.cli.session;
+
+import io.headrace.server.cli.text.CommandException;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.HttpsURLConnection;
+import org.jspecify.annotations.Nullable;
+
+/** Calls a server's HTTP API for operations that the client library does not support. */
+public final class CliHttpClient {
+    private static final int MAX_RESPONSE_BYTES = 16 << 20;
+    private static final int UNAVAILABLE = 503;
+    private static final int OK = 200;
+    private static final long RETRY_MILLIS = 250;
+
+    private final URI server;
+    private final Identity identity;
+    private final int timeoutMillis;
+
+    public CliHttpClient(URI server, Identity identity, Duration timeout) {
+        this.identity = identity;
+        this.server = server;
+        this.timeoutMillis = (int) Math.min(timeout.toMillis(), Integer.MAX_VALUE);
+    }
+
+    /**
+     * Sends a {@code GET} request and returns the response body. Also accepts status 503, which a server returns while
+     * it is not ready.
+     *
+     * @throws CommandException if the request fails or the response is unexpected
+     */
+    public JsonObject get(String path) {
+        return exchange(path, null).body();
+    }
+
+    /**
+     * Sends an idempotent request, retrying on status 503 until the timeout expires.
+     *
+     * @param body the {@code POST} body, or null to send {@code GET}
+     * @throws CommandException if the final status is not 200
+     */
+    public JsonObject call(String path, @Nullable JsonObject body) throws InterruptedException {
+        long start = System.nanoTime();
+        Response response = exchange(path, body);
+        while (response.status() != OK) {
+            if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start) >= timeoutMillis) {
+                throw CommandException.failed(response.body().getString("detail", "the server is unavailable"));
+            }
+            TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+            response = exchange(path, body);
+        }
+        return response.body();
+    }
+
+    private record Response(int status, JsonObject body) {}
+
+    private Response exchange(String path, @Nullable JsonObject body) {
+        try {
+            HttpURLConnection connection =
+                    (HttpURLConnection) server.resolve(path).toURL().openConnection();
+            if (connection instanceof HttpsURLConnection encrypted) {
+                encrypted.setSSLSocketFactory(identity.sslContext().getSocketFactory());
+            }
+            if (!identity.user().isEmpty()) {
+                connection.setRequestProperty(
+                        "Authorization", identity.credentials().authorization());
+            }
+            connection.setConnectTimeout(timeoutMillis);
+            connection.setReadTimeout(timeoutMillis);
+            if (body != null) {
+                connection.setDoOutput(true);
+                connection.setRequestProperty("Content-Type", "application/json");
+                try (OutputStream out = connection.getOutputStream()) {
+                    out.write(body.encode().getBytes(StandardCharsets.UTF_8));
+                }
+            }
+            int status = connection.getResponseCode();
+            JsonObject responseBody = read(status < 400 ? connection.getInputStream() : connection.getErrorStream());
+            if (status != OK && status != UNAVAILABLE) {
+                throw CommandException.failed(
+                        responseBody.getString("detail", server + path + " returned HTTP " + status));
+            }
+            return new Response(status, responseBody);
+        } catch (IOException | DecodeException e) {
+            String problem = e instanceof DecodeException ? "invalid JSON" : String.valueOf(e.getMessage());
+            throw CommandException.failed("no valid HTTP response from " + server.getAuthority() + " (" + problem
+                    + "); specify the address with --http HOST:PORT");
+        }
+    }
+
+    private static JsonObject read(@Nullable InputStream body) throws IOException {
+        if (body == null) {
+            return new JsonObject();
+        }
+        try (body) {
+            return new JsonObject(new String(body.readNBytes(MAX_RESPONSE_BYTES), StandardCharsets.UTF_8));
+        }
+    }
+}

@@ -1,0 +1,269 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.node;
+
+import io.headrace.client.ClientOptions;
+import io.headrace.client.HeadraceClient;
+import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.SegmentReply;
+import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.server.Await;
+import io.headrace.server.StartException;
+import io.headrace.server.StartedComponents;
+import io.headrace.server.audit.AuditWriter;
+import io.headrace.server.metrics.Metric;
+import io.headrace.server.metrics.Metrics;
+import io.headrace.server.ports.HostHeaderValidator;
+import io.headrace.server.ports.ListenerConfig;
+import io.headrace.server.ports.PreboundPorts;
+import io.headrace.server.settings.Setting;
+import io.headrace.server.settings.Settings;
+import io.headrace.verticles.control.ControlOptions;
+import io.headrace.verticles.control.ControlVerticle;
+import io.headrace.verticles.control.EndpointDirectory;
+import io.headrace.verticles.gateway.AdminApi;
+import io.headrace.verticles.gateway.ConsoleRoutes;
+import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.ResponseDeadline;
+import io.headrace.verticles.gateway.data.DataApi;
+import io.headrace.verticles.gateway.data.DataOptions;
+import io.headrace.verticles.host.PartitionRouter;
+import io.headrace.verticles.net.Endpoint;
+import io.headrace.verticles.wire.WireNode;
+import io.headrace.verticles.wire.WireOptions;
+import io.headrace.verticles.wire.WireVerticle;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServer;
+import io.vertx.ext.web.Router;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+
+/** Starts a server's listeners and registers them for shutdown. */
+public final class Listeners {
+    /** The ports of a standalone server. */
+    public static final List<Setting<Integer>> PORTS =
+            List.of(Settings.CONTROLLER_PORT, Settings.STORE_PORT, Settings.HTTP_PORT);
+
+    /** The first TLS listener loads the TLS libraries, which is slow on CPU-constrained machines. */
+    private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(60);
+
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
+
+    /**
+     * Backpressure limit: the segment store stops reading when in-flight requests across all connections exceed this
+     * size.
+     */
+    private static final long MAX_IN_FLIGHT_BYTES = 128L << 20;
+
+    /** Delays JVM metrics collection until startup has finished and the queued clients have been served. */
+    private static final long JVM_METRICS_DELAY_MILLIS = 10_000;
+
+    private final Settings settings;
+    private final ListenerConfig config;
+    private final StartedComponents started;
+    private final PreboundPorts ports;
+    private final ServerSecurity security;
+
+    /** @param ports the pre-bound ports; the caller enables accepting on all of them except the HTTP port */
+    Listeners(
+            Settings settings,
+            ListenerConfig config,
+            StartedComponents started,
+            PreboundPorts ports,
+            ServerSecurity security) {
+        this.security = security;
+        this.settings = settings;
+        this.config = config;
+        this.started = started;
+        this.ports = ports;
+    }
+
+    /** Creates the state shared by all segment store connections. */
+    WireNode createWireNode(PartitionRouter<SegmentCommand, SegmentReply> segments) {
+        return new WireNode(
+                segments,
+                MAX_IN_FLIGHT_BYTES,
+                WireOptions.DEFAULT
+                        .withAddress(config.bind(), settings.get(Settings.STORE_PORT))
+                        .withMaxConnections(settings.get(Settings.CONNECTIONS))
+                        .withControllerPort(settings.get(Settings.CONTROLLER_PORT)),
+                security.access(),
+                security.tls());
+    }
+
+    /**
+     * Starts the segment store listener.
+     *
+     * @param instances the number of event loops that share its connections
+     * @return the bound port
+     */
+    int startStore(Vertx vertx, WireNode node, int instances) throws InterruptedException {
+        Queue<WireVerticle> verticles = new ConcurrentLinkedQueue<>();
+        Supplier<WireVerticle> factory = () -> {
+            WireVerticle verticle = new WireVerticle(node);
+            verticles.add(verticle);
+            return verticle;
+        };
+        deploy(
+                vertx,
+                Settings.STORE_PORT,
+                () -> vertx.deployVerticle(factory, new DeploymentOptions().setInstances(instances)));
+        return verticles.element().port();
+    }
+
+    /** Starts the controller listener and returns its verticle. */
+    ControlVerticle startController(
+            Vertx vertx, PartitionRouter<StreamCommand, StreamReply> streams, EndpointDirectory directory)
+            throws InterruptedException {
+        ControlVerticle control = new ControlVerticle(
+                new ControlOptions(
+                        config.bind(), settings.get(Settings.CONTROLLER_PORT), settings.get(Settings.CONNECTIONS)),
+                streams,
+                directory,
+                security.access(),
+                security.tls());
+        deploy(vertx, Settings.CONTROLLER_PORT, () -> vertx.deployVerticle(control));
+        return control;
+    }
+
+    /** Starts an internal controller on an ephemeral loopback port and returns its URI. */
+    URI startInternalController(
+            Vertx vertx, PartitionRouter<StreamCommand, StreamReply> streams, EndpointDirectory directory)
+            throws InterruptedException {
+        String host = InetAddress.getLoopbackAddress().getHostAddress();
+        ControlVerticle control = new ControlVerticle(
+                new ControlOptions(host, 0, settings.get(Settings.CONNECTIONS)),
+                streams,
+                directory,
+                security.access(),
+                security.tls());
+        String id = Await.result("starting the internal controller", vertx.deployVerticle(control), OPEN_TIMEOUT);
+        started.add(
+                "internal controller", id, i -> Await.result("closing the listener", vertx.undeploy(i), CLOSE_TIMEOUT));
+        return URI.create((security.tls().isEnabled() ? "tls://" : "tcp://") + new Endpoint(host, control.port()));
+    }
+
+    /** Additional HTTP routes to serve alongside {@code /health}. */
+    interface Routes {
+        /**
+         * Registers the routes.
+         *
+         * @param login the authentication handler, which runs before these routes
+         */
+        void mount(Router router, HttpAuthHandler login);
+    }
+
+    /**
+     * Creates the internal client used by {@link #gatewayRoutes} and {@link #monitorReaderGroups}, and starts the audit writer on
+     * it.
+     */
+    HeadraceClient createInternalClient(URI controller) {
+        ClientOptions options = ClientOptions.of(controller).withLoops(1).withDeadline(ResponseDeadline.CALL_TIMEOUT);
+        if (security.internalCredentials().isPresent()) {
+            options = options.withCredentials(security.internalCredentials().get())
+                    .withTrust(security.caFile().orElseThrow());
+        }
+        HeadraceClient client = started.add("internal client", HeadraceClient.connect(options), HeadraceClient::close);
+        security.audit()
+                .ifPresent(log -> started.add(
+                        "audit",
+                        new AuditWriter(
+                                log, client, settings.get(Settings.AUDIT_LOG), settings.get(Settings.AUDIT_LIFE)),
+                        AuditWriter::close));
+        return client;
+    }
+
+    /** Starts monitoring reader group lag for the scopes that this node serves. */
+    void monitorReaderGroups(
+            PartitionRouter<StreamCommand, StreamReply> streams, HeadraceClient client, Metrics metrics) {
+        ReaderGroupLagMonitor lags = started.add(
+                "reader group lag monitor", new ReaderGroupLagMonitor(streams, client), ReaderGroupLagMonitor::close);
+        metrics.add(lags::addTo);
+    }
+
+    /**
+     * Returns the routes for the admin API, the console and the data API. The data API reads and writes events through
+     * the client.
+     */
+    Routes gatewayRoutes(Vertx vertx, HeadraceClient client, PartitionRouter<StreamCommand, StreamReply> streams) {
+        return (router, login) -> {
+            DataApi.mount(router, vertx, client, dataOptions(), login);
+            AdminApi.mount(router, vertx, streams, login);
+            ConsoleRoutes.mount(router);
+        };
+    }
+
+    private DataOptions dataOptions() {
+        return DataOptions.DEFAULT
+                .withMaxMessageBytes(settings.get(Settings.HTTP_MESSAGE_KIB) << 10)
+                .withOrigins(settings.get(Settings.HTTP_ORIGINS));
+    }
+
+    /** Starts the HTTP listener with {@code /health}, {@code /metrics} and {@code extraRoutes}, and returns the bound port. */
+    int startHttp(Vertx vertx, Supplier<HealthServer.Report> report, Metrics metrics, Routes extraRoutes)
+            throws InterruptedException {
+        started.add("metrics", metrics, Metrics::close);
+        // Collect JVM metrics even without a scraper, so that a debug bundle includes earlier garbage collections.
+        vertx.setTimer(JVM_METRICS_DELAY_MILLIS, timer -> {
+            var unused = vertx.executeBlocking(Executors.callable(metrics::observeJvm));
+        });
+        HttpCounters counters = new HttpCounters();
+        metrics.add(counters::addTo);
+        security.audit().ifPresent(log -> metrics.add(to -> to.add(Metric.AUDIT_DROPPED, log.dropped())));
+        HttpServer server = listen(Settings.HTTP_PORT, () -> {
+            Promise<HttpServer> listening = Promise.promise();
+            vertx.getOrCreateContext().runOnContext(ignored -> {
+                Router router = Router.router(vertx);
+                router.route().handler(counters::count);
+                HostHeaderValidator.mount(router, settings, config);
+                ResponseDeadline.mount(router, () -> report.get().problem());
+                extraRoutes.mount(router, HttpAuthHandler.mount(router, vertx, security.access()));
+                HistoryRoute.mount(router, vertx, metrics);
+                HealthServer.listen(
+                                vertx,
+                                security.tls()
+                                        .configure(HealthServer.options(
+                                                config.bind(), settings.get(Settings.HTTP_PORT), dataOptions())),
+                                settings.get(Settings.CONNECTIONS),
+                                router,
+                                report,
+                                metrics::text)
+                        .onComplete(listening);
+            });
+            return listening.future();
+        });
+        // Accept HTTP clients before the server is ready, because monitoring polls /health during startup.
+        ports.startAccepting(settings.get(Settings.HTTP_PORT));
+        security.tls().register(server::updateSSLOptions);
+        started.add("HTTP", server, s -> Await.result("closing the listener", s.close(), CLOSE_TIMEOUT));
+        return server.actualPort();
+    }
+
+    private void deploy(Vertx vertx, Setting<Integer> setting, Supplier<Future<String>> deployment)
+            throws InterruptedException {
+        String id = listen(setting, deployment);
+        started.add(setting.name(), id, i -> Await.result("closing the listener", vertx.undeploy(i), CLOSE_TIMEOUT));
+    }
+
+    private <T> T listen(Setting<Integer> setting, Supplier<Future<T>> server) throws InterruptedException {
+        ports.handOver(settings.get(setting));
+        try {
+            return Await.result("opening port " + settings.get(setting), server.get(), OPEN_TIMEOUT);
+        } catch (StartException e) {
+            if (e.getCause() instanceof BindException cause) {
+                throw PreboundPorts.bindError(config.bind(), setting, settings.get(setting), cause);
+            }
+            throw e;
+        }
+    }
+}

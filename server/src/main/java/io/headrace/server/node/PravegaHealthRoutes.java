@@ -1,0 +1,43 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.node;
+
+import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Router;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Serves the health endpoints of Pravega's controller, for existing scripts and probes. The status code is always 200;
+ * the body carries the health status.
+ */
+final class PravegaHealthRoutes {
+    private PravegaHealthRoutes() {}
+
+    /** @param isReady returns whether the server is ready; must not block */
+    static void mount(Router router, BooleanSupplier isReady) {
+        router.get("/ping").handler(context -> context.response().end());
+        serve(router, "/v1/health", () -> new JsonObject()
+                .put("name", "controller")
+                .put("status", status(isReady))
+                .put("readiness", isReady.getAsBoolean())
+                .put("liveness", true)
+                .put("details", new JsonObject())
+                .put("children", new JsonObject()));
+        serve(router, "/v1/health/details", JsonObject::new);
+        serve(router, "/v1/health/status", () -> status(isReady));
+        serve(router, "/v1/health/readiness", isReady::getAsBoolean);
+        serve(router, "/v1/health/liveness", () -> true);
+    }
+
+    private static String status(BooleanSupplier isReady) {
+        return isReady.getAsBoolean() ? "UP" : "DOWN";
+    }
+
+    private static void serve(Router router, String path, Supplier<Object> body) {
+        router.get(path).handler(context -> context.response()
+                .putHeader("Content-Type", "application/json")
+                .putHeader("Cache-Control", "no-store")
+                .end(Json.encode(body.get())));
+    }
+}

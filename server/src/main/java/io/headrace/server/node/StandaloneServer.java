@@ -1,0 +1,217 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.node;
+
+import io.headrace.client.HeadraceClient;
+import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.SegmentReply;
+import io.headrace.engine.segments.tier.TierStatus;
+import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.persistence.disk.DiskSpaceMonitor;
+import io.headrace.persistence.rocksdb.RocksCheckpointStore;
+import io.headrace.persistence.rocksdb.RocksOptions;
+import io.headrace.server.Await;
+import io.headrace.server.FatalErrorHandler;
+import io.headrace.server.Preloader;
+import io.headrace.server.Server;
+import io.headrace.server.StartException;
+import io.headrace.server.StartedComponents;
+import io.headrace.server.debug.DoctorRoute;
+import io.headrace.server.integrity.CheckpointVerificationService;
+import io.headrace.server.integrity.ChunkVerificationClient;
+import io.headrace.server.integrity.IntegrityRoutes;
+import io.headrace.server.integrity.Scrubber;
+import io.headrace.server.ports.AdvertisedAddresses;
+import io.headrace.server.ports.ListenerConfig;
+import io.headrace.server.ports.PreboundPorts;
+import io.headrace.server.ports.ServerAddresses;
+import io.headrace.server.settings.Settings;
+import io.headrace.server.storage.DataDirectory;
+import io.headrace.server.storage.LocalClaims;
+import io.headrace.server.storage.LocalJournal;
+import io.headrace.server.storage.LongTermStorage;
+import io.headrace.tiering.ChunkStorage;
+import io.headrace.verticles.control.ControlVerticle;
+import io.headrace.verticles.control.EndpointDirectory;
+import io.headrace.verticles.host.HostOptions;
+import io.headrace.verticles.host.PartitionHost;
+import io.headrace.verticles.host.PartitionRouter;
+import io.headrace.verticles.net.Endpoint;
+import io.headrace.verticles.wire.WireNode;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A single-process server, including its storage. {@link #compose} wires the components. */
+public final class StandaloneServer {
+    private static final Logger LOG = LoggerFactory.getLogger(StandaloneServer.class);
+
+    private static final Duration EVENT_LOOP_START_TIMEOUT = Duration.ofSeconds(60);
+
+    /** Recovery is normally fast, but on a busy disk each sync can take seconds. */
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(5);
+
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(4);
+
+    /** Interval for checking whether writers must be paused. */
+    private static final int BACKPRESSURE_CHECK_MILLIS = 50;
+
+    private StandaloneServer() {}
+
+    /**
+     * Starts a server and blocks until it is ready.
+     *
+     * @throws StartException if startup fails; components that were already started are stopped
+     */
+    public static Server<ServerAddresses> start(Settings settings) {
+        return start(settings, PreboundPorts.of(settings, Listeners.PORTS));
+    }
+
+    /** Like {@link #start(Settings)}, with {@link Listeners#PORTS} already bound. */
+    public static Server<ServerAddresses> start(Settings settings, PreboundPorts ports) {
+        return Server.start(started -> compose(settings, started.add("ports", ports, PreboundPorts::close), started));
+    }
+
+    private static ServerAddresses compose(Settings settings, PreboundPorts ports, StartedComponents started)
+            throws IOException, InterruptedException {
+        ListenerConfig listenerConfig = ListenerConfig.of(settings);
+        DataDirectory data = started.add(
+                "data directory",
+                DataDirectory.open(settings.get(Settings.DATA), PartitionCounts.NAME),
+                DataDirectory::close);
+        PartitionCounts counts = PartitionCounts.readOrCreate(data.path(), settings);
+        LocalJournal journal = started.add("journal", LocalJournal.open(data.path(), settings), LocalJournal::close);
+        Path rows = data.path().resolve("rows");
+        Preloader preload = started.add("preload", preload(rows), Preloader::await);
+        ChunkStorage chunks = LocalClaims.openCheckpoints(data.path(), started);
+        LongTermStorage tier2 = started.add(
+                "long-term storage",
+                LongTermStorage.open(
+                        settings,
+                        data.path(),
+                        counts.segmentsPartitions(),
+                        PartitionMemory.blockCacheBytes(settings),
+                        Optional.of(journal),
+                        storage -> LocalClaims.longTermIssuer(chunks, storage)),
+                LongTermStorage::close);
+
+        journal.reclaimOnLowSpace(() -> tier2.statuses().values().stream()
+                .mapToLong(TierStatus::logBytes)
+                .sum());
+        DiskSpaceMonitor disk = journal.disk();
+        Vertx vertx = started.add(
+                "event loops", createVertx(ports), v -> Await.result("shutdown", v.close(), SHUTDOWN_TIMEOUT));
+        preload.await();
+        RocksCheckpointStore checkpoints = started.add(
+                "rows", new RocksCheckpointStore(rows, chunks, RocksOptions.DEFAULT), RocksCheckpointStore::close);
+
+        PartitionHost host =
+                started.add("partitions", startHost(vertx), h -> Await.result("shutdown", h.close(), SHUTDOWN_TIMEOUT));
+        PartitionRouter<SegmentCommand, SegmentReply> segments =
+                PartitionRouter.ofSegments(PartitionRouter.evenTable(counts.segmentsPartitions()));
+        PartitionRouter<StreamCommand, StreamReply> streams =
+                PartitionRouter.ofScopes(PartitionRouter.evenTable(counts.streamsPartitions()));
+        PartitionOpener opener =
+                new PartitionOpener(host, journal.logs(), checkpoints, PartitionMemory.options(settings, counts, true));
+        NodePartitions partitions = new NodePartitions(settings, opener, tier2, segments, streams);
+        partitions.segmentsNames().forEach(partitions::open);
+        partitions.streamsNames().forEach(partitions::open);
+
+        // Set up the remaining components while the partitions recover.
+        ServerSecurity security = started.add(
+                "access control", ServerSecurity.of(settings, listenerConfig, data.path()), ServerSecurity::close);
+        Listeners listeners = new Listeners(settings, listenerConfig, started, ports, security);
+        WireNode node = listeners.createWireNode(segments);
+        disk.setListener(lowOnSpace -> onDiskSpaceChanged(node, lowOnSpace, disk));
+        vertx.setPeriodic(BACKPRESSURE_CHECK_MILLIS, id -> node.setWritesPaused(tier2.shouldPauseWriters(disk::isLow)));
+        int storePort = listeners.startStore(vertx, node, Server.EVENT_LOOPS);
+        AdvertisedAddresses advertised = new AdvertisedAddresses(listenerConfig);
+        Endpoint store = advertised.store(storePort);
+        EndpointDirectory directory = EndpointDirectory.of(
+                listenerConfig.of(Settings.ADVERTISED_CONTROLLER, settings.get(Settings.CONTROLLER_PORT)), store);
+        ControlVerticle control = listeners.startController(vertx, streams, directory);
+        int controllerPort = control.port();
+        HealthReporter health =
+                new HealthReporter(host, node.counters(), Optional.of(journal), tier2, Optional.empty());
+        NodeMetrics metrics = new NodeMetrics();
+        health.watch(checkpoints);
+        control.setProblemSource(health::reportedProblems);
+        metrics.addHealth(health);
+        metrics.addPartitions(host);
+        metrics.addLogs(journal.logs()::stats);
+        metrics.addDisk(disk);
+        metrics.addStore(node.counters());
+        metrics.addController(control.counters(), control.mirrorLags());
+        metrics.addStorage(tier2);
+        ChunkVerificationClient chunkChecks = new ChunkVerificationClient(segments, partitions.segmentsNames());
+        Scrubber scrubber =
+                started.add("scrubber", Scrubber.start(settings, host, chunkChecks, checkpoints), Scrubber::close);
+        metrics.metrics().add(scrubber::addTo);
+        IntegrityRoutes integrity = new IntegrityRoutes(
+                chunkChecks,
+                CheckpointVerificationService.start(vertx, checkpoints, "local", partition -> "local"),
+                partitions.streamsNames());
+        HeadraceClient client = listeners.createInternalClient(
+                listenerConfig.localControllerUri(controllerPort, security.tls().isEnabled()));
+        listeners.monitorReaderGroups(streams, client, metrics.metrics());
+        Listeners.Routes gateway = listeners.gatewayRoutes(vertx, client, streams);
+        int httpPort = listeners.startHttp(vertx, health::report, metrics.metrics(), (router, login) -> {
+            gateway.mount(router, login);
+            integrity.mount(router);
+            DoctorRoute.mount(router, vertx, settings, health::reportedProblems);
+        });
+        opener.awaitServing(RECOVERY_TIMEOUT);
+        tier2.awaitIdentity();
+        ports.startAccepting();
+        health.markStarted();
+        LOG.info("Server started with data directory {}", data.path());
+        ServerAddresses addresses = new ServerAddresses(
+                (security.tls().isEnabled() ? "tls://" : "") + advertised.controller(controllerPort),
+                store.toString(),
+                advertised.http(httpPort).toString(),
+                security.readyFields());
+        advertised.check(vertx);
+        return addresses;
+    }
+
+    /** Preloads RocksDB and the controller classes while this thread initializes Netty and Vert.x. */
+    private static Preloader preload(Path rows) {
+        return Preloader.start(() -> {
+            RocksCheckpointStore.loadLibrary(rows);
+            ControlVerticle.preload();
+        });
+    }
+
+    private static void onDiskSpaceChanged(WireNode node, boolean lowOnSpace, DiskSpaceMonitor disk) {
+        if (lowOnSpace) {
+            node.setWritesPaused(true);
+            LOG.warn(
+                    "Only {} MiB of disk space left; pausing writers until {} MiB are free",
+                    disk.freeBytes() >> 20,
+                    disk.resumeBytes() >> 20);
+        } else {
+            LOG.info("Resuming writers; {} MiB of disk space are free", disk.freeBytes() >> 20);
+        }
+    }
+
+    private static Vertx createVertx(PreboundPorts ports) {
+        Vertx vertx = ports.createVertx(Server.vertxOptions());
+        vertx.exceptionHandler(cause -> FatalErrorHandler.handle("an event loop", cause));
+        return vertx;
+    }
+
+    private static PartitionHost startHost(Vertx vertx) throws InterruptedException {
+        return Await.result(
+                "starting event loops",
+                PartitionHost.start(
+                        vertx,
+                        Server.EVENT_LOOPS,
+                        HostOptions.DEFAULT,
+                        (name, cause) -> FatalErrorHandler.haltForRestart("another process has taken over " + name)),
+                EVENT_LOOP_START_TIMEOUT);
+    }
+}

@@ -1,0 +1,66 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.ReaderGroup;
+import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.ReaderGroups;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamName;
+import io.reactivex.rxjava3.disposables.CompositeDisposable;
+import java.util.concurrent.TimeUnit;
+
+/** Verifies that a reader group reads each event exactly once and in key order, regardless of segment assignment. */
+final class ReaderGroupWorkload extends Workload {
+    private static final int READERS = 2;
+    private static final long TIMEOUT_SECONDS = 180;
+
+    private final HeadraceClient client;
+    private final StreamName stream;
+    private final EventWorkload events;
+    private final EventWorkload.OrderChecker order = new EventWorkload.OrderChecker();
+    private final CompositeDisposable subscriptions = new CompositeDisposable();
+
+    ReaderGroupWorkload(HeadraceClient client, StreamName stream, EventWorkload events) {
+        super("group", 500, READERS);
+        this.client = client;
+        this.stream = stream;
+        this.events = events;
+    }
+
+    @Override
+    void start() {
+        ReaderGroups groups = client.readerGroups(stream.scope());
+        groups.create("group", ReaderGroupConfiguration.of(stream))
+                .ignoreElement()
+                .blockingAwait();
+        ReaderGroup group = groups.group("group");
+        for (int i = 0; i < READERS; i++) {
+            subscriptions.add(group.reader("reader-" + i, Serializers.utf8())
+                    .events()
+                    .subscribe(
+                            event -> {
+                                order.next(event.value());
+                                recordSuccess();
+                            },
+                            this::recordFatalError,
+                            () -> recordFatalError(new AssertionError("reader completed unexpectedly"))));
+        }
+    }
+
+    @Override
+    void check() throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        while (order.count() < events.written()) {
+            assertNoFatalError();
+            assertThat(System.nanoTime())
+                    .as("deadline; the group has read %d of %d events", order.count(), events.written())
+                    .isLessThan(deadline);
+            TimeUnit.MILLISECONDS.sleep(20);
+        }
+        assertNoFatalError();
+        subscriptions.dispose();
+    }
+}

@@ -1,0 +1,36 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class FairWorkerPoolTest {
+    private static final int FLOOD = 3_000;
+
+    @Test
+    void doesNotStarveOtherNamesDuringFlood() throws Exception {
+        CountDownLatch begin = new CountDownLatch(1);
+        List<String> done = Collections.synchronizedList(new ArrayList<>());
+        try (FairWorkerPool workers = new FairWorkerPool("test", 1)) {
+            var unused = workers.run(() -> begin.await(1, TimeUnit.MINUTES));
+            List<CompletableFuture<Boolean>> flood = new ArrayList<>();
+            for (int i = 0; i < FLOOD; i++) {
+                flood.add(workers.run("anna", () -> done.add("anna")).toCompletableFuture());
+            }
+            CompletableFuture<Boolean> bob =
+                    workers.run("bob", () -> done.add("bob")).toCompletableFuture();
+            begin.countDown();
+            assertThat(bob.get(1, TimeUnit.MINUTES)).isTrue();
+            assertThat(List.copyOf(done)).startsWith("anna", "bob");
+            assertThat(flood.get(0).get(1, TimeUnit.MINUTES)).isTrue();
+            assertThat(flood.get(FLOOD - 1)).isCompletedExceptionally();
+        }
+    }
+}

@@ -1,0 +1,165 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.control;
+
+import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.verticles.net.Channels;
+import io.headrace.verticles.net.ConnectionLimiter;
+import io.headrace.verticles.net.LogLimiter;
+import io.headrace.verticles.net.UnsentBytesLimiter;
+import io.netty.channel.Channel;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.http.HttpVersion;
+import io.vertx.grpc.common.GrpcHeaderNames;
+import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.grpc.common.InvalidMessageException;
+import io.vertx.grpc.common.MessageSizeOverflowException;
+import io.vertx.grpc.server.GrpcServerRequest;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages connections to the controller listener: limits their number, and rejects or disconnects peers that send
+ * invalid input. Violations are logged with rate limiting.
+ */
+final class ControlConnectionManager {
+    private static final int LOG_LINES_PER_INTERVAL = 20;
+
+    /** Grace period for the final responses to reach the peer. */
+    private static final long SHUTDOWN_GRACE_MILLIS = 1_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ControlConnectionManager.class);
+
+    private final ConnectionLimiter limit;
+    private final InFlightCallLimiter calls;
+    private final UnsentBytesLimiter unsent;
+    private final int idleSeconds;
+    private final LogLimiter log = new LogLimiter(LOG, LOG_LINES_PER_INTERVAL);
+
+    ControlConnectionManager(ControlOptions options) {
+        this.limit = new ConnectionLimiter("controller", options.maxConnections());
+        this.calls = new InFlightCallLimiter(options.callBytes(), options.maxConnections());
+        this.unsent = new UnsentBytesLimiter(new ByteBudget(options.callBytes()));
+        this.idleSeconds = options.idleSeconds();
+    }
+
+    /** Returns the connection limiter of this listener. */
+    ConnectionLimiter limit() {
+        return limit;
+    }
+
+    /** Sets up a new connection before any request is read from it. */
+    void accept(HttpConnection connection) {
+        if (!limit.tryReserve(connection.remoteAddress())) {
+            var unused = connection.close();
+            return;
+        }
+        connection.closeHandler(v -> limit.release());
+        Channels.setIdleTimeout(connection, idleSeconds);
+        Channels.copyInput(connection);
+        unsent.register(Channels.of(connection));
+        boolean isHttp2 = AuthorityHeaderRewriter.keepFirstEntry(connection);
+        connection.exceptionHandler(cause -> logFailure(connection, isHttp2, cause));
+        Http2ConnectionHandler http2 = Channels.of(connection).pipeline().get(Http2ConnectionHandler.class);
+        if (http2 != null) {
+            calls.track(http2, bytes -> onCallLimitExceeded(connection, bytes));
+        }
+    }
+
+    private void onCallLimitExceeded(HttpConnection connection, long bytes) {
+        log.warn(
+                "Closed connection from {}: in-flight calls use {} bytes, which exceeds the memory" + " limit",
+                connection.remoteAddress(),
+                bytes);
+        Channel channel = Channels.of(connection);
+        // Defer the close until the rest of the current read has been processed.
+        channel.eventLoop().execute(() -> Channels.abort(channel));
+    }
+
+    /**
+     * Logs a connection failure. Vert.x closes the connection on HTTP/2 protocol errors; a disconnect by the peer is
+     * not an error.
+     */
+    private void logFailure(HttpConnection connection, boolean isHttp2, Throwable cause) {
+        if (isHttp2 && !(cause instanceof IOException)) {
+            log.warn("Closed connection from {}: {}", connection.remoteAddress(), String.valueOf(cause.getMessage()));
+        } else {
+            LOG.debug("Error on connection from {}: {}", connection.remoteAddress(), cause.toString());
+        }
+    }
+
+    /** Rejects input that is neither HTTP/1 nor an HTTP/2 preface. */
+    void rejectNonHttp(HttpServerRequest request) {
+        Throwable cause = request.decoderResult().cause();
+        respondAndClose(request, 400, "invalid HTTP request" + (cause == null ? "" : ": " + cause.getMessage()));
+    }
+
+    /**
+     * Rejects a non-gRPC HTTP request. HTTP/2 connections stay open, because some clients, including the JDK's, discard
+     * a response if the connection closes immediately after it.
+     */
+    void rejectNonGrpc(HttpServerRequest request) {
+        String reason =
+                "this is the gRPC port of a Headrace controller; connect with a Pravega client" + " (tcp://host:port)";
+        if (request.version() == HttpVersion.HTTP_2) {
+            log.warn("Rejected request from {}: {}", request.remoteAddress(), reason);
+            var unused = respond(request.response().setStatusCode(415), reason);
+        } else {
+            respondAndClose(request, 415, reason);
+        }
+    }
+
+    /** Rejects a call with compressed messages, which clients send only if configured to. The connection stays open. */
+    void rejectCompressed(HttpServerRequest request) {
+        String reason = "compressed messages are not supported";
+        log.warn("Rejected call from {}: {}", request.remoteAddress(), reason);
+        var unused = request.response()
+                .putHeader(HttpHeaders.CONTENT_TYPE, "application/grpc")
+                .putHeader(GrpcHeaderNames.GRPC_STATUS, GrpcStatus.UNIMPLEMENTED.toString())
+                .putHeader(GrpcHeaderNames.GRPC_MESSAGE, reason)
+                .putHeader(GrpcHeaderNames.GRPC_ACCEPT_ENCODING, ControlVerticle.IDENTITY)
+                .end();
+    }
+
+    private void respondAndClose(HttpServerRequest request, int status, String reason) {
+        log.warn("Closed connection from {}: {}", request.remoteAddress(), reason);
+        respond(request.response().setStatusCode(status).putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE), reason)
+                .onComplete(done -> shutdown(request.connection()));
+    }
+
+    private static Future<Void> respond(HttpServerResponse response, String reason) {
+        return response.putHeader(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8")
+                .end(reason + "\n");
+    }
+
+    /**
+     * Rejects a message that is oversized or of the wrong type. An oversized message also closes the connection,
+     * because the rest of it would still arrive.
+     */
+    void rejectInvalidMessage(String procedure, GrpcServerRequest<?, ?> call, InvalidMessageException cause) {
+        HttpConnection connection = call.connection();
+        if (cause instanceof MessageSizeOverflowException overflow) {
+            String reason = "message size of " + overflow.messageSize() + " bytes exceeds the limit of "
+                    + ControlVerticle.MAX_MESSAGE_BYTES;
+            log.warn("Closed connection from {}: {} (procedure {})", connection.remoteAddress(), reason, procedure);
+            call.response()
+                    .status(GrpcStatus.RESOURCE_EXHAUSTED)
+                    .statusMessage(reason)
+                    .end()
+                    .onComplete(done -> shutdown(connection));
+        } else {
+            log.warn("Rejected message from {}: not a valid {} request", connection.remoteAddress(), procedure);
+            call.response().cancel();
+        }
+    }
+
+    private static void shutdown(HttpConnection connection) {
+        var unused = connection.shutdown(SHUTDOWN_GRACE_MILLIS, TimeUnit.MILLISECONDS);
+    }
+}

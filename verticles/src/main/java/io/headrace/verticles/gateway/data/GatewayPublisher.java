@@ -1,0 +1,113 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.data;
+
+import io.headrace.client.EventWriter;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.OverloadedException;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamName;
+import io.headrace.client.Transaction;
+import io.headrace.client.WriterOptions;
+import io.headrace.verticles.gateway.ResponseDeadline;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes events for all connections, using one writer per stream. Per-connection writers would leave writer state in
+ * every segment for every request. Events from one connection keep their order. Confined to the gateway's event loop.
+ */
+final class GatewayPublisher {
+    /** Approximate memory overhead per event, for intermediate objects and the response. */
+    static final int EVENT_OVERHEAD = 512;
+
+    /** Above this number, the least recently used writers are closed. */
+    private static final int MAX_WRITERS = 1_024;
+
+    private static final class CachedWriter {
+        final EventWriter<byte[]> writer;
+        int inFlight;
+
+        CachedWriter(EventWriter<byte[]> writer) {
+            this.writer = writer;
+        }
+    }
+
+    private final HeadraceClient client;
+    private final Context context;
+    private final WriterOptions options;
+    private final Map<StreamName, CachedWriter> writers = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** @param maxBytesInFlight the limit on in-flight bytes across all streams */
+    GatewayPublisher(HeadraceClient client, Context context, long maxBytesInFlight) {
+        this.client = client;
+        this.context = context;
+        // Leave headroom, because the writer also counts event headers.
+        this.options = WriterOptions.defaults()
+                .withMaxBytesInFlight(2 * maxBytesInFlight)
+                .withDeadline(ResponseDeadline.CALL_TIMEOUT);
+    }
+
+    /** Publishes an event. The future completes on the event loop once the event is durable. */
+    Future<Void> publish(StreamName stream, @Nullable String key, byte[] event) {
+        CachedWriter cached = writers.computeIfAbsent(
+                stream, name -> new CachedWriter(client.writer(name, Serializers.bytes(), options)));
+        cached.inFlight++;
+        closeEldest();
+        return RxFutureAdapter.toFuture(
+                        context, key == null ? cached.writer.write(event) : cached.writer.write(key, event))
+                .<Void>mapEmpty()
+                .onComplete(done -> cached.inFlight--)
+                .onFailure(failure -> {
+                    if (!(failure instanceof OverloadedException)) {
+                        // A writer rejects all events after a failed write, so replace it.
+                        writers.remove(stream, cached);
+                    }
+                });
+    }
+
+    /** Begins a transaction. */
+    Future<Transaction<byte[]>> begin(StreamName stream, Duration lease) {
+        return RxFutureAdapter.toFuture(
+                context, transactionalWriter(stream, lease).begin());
+    }
+
+    /** Resumes a transaction started on another connection. */
+    Future<Transaction<byte[]>> resume(StreamName stream, UUID transaction, Duration lease) {
+        return RxFutureAdapter.toFuture(
+                context, transactionalWriter(stream, lease).resume(transaction));
+    }
+
+    /** Returns the current status of a transaction. */
+    Future<Transaction.Status> status(StreamName stream, UUID transaction) {
+        return RxFutureAdapter.toFuture(
+                context,
+                client.writer(stream, Serializers.bytes(), options)
+                        .resume(transaction)
+                        .flatMap(found -> found.release().andThen(found.status())));
+    }
+
+    private EventWriter<byte[]> transactionalWriter(StreamName stream, Duration lease) {
+        return client.writer(stream, Serializers.bytes(), options.withLease(lease));
+    }
+
+    /**
+     * Closes the least recently used writers above the limit. Writers with events in flight are kept, because a new
+     * writer could reorder events with the same key.
+     */
+    private void closeEldest() {
+        for (Iterator<CachedWriter> iterator = writers.values().iterator();
+                writers.size() > MAX_WRITERS && iterator.hasNext(); ) {
+            CachedWriter eldest = iterator.next();
+            if (eldest.inFlight == 0) {
+                iterator.remove();
+                var unused = eldest.writer.close().onErrorComplete().subscribe();
+            }
+        }
+    }
+}

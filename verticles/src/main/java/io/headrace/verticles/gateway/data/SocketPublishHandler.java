@@ -1,0 +1,153 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.data;
+
+import io.headrace.client.StreamName;
+import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.verticles.gateway.ProblemException;
+import io.headrace.verticles.gateway.data.ProducerRegistry.Name;
+import io.headrace.verticles.gateway.data.format.SocketMessage;
+import io.headrace.verticles.gateway.data.format.SocketOp;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Publishes the plain, producer-sequenced and transactional events of one WebSocket. */
+final class SocketPublishHandler implements ProducerRegistry.Owner {
+    /** Maximum number of producers per connection. */
+    private static final int MAX_PRODUCERS = 64;
+
+    private final SocketPeer peer;
+    private final GatewayPublisher publisher;
+    private final ProducerRegistry producers;
+    private final ByteBudget budget;
+    private final SocketTransactionHandler transactions;
+
+    private final Set<Name> claimed = new HashSet<>();
+
+    /** Claimed producers that another connection has taken over. */
+    private final Set<Name> takenOver = new HashSet<>();
+
+    SocketPublishHandler(
+            SocketPeer peer,
+            Context context,
+            GatewayPublisher publisher,
+            ProducerRegistry producers,
+            ByteBudget budget) {
+        this.peer = peer;
+        this.publisher = publisher;
+        this.producers = producers;
+        this.budget = budget;
+        this.transactions = new SocketTransactionHandler(peer, context, publisher);
+    }
+
+    SocketTransactionHandler transactions() {
+        return transactions;
+    }
+
+    /** @param bytes the message size */
+    void publish(String id, SocketMessage message, int bytes) {
+        String key = message.key();
+        byte[] event = message.event();
+        if (message.hasTransaction()) {
+            UUID transaction = message.transaction();
+            transactions.checkOpen(transaction);
+            store(id, bytes, () -> transactions
+                    .publish(transaction, key, event)
+                    .map(SocketMessage.response("published", id)));
+        } else if (message.hasProducer()) {
+            Name name = claim(new Name(message.stream(), message.producer()));
+            publishNumbered(id, bytes, name, message.sequence(), key, event);
+        } else {
+            StreamName stream = message.stream();
+            store(id, bytes, () -> publisher.publish(stream, key, event).map(SocketMessage.response("published", id)));
+        }
+    }
+
+    private void publishNumbered(String id, int bytes, Name name, long sequence, @Nullable String key, byte[] event) {
+        JsonObject response = SocketMessage.response("published", id).put("sequence", sequence);
+        store(id, bytes, () -> {
+            if (takenOver.contains(name)) {
+                return Future.failedFuture(name.takenOver());
+            }
+            return producers
+                    .publish(name, this, sequence, key, event)
+                    .map(isNew -> isNew ? response : response.put("duplicate", true));
+        });
+    }
+
+    /** Commits or aborts a transaction, after any of its events that are still waiting for capacity. */
+    void endTransaction(String id, SocketMessage message, int bytes) {
+        UUID transaction = message.transaction();
+        transactions.checkOpen(transaction);
+        store(
+                id,
+                bytes,
+                () -> message.op() == SocketOp.COMMIT
+                        ? transactions.commit(id, transaction)
+                        : transactions.abort(id, transaction));
+    }
+
+    /** Publishes in arrival order once capacity is available, and responds when the event is durable. */
+    private void store(String id, int messageBytes, Supplier<Future<JsonObject>> operation) {
+        int bytes = messageBytes + GatewayPublisher.EVENT_OVERHEAD;
+        peer.addInFlight(bytes);
+        peer.setAwaitingCapacity(true);
+        budget.reserve(bytes, () -> {
+            invokeSafely(operation).onComplete(done -> {
+                budget.release(bytes);
+                if (done.succeeded()) {
+                    peer.respond(done.result());
+                } else {
+                    peer.sendError(id, done.cause());
+                }
+                peer.addInFlight(-bytes);
+            });
+            peer.setAwaitingCapacity(false);
+        });
+    }
+
+    private static Future<JsonObject> invokeSafely(Supplier<Future<JsonObject>> operation) {
+        try {
+            return operation.get();
+        } catch (ProblemException | IllegalArgumentException e) {
+            return Future.failedFuture(e);
+        }
+    }
+
+    /** Responds with the producer's last stored sequence number. */
+    void queryProducer(String id, SocketMessage message) {
+        Name name = claim(new Name(message.stream(), message.producer()));
+        peer.trackCall(invokeSafely(
+                        () -> producers.lastSequence(name, this).map(last -> SocketMessage.response("producer", id)
+                                .put("last", last))))
+                .onSuccess(peer::respond)
+                .onFailure(cause -> peer.sendError(id, cause));
+    }
+
+    private Name claim(Name name) {
+        if (takenOver.contains(name)) {
+            throw name.takenOver();
+        }
+        if (!claimed.contains(name) && claimed.size() >= MAX_PRODUCERS) {
+            throw new ProblemException(429, "this connection has reached its limit of " + MAX_PRODUCERS + " producers");
+        }
+        claimed.add(name);
+        return name;
+    }
+
+    @Override
+    public void onTakenOver(Name name) {
+        takenOver.add(name);
+    }
+
+    /** Releases transactions and producers after the connection has closed. */
+    void close() {
+        transactions.close();
+        producers.releaseAll(this, claimed);
+    }
+}

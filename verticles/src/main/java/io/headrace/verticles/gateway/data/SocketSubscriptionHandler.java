@@ -1,0 +1,254 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.data;
+
+import io.headrace.client.Event;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.ReadFrom;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamName;
+import io.headrace.verticles.gateway.ProblemException;
+import io.headrace.verticles.gateway.data.SocketMembershipManager.Reader;
+import io.headrace.verticles.gateway.data.format.EventJson;
+import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
+import io.headrace.verticles.gateway.data.format.SocketFormat;
+import io.headrace.verticles.gateway.data.format.SocketFrame;
+import io.headrace.verticles.gateway.data.format.SocketMessage;
+import io.netty.channel.Channel;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Manages the subscriptions and reader group memberships of one WebSocket. */
+final class SocketSubscriptionHandler {
+    private final SocketPeer peer;
+    private final Context context;
+    private final HeadraceClient client;
+    private final LargeEventFetcher largeEvents;
+    private final SocketMembershipManager memberships;
+    private final int maxSubscriptions;
+    private final SocketAuthorizer access;
+
+    // Keyed by peer-assigned ID.
+    private final Map<String, EventFlow<SocketFrame>> subscriptions = new HashMap<>();
+    private final Map<String, SocketMembership> members = new HashMap<>();
+
+    /** IDs of joins in progress. */
+    private final Set<String> joining = new HashSet<>();
+
+    private boolean isClosed;
+
+    SocketSubscriptionHandler(
+            SocketPeer peer,
+            SocketAuthorizer access,
+            Context context,
+            HeadraceClient client,
+            LargeEventFetcher largeEvents,
+            SocketMembershipManager memberships,
+            int maxSubscriptions) {
+        this.peer = peer;
+        this.access = access;
+        this.context = context;
+        this.client = client;
+        this.largeEvents = largeEvents;
+        this.memberships = memberships;
+        this.maxSubscriptions = maxSubscriptions;
+    }
+
+    void subscribe(String id, SocketMessage message) {
+        checkCanSubscribe(id);
+        StreamName stream = message.stream();
+        ReadFrom from = message.from(stream);
+        EventFlow<SocketFrame> flow = new EventFlow<>(
+                context, largeEvents, event -> frame(peer.format(), id, event), new SubscriptionSink(id));
+        flow.permit(message.permits());
+        subscriptions.put(id, flow);
+        // The call stays counted until it completes, even if the peer unsubscribes and reuses the ID.
+        peer.trackCall(RxFutureAdapter.toFuture(context, ReadPositionFormat.resolve(client, stream, from)))
+                .onSuccess(start -> {
+                    if (subscriptions.get(id) == flow) {
+                        startFlow(id, flow, stream, start);
+                    }
+                })
+                .onFailure(cause -> {
+                    if (subscriptions.remove(id, flow)) {
+                        peer.sendError(id, cause);
+                    }
+                });
+    }
+
+    private void startFlow(String id, EventFlow<SocketFrame> flow, StreamName stream, ReadFrom start) {
+        JsonObject response = SocketMessage.response("subscribed", id);
+        peer.respond(
+                start instanceof ReadFrom.Cut cut
+                        ? response.put("from", ReadPositionFormat.format(cut.cut()))
+                        : response);
+        flow.start(client.reader(stream, Serializers.bytes())
+                .with(EventFlow.readerOptions(peer.batchBytes()))
+                .from(start)
+                .events());
+    }
+
+    private static SocketFrame frame(SocketFormat format, String id, Event<byte[]> event) {
+        JsonObject message = SocketMessage.response("event", id)
+                .put(EventJson.POSITION, ReadPositionFormat.format(event.position()));
+        return format.encode(message, event.value());
+    }
+
+    private void checkCanSubscribe(String id) {
+        if (subscriptions.containsKey(id) || members.containsKey(id) || joining.contains(id)) {
+            throw ProblemException.badField(
+                    "id", "\"" + id + "\" is already used by a subscription; unsubscribe first");
+        }
+        if (count() >= maxSubscriptions) {
+            throw new ProblemException(
+                    429, "this connection has reached its limit of " + maxSubscriptions + " subscriptions");
+        }
+    }
+
+    /** Returns the number of subscriptions and memberships, including joins in progress. */
+    int count() {
+        return subscriptions.size() + members.size() + joining.size();
+    }
+
+    /** Joins a reader group. */
+    void join(String id, SocketMessage message) {
+        checkCanSubscribe(id);
+        long permits = message.permits();
+        String name = message.reader();
+        Reader reader = new Reader(message.group(), name == null ? "socket-" + UUID.randomUUID() : name);
+        // The group may already exist with different streams.
+        Future<Void> preparing = memberships
+                .prepare(reader, message.streams(), message.isTakeover())
+                .compose(prepared -> RxFutureAdapter.toFuture(
+                        context,
+                        client.readerGroups(reader.group().scope())
+                                .group(reader.group().name())
+                                .configuration()))
+                .map(settings -> {
+                    settings.streams().keySet().forEach(stream -> access.checkGroupStream(StreamName.of(stream)));
+                    return null;
+                });
+        joining.add(id);
+        preparing.onComplete(prepared -> {
+            joining.remove(id);
+            if (isClosed) {
+                return;
+            }
+            if (prepared.failed()) {
+                peer.sendError(id, prepared.cause());
+            } else {
+                join(id, reader, permits);
+            }
+        });
+    }
+
+    private void join(String id, Reader reader, long permits) {
+        try {
+            SocketMembership member = memberships.join(reader, id, peer, access, permits, () -> members.remove(id));
+            members.put(id, member);
+            peer.respond(SocketMessage.response("joined", id).put("reader", reader.name()));
+        } catch (ProblemException | IllegalArgumentException e) {
+            peer.sendError(id, e);
+        }
+    }
+
+    void permit(String id, SocketMessage message) {
+        long permits = message.permits();
+        EventFlow<SocketFrame> flow = subscriptions.get(id);
+        if (flow != null) {
+            flow.permit(permits);
+        } else {
+            member(id).permit(permits);
+        }
+    }
+
+    void acknowledge(String id, SocketMessage message) {
+        member(id).acknowledge(message.position());
+    }
+
+    void unsubscribe(String id) {
+        EventFlow<SocketFrame> flow = subscriptions.remove(id);
+        if (flow != null) {
+            flow.cancel();
+        } else {
+            member(id).leave();
+        }
+        peer.respond(SocketMessage.response("ended", id));
+    }
+
+    private SocketMembership member(String id) {
+        @Nullable SocketMembership member = members.get(id);
+        if (member == null) {
+            throw ProblemException.badField("id", "\"" + id + "\" does not match any subscription on this connection");
+        }
+        return member;
+    }
+
+    /** Resumes delivery when the socket becomes writable. */
+    void pump() {
+        List.copyOf(subscriptions.values()).forEach(EventFlow::pump);
+        List.copyOf(members.values()).forEach(SocketMembership::pump);
+    }
+
+    /** Stops delivery after the connection has closed. */
+    void close() {
+        isClosed = true;
+        subscriptions.values().forEach(EventFlow::cancel);
+        subscriptions.clear();
+        List.copyOf(members.values()).forEach(memberships::onConnectionLost);
+        members.clear();
+    }
+
+    /** Sends the events of one subscription. */
+    private final class SubscriptionSink implements EventFlow.Sink<SocketFrame> {
+        private final String id;
+
+        SubscriptionSink(String id) {
+            this.id = id;
+        }
+
+        @Override
+        public Channel channel() {
+            return peer.channel();
+        }
+
+        @Override
+        public int lengthOf(SocketFrame message) {
+            return message.length();
+        }
+
+        @Override
+        public int batchBytes() {
+            return peer.batchBytes();
+        }
+
+        @Override
+        public boolean isFull() {
+            return peer.isFull();
+        }
+
+        @Override
+        public Future<Void> onEvent(SocketFrame message) {
+            return peer.send(message);
+        }
+
+        @Override
+        public void onEnd() {
+            subscriptions.remove(id);
+            peer.respond(SocketMessage.response("ended", id));
+        }
+
+        @Override
+        public void onFailure(Throwable cause) {
+            subscriptions.remove(id);
+            peer.sendError(id, cause);
+        }
+    }
+}

@@ -1,0 +1,257 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.wire;
+
+import io.headrace.codecs.wire.FailureReply.ErrorMessage;
+import io.headrace.codecs.wire.FailureReply.OperationUnsupported;
+import io.headrace.codecs.wire.FailureReply.SegmentIsTruncated;
+import io.headrace.codecs.wire.FailureReply.TableKeyBadVersion;
+import io.headrace.codecs.wire.FailureReply.TableKeyDoesNotExist;
+import io.headrace.codecs.wire.FailureReply.TableSegmentNotEmpty;
+import io.headrace.codecs.wire.Reply;
+import io.headrace.codecs.wire.SegmentReply.SegmentCreated;
+import io.headrace.codecs.wire.SegmentReply.SegmentDeleted;
+import io.headrace.codecs.wire.TableReply.TableEntriesDeltaRead;
+import io.headrace.codecs.wire.TableReply.TableEntriesRead;
+import io.headrace.codecs.wire.TableReply.TableEntriesUpdated;
+import io.headrace.codecs.wire.TableReply.TableKeysRead;
+import io.headrace.codecs.wire.TableReply.TableKeysRemoved;
+import io.headrace.codecs.wire.TableReply.TableRead;
+import io.headrace.codecs.wire.TableReply.TableSegmentInfo;
+import io.headrace.codecs.wire.TableRequest;
+import io.headrace.codecs.wire.TableRequest.CreateTableSegment;
+import io.headrace.codecs.wire.TableRequest.DeleteTableSegment;
+import io.headrace.codecs.wire.TableRequest.GetTableSegmentInfo;
+import io.headrace.codecs.wire.TableRequest.IteratorArgs;
+import io.headrace.codecs.wire.TableRequest.ReadTable;
+import io.headrace.codecs.wire.TableRequest.ReadTableEntries;
+import io.headrace.codecs.wire.TableRequest.ReadTableEntriesDelta;
+import io.headrace.codecs.wire.TableRequest.ReadTableKeys;
+import io.headrace.codecs.wire.TableRequest.RemoveTableKeys;
+import io.headrace.codecs.wire.TableRequest.UpdateTableEntries;
+import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.SegmentReply;
+import io.headrace.engine.tables.TableCommand;
+import io.headrace.engine.tables.TableEntry;
+import io.headrace.engine.tables.TableKey;
+import io.headrace.engine.tables.TableReply;
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Translates table requests into partition commands. Keys and values count against the connection's budget like append
+ * data. Read requests are charged a fixed number of bytes for each value that they may return.
+ */
+final class TableRequestHandlers {
+    /** Memory overhead per key or entry, in bytes. */
+    private static final int ELEMENT_OVERHEAD = 128;
+
+    /**
+     * Bytes charged for each value that a read may return, which bounds the number of in-flight reads. A value can be
+     * four times as large, but most are small.
+     */
+    private static final int VALUE_COST = 256 << 10;
+
+    /** Number of maximum-size values that fit in the reply to a key lookup. */
+    private static final int MAX_VALUES = 16;
+
+    /** Number of maximum-size values that fit in a page. */
+    private static final int MAX_PAGE_VALUES = 3;
+
+    private TableRequestHandlers() {}
+
+    static void registerAll(WireCommandDispatcher dispatcher) {
+        dispatcher.registerRequest(ReadTable.class, TableRequestHandlers::get);
+        dispatcher.registerRequest(UpdateTableEntries.class, TableRequestHandlers::update);
+        dispatcher.registerRequest(RemoveTableKeys.class, TableRequestHandlers::remove);
+        dispatcher.registerRequest(ReadTableKeys.class, TableRequestHandlers::readKeys);
+        dispatcher.registerRequest(ReadTableEntries.class, TableRequestHandlers::readEntries);
+        dispatcher.registerRequest(ReadTableEntriesDelta.class, TableRequestHandlers::readChanges);
+        dispatcher.registerRequest(GetTableSegmentInfo.class, TableRequestHandlers::getInfo);
+        dispatcher.registerRequest(CreateTableSegment.class, (connection, create) -> {
+            SegmentCommand command =
+                    new SegmentCommand.CreateTable(create.segment(), create.keyLength(), create.rolloverSizeBytes());
+            submit(connection, create, command, reply -> new SegmentCreated(create.requestId(), create.segment()));
+        });
+        dispatcher.registerRequest(DeleteTableSegment.class, (connection, delete) -> {
+            SegmentCommand command = new SegmentCommand.DeleteTable(delete.segment(), delete.mustBeEmpty());
+            submit(connection, delete, command, reply -> new SegmentDeleted(delete.requestId(), delete.segment()));
+        });
+    }
+
+    private static void get(WireConnection connection, ReadTable read) {
+        List<ByteBuf> keys =
+                read.keys().stream().map(TableRequest.TableKey::data).toList();
+        read(
+                connection,
+                read,
+                new TableCommand.Get(keys),
+                Math.max(1, Math.min(keys.size(), MAX_VALUES)),
+                reply -> new TableRead(
+                        read.requestId(), read.segment(), entries(((TableReply.Entries) reply).entries())));
+    }
+
+    private static void readKeys(WireConnection connection, ReadTableKeys read) {
+        read(connection, read, page(false, read.args(), read.suggestedKeyCount()), MAX_PAGE_VALUES, reply -> {
+            TableReply.Page page = (TableReply.Page) reply;
+            return new TableKeysRead(
+                    read.requestId(),
+                    read.segment(),
+                    page.entries().stream().map(TableRequestHandlers::key).toList(),
+                    page.token());
+        });
+    }
+
+    private static void readEntries(WireConnection connection, ReadTableEntries read) {
+        read(connection, read, page(true, read.args(), read.suggestedEntryCount()), MAX_PAGE_VALUES, reply -> {
+            TableReply.Page page = (TableReply.Page) reply;
+            return new TableEntriesRead(read.requestId(), read.segment(), entries(page.entries()), page.token());
+        });
+    }
+
+    private static void readChanges(WireConnection connection, ReadTableEntriesDelta read) {
+        TableCommand command = new TableCommand.ReadChanges(read.fromPosition(), read.suggestedEntryCount());
+        read(connection, read, command, MAX_PAGE_VALUES, reply -> {
+            TableReply.Changes changes = (TableReply.Changes) reply;
+            return new TableEntriesDeltaRead(
+                    read.requestId(),
+                    read.segment(),
+                    entries(changes.entries()),
+                    false,
+                    changes.reachedEnd(),
+                    changes.next());
+        });
+    }
+
+    private static void getInfo(WireConnection connection, GetTableSegmentInfo get) {
+        submit(connection, get, new TableCommand.GetInfo(), -1, 0, reply -> {
+            TableReply.Info info = (TableReply.Info) reply;
+            return new TableSegmentInfo(
+                    get.requestId(), get.segment(), 0, info.length(), info.entries(), info.keyLength());
+        });
+    }
+
+    private static void update(WireConnection connection, UpdateTableEntries update) {
+        List<TableEntry> entries = update.entries().stream()
+                .map(entry -> new TableEntry(entry.key().data(), entry.key().version(), entry.value()))
+                .toList();
+        int cost = 0;
+        for (TableEntry entry : entries) {
+            cost += ELEMENT_OVERHEAD
+                    + entry.key().readableBytes()
+                    + entry.value().readableBytes();
+        }
+        long expected = update.tableSegmentOffset();
+        submit(
+                connection,
+                update,
+                new TableCommand.Put(entries, expected),
+                expected,
+                cost,
+                reply -> new TableEntriesUpdated(update.requestId(), ((TableReply.Stored) reply).versions()));
+    }
+
+    private static void remove(WireConnection connection, RemoveTableKeys remove) {
+        List<TableKey> keys = remove.keys().stream()
+                .map(key -> new TableKey(key.data(), key.version()))
+                .toList();
+        int cost = 0;
+        for (TableKey key : keys) {
+            cost += ELEMENT_OVERHEAD + key.key().readableBytes();
+        }
+        long expected = remove.tableSegmentOffset();
+        submit(
+                connection,
+                remove,
+                new TableCommand.Remove(keys, expected),
+                expected,
+                cost,
+                reply -> new TableKeysRemoved(remove.requestId(), remove.segment()));
+    }
+
+    private static TableCommand page(boolean withValues, IteratorArgs args, int limit) {
+        return new TableCommand.ReadPage(withValues, args.continuationToken(), args.fromKey(), args.toKey(), limit);
+    }
+
+    /** @param values the number of maximum-size values that the reply can contain */
+    private static void read(
+            WireConnection connection,
+            TableRequest request,
+            TableCommand command,
+            int values,
+            Function<TableReply, Reply> success) {
+        submit(connection, request, command, -1, values * VALUE_COST, success);
+    }
+
+    /** @param offset the offset for error replies; -1 if the request has none */
+    private static void submit(
+            WireConnection connection,
+            TableRequest request,
+            TableCommand command,
+            long offset,
+            int cost,
+            Function<TableReply, Reply> success) {
+        connection.submit(
+                new SegmentCommand.TableOperation(request.segment(), command),
+                new PendingRequest(connection, request.requestId(), request.segment(), offset, cost, reply -> {
+                    TableReply result = ((SegmentReply.TableResult) reply).reply();
+                    return result instanceof TableReply.Rejection rejection
+                            ? toErrorReply(request, offset, rejection)
+                            : success.apply(result);
+                }));
+    }
+
+    /** Submits a segment-level command. The reply can still be a table-specific rejection. */
+    private static void submit(
+            WireConnection connection,
+            TableRequest request,
+            SegmentCommand command,
+            Function<SegmentReply, Reply> success) {
+        connection.submit(
+                command,
+                new PendingRequest(
+                        connection,
+                        request.requestId(),
+                        request.segment(),
+                        -1,
+                        0,
+                        reply -> reply instanceof SegmentReply.TableResult tableReply
+                                        && tableReply.reply() instanceof TableReply.Rejection rejection
+                                ? toErrorReply(request, -1, rejection)
+                                : success.apply(reply)));
+    }
+
+    private static Reply toErrorReply(TableRequest request, long offset, TableReply.Rejection rejection) {
+        long id = request.requestId();
+        String segment = request.segment();
+        if (rejection instanceof TableReply.VersionMismatch) {
+            return new TableKeyBadVersion(id, segment);
+        } else if (rejection instanceof TableReply.NoSuchKey) {
+            return new TableKeyDoesNotExist(id, segment);
+        } else if (rejection instanceof TableReply.NotEmpty) {
+            return new TableSegmentNotEmpty(id, segment);
+        } else if (rejection instanceof TableReply.LengthMismatch other) {
+            return new SegmentIsTruncated(id, segment, other.length(), offset);
+        } else if (rejection instanceof TableReply.Unsupported) {
+            return new OperationUnsupported(id, operationName(request));
+        } else if (rejection instanceof TableReply.BadArgument bad) {
+            return new ErrorMessage(id, segment, bad.message(), ErrorMessage.ILLEGAL_ARGUMENT);
+        }
+        throw new IllegalStateException("unexpected table rejection: " + rejection);
+    }
+
+    private static TableRequest.TableKey key(TableEntry entry) {
+        return new TableRequest.TableKey(entry.key(), entry.version());
+    }
+
+    private static List<TableRequest.TableEntry> entries(List<TableEntry> entries) {
+        return entries.stream()
+                .map(entry -> new TableRequest.TableEntry(key(entry), entry.value()))
+                .toList();
+    }
+
+    private static String operationName(TableRequest request) {
+        String name = request.getClass().getSimpleName();
+        return Character.toLowerCase(name.charAt(0)) + name.substring(1);
+    }
+}

@@ -1,0 +1,184 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.wire;
+
+import io.headrace.codecs.wire.AppendCommand.SetupAppend;
+import io.headrace.codecs.wire.AppendReply.ConditionalCheckFailed;
+import io.headrace.codecs.wire.AppendReply.DataAppended;
+import io.headrace.codecs.wire.AppendStream;
+import io.headrace.codecs.wire.FailureReply.AuthTokenCheckFailed;
+import io.headrace.codecs.wire.FailureReply.InvalidEventNumber;
+import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
+import io.headrace.codecs.wire.FailureReply.SegmentIsSealed;
+import io.headrace.engine.partition.ReplyTo;
+import io.headrace.engine.segments.SegmentReply;
+import io.headrace.security.Level;
+import io.headrace.security.StoreToken;
+import io.headrace.security.StoreToken.Verdict;
+import io.headrace.verticles.wire.WireReplyQueue.QueuedReply;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Forwards partition replies to one writer. Each setup on a connection creates a new instance. A partition replies to a
+ * writer's appends in order, and unconditional appends that complete together share one acknowledgement.
+ */
+final class WireWriterSession {
+    /** Memory overhead per append, in bytes, for its intermediate objects and its reply. */
+    static final int APPEND_OVERHEAD = 512;
+
+    private final WireConnection connection;
+    private final SetupAppend setup;
+    private final StoreToken token;
+    private final UUID id;
+    private final String segment;
+    private final int partition;
+
+    /** The latest unacknowledged append. The next append can share its acknowledgement. */
+    private SegmentReply.@Nullable Appended appended;
+
+    /** The event number preceding the first append in the pending acknowledgement. */
+    private long previousEventNumber;
+
+    private long requestId;
+
+    /** @param token the token from the setup request */
+    WireWriterSession(WireConnection connection, SetupAppend setup, int partition, StoreToken token) {
+        this.connection = connection;
+        this.setup = setup;
+        this.id = setup.writerId();
+        this.segment = setup.segment();
+        this.partition = partition;
+        this.token = token;
+    }
+
+    /** Returns whether the writer's token still authorizes appends. */
+    boolean isAuthorized(long nowMillis) {
+        return token.check(segment, Level.READ_UPDATE, nowMillis) == Verdict.ALLOWED;
+    }
+
+    /** Closes the connection because the writer's token is no longer valid. The client then requests a new token. */
+    void expire() {
+        connection.send(new AuthTokenCheckFailed(setup.requestId(), AuthTokenCheckFailed.EXPIRED));
+        connection.close("token of writer " + id + " for segment " + segment + " is no longer valid");
+    }
+
+    SetupAppend setup() {
+        return setup;
+    }
+
+    /** Returns the index of the partition that owns the segment. */
+    int partition() {
+        return partition;
+    }
+
+    String segment() {
+        return segment;
+    }
+
+    /** Creates the handler that receives the reply to an append and then releases its buffers. */
+    InFlightAppend trackAppend(AppendStream.Append append, RetainedBuffers buffers) {
+        return new InFlightAppend(append, buffers);
+    }
+
+    /** Sends the pending cumulative acknowledgement, if any. */
+    void acknowledge() {
+        SegmentReply.Appended last = appended;
+        if (last != null) {
+            appended = null;
+            connection.send(new DataAppended(id, last.eventNumber(), previousEventNumber, requestId, last.length()));
+        }
+    }
+
+    /**
+     * Closes the connection because the writer is not registered with the partition. The client repeats the setup on a
+     * new connection.
+     */
+    void closeConnection() {
+        connection.close("writer " + id + " must be set up again for segment " + segment);
+    }
+
+    private void onReply(InFlightAppend append, @Nullable SegmentReply reply, String lostReason) {
+        connection.flow().requestBytes().release(append.cost);
+        if (reply instanceof SegmentReply.Appended latest && !append.conditional) {
+            if (appended == null) {
+                previousEventNumber = latest.previousEventNumber();
+                connection.writers().scheduleAck(this);
+            }
+            appended = latest;
+            requestId = append.requestId;
+        } else {
+            acknowledge();
+            replyIndividually(append, reply, lostReason);
+        }
+    }
+
+    private void replyIndividually(InFlightAppend append, @Nullable SegmentReply reply, String lostReason) {
+        if (reply instanceof SegmentReply.Appended done) {
+            connection.send(new DataAppended(
+                    id, done.eventNumber(), done.previousEventNumber(), append.requestId, done.length()));
+        } else if (reply instanceof SegmentReply.ConditionFailed) {
+            connection.send(new ConditionalCheckFailed(id, append.eventNumber, append.requestId));
+        } else if (reply instanceof SegmentReply.Sealed) {
+            connection.send(new SegmentIsSealed(append.requestId, segment, append.eventNumber));
+        } else if (reply instanceof SegmentReply.NoSuchSegment) {
+            connection.send(new NoSuchSegment(append.requestId, segment, -1));
+        } else if (reply instanceof SegmentReply.InvalidEventNumber) {
+            connection.send(new InvalidEventNumber(id, append.requestId, append.eventNumber));
+            closeConnection();
+        } else if (reply == null) {
+            connection.fail(lostReason);
+        } else {
+            connection.fail("append to segment " + segment + " was rejected: " + reply);
+        }
+    }
+
+    /** An in-flight append. The partition may read the data until it replies, even if the connection closes first. */
+    final class InFlightAppend extends QueuedReply implements ReplyTo<SegmentReply> {
+        private final long requestId;
+        private final long eventNumber;
+        private final boolean conditional;
+        private final int cost;
+        private final RetainedBuffers buffers;
+
+        private @Nullable SegmentReply reply;
+        private String lostReason = "";
+
+        private InFlightAppend(AppendStream.Append append, RetainedBuffers buffers) {
+            this.requestId = append.requestId();
+            this.eventNumber = append.eventNumber();
+            this.conditional = append.expectedOffset() != AppendStream.UNCONDITIONAL;
+            // The buffers also include the block padding.
+            this.cost = Math.max(append.data().readableBytes(), buffers.bytes()) + APPEND_OVERHEAD;
+            this.buffers = buffers;
+        }
+
+        /** Returns the memory held by this append, in bytes. */
+        int cost() {
+            return cost;
+        }
+
+        @Override
+        public void reply(SegmentReply result) {
+            reply = result;
+            connection.enqueueReply(this);
+        }
+
+        @Override
+        public void lost(String reason) {
+            lostReason = reason;
+            connection.enqueueReply(this);
+        }
+
+        @Override
+        void deliver() {
+            buffers.release();
+            onReply(this, reply, lostReason);
+        }
+
+        @Override
+        void discard() {
+            buffers.release();
+            connection.flow().onRequestDiscarded(cost);
+        }
+    }
+}

@@ -1,0 +1,41 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.zookeeper;
+
+/** The ZooKeeper paths used by a cluster. */
+final class RegistryPaths {
+    static final String ROOT = "/headrace";
+
+    /** The immutable cluster metadata, written by the first node. */
+    static final String METADATA = ROOT + "/cluster";
+
+    /** Identity of the long-term storage that all nodes share. */
+    static final String STORAGE = ROOT + "/storage";
+
+    /** Has one ephemeral child per live node. */
+    static final String NODES = ROOT + "/nodes";
+
+    /** Has one ephemeral child per owned partition. */
+    static final String OWNERS = ROOT + "/owners";
+
+    /** Has one ephemeral child per live node, containing that node's report. */
+    static final String REPORTS = ROOT + "/reports";
+
+    private RegistryPaths() {}
+
+    static String node(String id) {
+        return NODES + "/" + id;
+    }
+
+    static String report(String id) {
+        return REPORTS + "/" + id;
+    }
+
+    static String owner(String partition) {
+        return OWNERS + "/" + partition;
+    }
+
+    /** Returns the last path component. */
+    static String name(String path) {
+        return path.substring(path.lastIndexOf('/') + 1);
+    }
+}

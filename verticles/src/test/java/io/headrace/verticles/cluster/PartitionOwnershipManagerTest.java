@@ -1,0 +1,433 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.cluster;
+
+import static io.headrace.verticles.cluster.NodeInfoFixtures.node;
+import static io.headrace.verticles.cluster.NodeInfoFixtures.partitions;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.engine.partition.Loop;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Simulates several nodes with an in-memory registry. Each event is one step, and the seed determines the order of
+ * steps.
+ */
+final class PartitionOwnershipManagerTest {
+    private static final int SEEDS = 60;
+    private static final int STEPS = 400;
+    private static final List<String> SEGMENTS = partitions("segments", 7);
+    private static final List<String> STREAMS = partitions("streams", 2);
+
+    @Test
+    void convergesWithSingleLiveOwnerUnderRandomFaults() {
+        for (int seed = 0; seed < SEEDS; seed++) {
+            ClusterSimulation cluster = new ClusterSimulation(seed);
+            for (int step = 0; step < STEPS; step++) {
+                cluster.injectRandomEvent();
+                cluster.step();
+                cluster.checkInvariants();
+            }
+            cluster.settle();
+        }
+    }
+
+    @Test
+    void releasesAllPartitionsOnShutdown() {
+        ClusterSimulation cluster = new ClusterSimulation(1);
+        Member a = cluster.startNode("a");
+        cluster.settle();
+        assertThat(a.open).hasSize(SEGMENTS.size() + STREAMS.size());
+        a.failures = Integer.MAX_VALUE;
+        a.manager.shutdown();
+        cluster.run();
+        assertThat(a.open).isEmpty();
+        assertThat(cluster.owners).isEmpty();
+    }
+
+    @Test
+    void limitsConcurrentHandovers() {
+        ClusterSimulation cluster = new ClusterSimulation(1);
+        Member a = cluster.startNode("a");
+        cluster.settle();
+        cluster.startNode("b");
+        int before = a.open.size();
+        a.closing = new ArrayList<>();
+        cluster.run();
+        assertThat(a.closing).hasSize(ClusterSimulation.MOVES);
+        assertThat(a.open).hasSize(before);
+        List<Runnable> held = a.closing;
+        a.closing = null;
+        held.forEach(Runnable::run);
+        cluster.settle();
+    }
+
+    @Test
+    void keepsServingUntilHandoverSucceeds() {
+        ClusterSimulation cluster = new ClusterSimulation(1);
+        Member a = cluster.startNode("a");
+        cluster.settle();
+        int before = a.open.size();
+        a.failures = Integer.MAX_VALUE;
+        cluster.startNode("b");
+        for (int i = 0; i < 1_000; i++) {
+            cluster.step();
+            cluster.checkInvariants();
+        }
+        assertThat(a.open).hasSize(before);
+        a.failures = 0;
+        cluster.settle();
+    }
+
+    @Test
+    void reassignsPartitionOnDiskFailureAndRetriesIfAllNodesFail() {
+        ClusterSimulation cluster = new ClusterSimulation(1);
+        Member a = cluster.startNode("a");
+        Member b = cluster.startNode("b");
+        cluster.settle();
+        Set<String> others = new TreeSet<>(a.open.keySet());
+        String broken = others.iterator().next();
+        others.remove(broken);
+
+        cluster.checkDiskFailures(a, Set.of(broken));
+        for (int i = 0; i < 1_000; i++) {
+            cluster.checkDiskFailures(a, Set.of());
+        }
+        assertThat(b.open).containsKey(broken);
+        assertThat(a.open.keySet()).isEqualTo(others);
+
+        cluster.checkDiskFailures(b, Set.of(broken));
+        assertThat(a.open).containsKey(broken);
+        cluster.checkDiskFailures(a, Set.of());
+        int checks = 0;
+        while (a.open.containsKey(broken) && checks < 1_000) {
+            cluster.checkDiskFailures(a, Set.of(broken));
+            cluster.checkDiskFailures(b, Set.of());
+            checks++;
+        }
+        assertThat(checks).as("checks until the other node retries").isBetween(100, 999);
+        assertThat(b.open).containsKey(broken);
+    }
+
+    @Test
+    void keepsPartitionAfterSuccessfulRetry() {
+        ClusterSimulation cluster = new ClusterSimulation(1);
+        Member a = cluster.startNode("a");
+        Member b = cluster.startNode("b");
+        cluster.settle();
+        String broken = a.open.keySet().iterator().next();
+        cluster.checkDiskFailures(a, Set.of(broken));
+        cluster.checkDiskFailures(b, Set.of(broken));
+        cluster.checkDiskFailures(a, Set.of(broken));
+        for (int i = 0; i < 1_000; i++) {
+            cluster.checkDiskFailures(a, Set.of());
+            cluster.checkDiskFailures(b, Set.of());
+            assertThat(a.open).containsKey(broken);
+        }
+    }
+
+    /** The simulated nodes, registry and in-flight messages. */
+    private static final class ClusterSimulation {
+        static final int MOVES = 2;
+
+        final Random random;
+        final Map<String, Member> members = new TreeMap<>();
+        final Map<String, NodeInfo> nodes = new TreeMap<>();
+        /** The owning session of each partition. */
+        final Map<String, Session> owners = new TreeMap<>();
+
+        long sessions;
+
+        ClusterSimulation(int seed) {
+            random = new Random(seed);
+        }
+
+        Member startNode(String id) {
+            Member member = members.computeIfAbsent(id, name -> new Member(this, name));
+            member.session = new Session(member);
+            nodes.put(id, node(id, 1));
+            publishView();
+            return member;
+        }
+
+        /** Expires a node's session. The node may be notified much later. */
+        void expire(Member member) {
+            Session session = member.session;
+            if (session == null) {
+                return;
+            }
+            member.session = null;
+            session.alive = false;
+            nodes.remove(member.id);
+            owners.values().removeIf(owner -> owner == session);
+            publishView();
+            member.post(() -> {
+                member.manager.onSessionLost();
+                startNode(member.id);
+            });
+        }
+
+        void publishView() {
+            Map<String, String> ownerIds = new HashMap<>();
+            owners.forEach((partition, session) -> ownerIds.put(partition, session.member.id));
+            ClusterView view = new ClusterView(0, nodes, ownerIds);
+            members.values().stream().filter(member -> member.session != null).forEach(member -> {
+                Session session = member.session;
+                ClusterView sessionView = new ClusterView(session.number, view.nodes(), view.owners());
+                member.post(() -> {
+                    if (session == member.session) {
+                        member.manager.onViewChanged(sessionView);
+                    }
+                });
+            });
+        }
+
+        void injectRandomEvent() {
+            List<Member> all = new ArrayList<>(members.values());
+            switch (random.nextInt(30)) {
+                case 0 -> {
+                    if (members.size() < 4) {
+                        startNode("node-" + members.size());
+                    }
+                }
+                case 1 -> {
+                    if (!all.isEmpty()) {
+                        expire(all.get(random.nextInt(all.size())));
+                    }
+                }
+                case 2 -> {
+                    if (!all.isEmpty()) {
+                        Member member = all.get(random.nextInt(all.size()));
+                        if (member.session != null) {
+                            nodes.put(member.id, node(member.id, random.nextInt(3)));
+                            publishView();
+                        }
+                    }
+                }
+                case 3 -> all.forEach(member -> member.fence(random));
+                case 4 -> all.forEach(member -> member.failures = random.nextInt(4));
+                case 5 -> all.forEach(member -> member.checkDiskFailures(random));
+                default -> {}
+            }
+        }
+
+        /** Reports disk failures on a node and runs the simulation until it is idle. */
+        void checkDiskFailures(Member member, Set<String> failing) {
+            member.manager.checkDiskFailures(failing);
+            run();
+        }
+
+        /** Runs one pending task on a random node. */
+        boolean step() {
+            List<Member> busy =
+                    members.values().stream().filter(m -> !m.inbox.isEmpty()).toList();
+            if (busy.isEmpty()) {
+                return false;
+            }
+            Member next = busy.get(random.nextInt(busy.size()));
+            next.inbox.remove(0).run();
+            return true;
+        }
+
+        void run() {
+            for (int i = 0; i < 100_000; i++) {
+                if (!step()) {
+                    return;
+                }
+                checkInvariants();
+            }
+            throw new AssertionError("simulation did not converge");
+        }
+
+        /**
+         * Asserts that each partition is open only on its registered owner, ignoring nodes not yet notified of session
+         * expiry.
+         */
+        void checkInvariants() {
+            for (Member member : members.values()) {
+                for (Map.Entry<String, Session> open : member.open.entrySet()) {
+                    Session session = open.getValue();
+                    if (session.alive) {
+                        assertThat(owners.get(open.getKey())).as(open.getKey()).isSameAs(session);
+                    }
+                }
+            }
+        }
+
+        void settle() {
+            nodes.replaceAll((id, node) -> node(id, 1));
+            publishView();
+            run();
+            if (nodes.isEmpty()) {
+                return;
+            }
+            Map<String, String> expected = new TreeMap<>(Placement.assign(SEGMENTS, nodes.values()));
+            expected.putAll(Placement.assign(STREAMS, nodes.values()));
+            Map<String, String> found = new TreeMap<>();
+            members.values().forEach(member -> member.open.keySet().forEach(name -> {
+                assertThat(found.put(name, member.id)).as(name).isNull();
+            }));
+            assertThat(found).isEqualTo(expected);
+        }
+    }
+
+    private static final class Session {
+        final Member member;
+        final long number;
+        boolean alive = true;
+
+        Session(Member member) {
+            this.member = member;
+            number = ++member.cluster.sessions;
+        }
+
+        Session markExpired() {
+            alive = false;
+            return this;
+        }
+    }
+
+    /** A simulated node with its ownership manager, partitions and registry client. */
+    private static final class Member implements ClusterRegistry, PartitionOwnershipManager.Lifecycle, Loop {
+        final ClusterSimulation cluster;
+        final String id;
+        final List<Runnable> inbox = new ArrayList<>();
+        final Map<String, Session> open = new TreeMap<>();
+        final PartitionOwnershipManager manager;
+
+        @Nullable
+        Session session;
+
+        /** Number of upcoming drain attempts that will fail. */
+        int failures;
+
+        /** Deferred close operations; null if closes are not deferred. */
+        @Nullable
+        List<Runnable> closing;
+
+        Member(ClusterSimulation cluster, String id) {
+            this.cluster = cluster;
+            this.id = id;
+            manager = new PartitionOwnershipManager(
+                    id,
+                    Map.of(Role.STORE, SEGMENTS, Role.CONTROLLER, STREAMS),
+                    this,
+                    this,
+                    this,
+                    ClusterSimulation.MOVES);
+        }
+
+        void post(Runnable task) {
+            inbox.add(task);
+        }
+
+        void fence(Random random) {
+            if (!open.isEmpty() && random.nextInt(3) == 0) {
+                manager.onFenced(List.copyOf(open.keySet()).get(random.nextInt(open.size())));
+            }
+        }
+
+        void checkDiskFailures(Random random) {
+            Set<String> failing = new TreeSet<>(open.keySet());
+            failing.removeIf(partition -> random.nextInt(3) > 0);
+            manager.checkDiskFailures(failing);
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            post(task);
+        }
+
+        @Override
+        public boolean inLoop() {
+            return true;
+        }
+
+        @Override
+        public void open(String partition) {
+            assertThat(open).doesNotContainKey(partition);
+            Session owner = cluster.owners.get(partition);
+            open.put(partition, owner != null && owner.member == this ? owner : new Session(this).markExpired());
+        }
+
+        @Override
+        public void drain(String partition, boolean mayStayOpen, Consumer<Boolean> drained) {
+            boolean fails = failures > 0;
+            if (fails) {
+                failures--;
+            }
+            post(() -> drained.accept(!fails));
+        }
+
+        @Override
+        public void close(String partition, Runnable closed) {
+            assertThat(open).containsKey(partition);
+            Runnable end = () -> {
+                open.remove(partition);
+                closed.run();
+            };
+            if (closing != null) {
+                closing.add(end);
+            } else {
+                post(end);
+            }
+        }
+
+        @Override
+        public void abandon(String partition, Runnable closed) {
+            open.remove(partition);
+            post(closed);
+        }
+
+        @Override
+        public void schedule(long millis, Runnable task) {
+            post(task);
+        }
+
+        @Override
+        public void listen(Listener listener) {}
+
+        @Override
+        public void register(NodeInfo node) {}
+
+        @Override
+        public void reject(Set<String> partitions) {
+            NodeInfo node = cluster.nodes.get(id);
+            if (node != null && !node.rejected().equals(partitions)) {
+                cluster.nodes.put(id, node.withRejected(partitions));
+                cluster.publishView();
+            }
+        }
+
+        @Override
+        public void claim(long number, String partition, ClaimCallback claimed) {
+            Session current = session;
+            if (current == null || current.number != number || cluster.owners.containsKey(partition)) {
+                post(() -> claimed.onComplete(false));
+                return;
+            }
+            cluster.owners.put(partition, current);
+            cluster.publishView();
+            post(() -> claimed.onComplete(current == session));
+        }
+
+        @Override
+        public void release(long number, String partition, Runnable released) {
+            Session current = session;
+            if (current != null && current.number == number && cluster.owners.get(partition) == current) {
+                cluster.owners.remove(partition);
+                cluster.publishView();
+            }
+            post(released);
+        }
+    }
+}
