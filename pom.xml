@@ -49,8 +49,11 @@
     <test.jvms>3</test.jvms>
     <!-- Most test JVMs are too short-lived to benefit from C2, which would compete for CPU. -->
     <test.compilers>-XX:TieredStopAtLevel=1</test.compilers>
-    <!-- Selects tests by JUnit tag; see the "long" profile. -->
-    <test.tags>!long</test.tags>
+    <!-- The test tier and its JUnit tag expression; see docs/CONTRIBUTING.md. -->
+    <test.tier>DEFAULT</test.tier>
+    <test.tags>(!long | smoke) &amp; !soak</test.tags>
+    <!-- Set by the coverage profile. -->
+    <test.agent/>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-12-28T00:00:00Z</project.build.outputTimestamp>
 
@@ -460,14 +463,14 @@
   </dependencies>
 
   <profiles>
-    <!-- Runs the long tests instead of the default ones. -->
     <profile>
       <id>long</id>
       <properties>
-        <test.tags>long</test.tags>
+        <test.tier>LONG</test.tier>
+        <test.tags>(long &amp; !smoke &amp; !soak) | scaled</test.tags>
       </properties>
     </profile>
-    <!-- A test selected by name runs regardless of its tags. -->
+    <!-- With -Dtest, the named tests run whether or not they are long. -->
     <profile>
       <id>named-test</id>
       <activation>
@@ -476,8 +479,57 @@
         </property>
       </activation>
       <properties>
-        <test.tags>any() | none()</test.tags>
+        <test.tags>!soak</test.tags>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+        <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
       </properties>
+    </profile>
+    <!-- Used by .ci/soak. Declared after named-test in order to override its tags. -->
+    <profile>
+      <id>soak</id>
+      <properties>
+        <test.tier>SOAK</test.tier>
+        <test.tags>soak | scaled</test.tags>
+        <test.jvms>1</test.jvms>
+      </properties>
+    </profile>
+    <!-- mvn verify -Pcoverage records coverage; mvn jacoco:report -Pcoverage then writes target/site/jacoco in each module. -->
+    <profile>
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.16</version>
+            <executions>
+              <execution>
+                <id>agent</id>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <propertyName>test.agent</propertyName>
+                  <includes>
+                    <include>io.headrace.*</include>
+                  </includes>
+                  <!-- One file for all modules, so that end-to-end tests count towards the code they exercise. -->
+                  <destFile>${maven.multiModuleProjectDirectory}/target/jacoco.exec</destFile>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-cli</id>
+                <configuration>
+                  <dataFile>${maven.multiModuleProjectDirectory}/target/jacoco.exec</dataFile>
+                  <excludes>
+                    <exclude>io/headrace/codecs/control/**</exclude>
+                  </excludes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- Builds the release artifacts; see docs/reference/releases.md. -->
     <profile>
@@ -604,6 +656,9 @@
             <groups>${test.tags}</groups>
             <!-- This order happens to start the slowest tests first, which keeps the forks balanced. -->
             <runOrder>reversealphabetical</runOrder>
+            <systemPropertyVariables>
+              <headrace.tier>${test.tier}</headrace.tier>
+            </systemPropertyVariables>
           </configuration>
         </plugin>
         <plugin>
@@ -710,9 +765,10 @@
           <forkCount>${test.jvms}</forkCount>
           <groups>${test.tags}</groups>
           <!-- Track every buffer for leaks. The paranoid level also records accesses, but takes 50% longer. -->
-          <argLine>-Xmx1g -XX:MaxDirectMemorySize=1g ${test.compilers} -Dio.netty.leakDetection.level=simple -Dio.netty.leakDetection.samplingInterval=1 -Dio.netty.allocator.type=pooled -Djava.net.preferIPv4Stack=true</argLine>
+          <argLine>@{test.agent} -Xmx1g -XX:MaxDirectMemorySize=1g ${test.compilers} -Dio.netty.leakDetection.level=simple -Dio.netty.leakDetection.samplingInterval=1 -Dio.netty.allocator.type=pooled -Djava.net.preferIPv4Stack=true</argLine>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
+            <headrace.tier>${test.tier}</headrace.tier>
             <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
           </systemPropertyVariables>
         </configuration>

@@ -108,54 +108,6 @@
     </dependency>
   </dependencies>
 
-  <profiles>
-    <!-- Opens thousands of WebSockets and reports their memory use in target/sockets.txt:
-         mvn verify -Psockets -pl server -am -Dtest=None -Dit.test=ManySocketsIT -Dsurefire.failIfNoSpecifiedTests=false
-         -Dfailsafe.failIfNoSpecifiedTests=false -->
-    <profile>
-      <id>sockets</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-failsafe-plugin</artifactId>
-            <configuration>
-              <systemPropertyVariables>
-                <headrace.sockets.idle>5000</headrace.sockets.idle>
-                <headrace.sockets.slow>200</headrace.sockets.slow>
-              </systemPropertyVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <!-- Two hundred kills of a server, with a report in target/kills.md (-Dit.test=KilledServerIT), and a hundred faults in a
-         cluster (see benchmarks/FAULTS.md), with a report in target/faults.md:
-         mvn verify -Pfaults -pl server -am -Dtest=None -Dit.test='ClusterIT#manyFaults' -Dsurefire.failIfNoSpecifiedTests=false
-         -Dfailsafe.failIfNoSpecifiedTests=false [-Dheadrace.faults.count=N] [-Dheadrace.faults.seed=N] -->
-    <profile>
-      <id>faults</id>
-      <properties>
-        <headrace.faults.count>100</headrace.faults.count>
-        <headrace.kills>200</headrace.kills>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-failsafe-plugin</artifactId>
-            <configuration>
-              <systemPropertyVariables>
-                <headrace.faults.count>${headrace.faults.count}</headrace.faults.count>
-                <headrace.kills>${headrace.kills}</headrace.kills>
-              </systemPropertyVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
-
   <build>
     <finalName>headrace-server</finalName>
     <plugins>

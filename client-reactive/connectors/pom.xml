@@ -135,8 +135,6 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
           <configuration>
-            <!-- Allows running only these tests, with -DskipTests skipping all others. -->
-            <skipTests>false</skipTests>
             <forkCount>1</forkCount>
             <!-- Shading moves the base directory to that of the reduced POM and replaces the classes with the shaded jar. Unit tests need
                  the unrelocated classes; tests of the jar reference it explicitly. -->
@@ -162,11 +160,43 @@
   </build>
 
   <profiles>
-    <!-- With real Flink, Spark and servers:
-         mvn verify -Pconnectors -pl client-reactive/connectors/common,client-reactive/connectors/flink,client-reactive/connectors/spark,client-reactive/connectors/spark-jobs -am
-         -DskipTests -->
+    <!-- All connector ITs start real Flink or Spark, so none runs in the default tier and none needs the "long" tag. -->
     <profile>
-      <id>connectors</id>
+      <id>long</id>
+      <modules>
+        <module>published-client</module>
+        <module>spark-jobs</module>
+      </modules>
+      <dependencies>
+        <!-- Ensures that the server is packaged first; a POM dependency adds nothing to the class path. -->
+        <dependency>
+          <groupId>io.headrace</groupId>
+          <artifactId>headrace-server</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <groups>!soak</groups>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>soak</id>
       <modules>
         <module>published-client</module>
         <module>spark-jobs</module>
@@ -194,28 +224,6 @@
             <artifactId>maven-failsafe-plugin</artifactId>
           </plugin>
         </plugins>
-      </build>
-    </profile>
-    <!-- Also kills processes repeatedly:
-         mvn verify -Pconnectors,faults -pl client-reactive/connectors/common,client-reactive/connectors/flink -am -DskipTests
-         -Dit.test='Killed*IT,ScalingStepsIT' -Dfailsafe.failIfNoSpecifiedTests=false
-         FailingJobIT takes an hour. Two cases need Debian's package libfaketime. -->
-    <profile>
-      <id>faults</id>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-failsafe-plugin</artifactId>
-              <configuration>
-                <systemPropertyVariables>
-                  <headrace.faults>on</headrace.faults>
-                </systemPropertyVariables>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
       </build>
     </profile>
   </profiles>

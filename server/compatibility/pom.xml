@@ -19,8 +19,8 @@
     <compat.heap>2g</compat.heap>
     <!-- To run only these tests: mvn verify -pl server/compatibility -am -DskipTests -Dcompat.skip=false -->
     <compat.skip>${skipTests}</compat.skip>
-    <!-- Selects one of the two executions; see the "long" profile. To test another server: -Dcompat.server=... -->
-    <compat.single.skip>${compat.skip}</compat.single.skip>
+    <!-- The default tier runs the core tests, which are tagged "cluster", on a standalone server. -->
+    <compat.tags>cluster</compat.tags>
     <compat.cluster.skip>true</compat.cluster.skip>
   </properties>
 
@@ -129,29 +129,27 @@
     <profile>
       <id>long</id>
       <properties>
-        <compat.single.skip>true</compat.single.skip>
+        <!-- Repeats the core tests, so that one run produces the complete report. -->
+        <compat.tags>!soak</compat.tags>
         <compat.cluster.skip>${compat.skip}</compat.cluster.skip>
       </properties>
     </profile>
-    <!-- Migrates from Pravega to Headrace while killing the mirror ten times. Pravega binds all addresses, so use a network
-         namespace. Maven is offline there, so run mvn verify first.
-         mvn -f server/compatibility/reference/pom.xml prepare-package && mvn install -DskipTests -pl server -am &&
-         unshare -Urn sh -c 'ip link set lo up && mvn -o verify -Pmove -pl server/compatibility -Dtest=MoveTest' -->
     <profile>
-      <id>move</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <systemPropertyVariables>
-                <compat.move>true</compat.move>
-              </systemPropertyVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
+      <id>named-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <compat.tags>!soak</compat.tags>
+      </properties>
+    </profile>
+    <profile>
+      <id>soak</id>
+      <properties>
+        <compat.tags>soak</compat.tags>
+      </properties>
     </profile>
   </profiles>
 
@@ -161,7 +159,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <skipTests>${compat.single.skip}</skipTests>
+          <skipTests>${compat.skip}</skipTests>
+          <groups>${compat.tags}</groups>
           <!-- Test classes run concurrently in one JVM, because they share a server and a report. -->
           <forkCount>1</forkCount>
           <!-- The Pravega client can spin forever on close. This timeout is far above the suite's run time on a slow machine. -->

@@ -152,7 +152,7 @@
 
   <profiles>
     <profile>
-      <id>connectors</id>
+      <id>soak</id>
       <build>
         <plugins>
           <plugin>

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Verifies that peers that violate the protocol are disconnected with a logged reason, without affecting other clients.
  */
 @Timeout(300)
+@Tag("long")
 final class HostilePeersIT {
     private static final int TIMEOUT_MILLIS = 60_000;
 

@@ -4,6 +4,7 @@ package io.headrace.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.server.ports.ServerAddresses;
+import io.headrace.testkit.tier.TestTier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,12 +21,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Repeatedly kills a server under load. The journal is small, so its files are reused and old data moves to long-term
- * storage. The {@code faults} profile runs 200 kills; the report is written to {@code target/kills.md}.
+ * storage. The soak tier runs 200 kills; the report is written to {@code target/kills.md}.
  */
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 @Tag("long")
+@Tag("scaled")
 final class KilledServerIT {
-    private static final int KILLS = Integer.getInteger("headrace.kills", 4);
+    private static final int KILLS =
+            Integer.getInteger("headrace.kills", TestTier.current() == TestTier.SOAK ? 200 : 4);
     private static final int WRITERS = 4;
     private static final int MORE_EVENTS = 100;
     private static final int KEPT_EVENTS = 500;

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests tiering to files across server kills and storage outages. */
 @Timeout(600)
+@Tag("long")
 final class LongTermStorageIT {
     private static final int WRITERS = 3;
     private static final String LAG_MIB = "64";
@@ -85,7 +86,6 @@ final class LongTermStorageIT {
 
     /** Kills the server during flushes, chunk rollovers, merges and deletions, and segment deletions. */
     @Test
-    @Tag("long")
     void losesNoDataWhenKilledDuringTiering() throws Exception {
         Random random = new Random();
         List<ReconnectingWriter> deleted = new ArrayList<>();

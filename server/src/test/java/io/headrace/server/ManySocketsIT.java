@@ -30,17 +30,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests thousands of idle WebSockets and some stalled subscribers with high demand, alongside a writer at full speed.
- * Runs only with the {@code sockets} profile.
+ * Writes the memory usage to {@code target/sockets.txt}.
  */
 @Timeout(300)
-@EnabledIfSystemProperty(named = "headrace.sockets.idle", matches = "[1-9][0-9]*")
+@Tag("soak")
 final class ManySocketsIT {
     private static final int IDLE = Integer.getInteger("headrace.sockets.idle", 5_000);
     private static final int SLOW = Integer.getInteger("headrace.sockets.slow", 200);

@@ -22,12 +22,14 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the initial setup and operation of a secured server. */
 @Timeout(300)
+@Tag("long")
 final class SecurityIT {
     @TempDir
     Path directory;
@@ -57,6 +59,7 @@ final class SecurityIT {
     }
 
     @Test
+    @Tag("smoke")
     void generatesCredentialsOnFirstStartAndEnforcesAccessControl() throws Exception {
         Path data = directory.resolve("data");
         try (ServerProcess server = ServerProcess.standalone(directory, data, "--security", "on")) {

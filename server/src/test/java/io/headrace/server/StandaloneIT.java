@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests startup and shutdown of the packaged standalone server. */
+@Tag("long")
 final class StandaloneIT {
     private static final List<String> PORTS = List.of("controller-port", "store-port", "http-port");
     private static final int TERMINATED = 128 + 15;
@@ -40,6 +41,7 @@ final class StandaloneIT {
 
     /** Also restarts the server on the same data directory. */
     @Test
+    @Tag("smoke")
     void printsReadyLineServesRequestsAndExitsOnSigterm() throws Exception {
         Path data = temporary.resolve("data");
         try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
@@ -144,7 +146,6 @@ final class StandaloneIT {
 
     /** The timing is randomized for each run. */
     @Test
-    @Tag("long")
     void restartsAfterSigtermDuringStartup() throws Exception {
         Path data = temporary.resolve("data");
         Random random = new Random();

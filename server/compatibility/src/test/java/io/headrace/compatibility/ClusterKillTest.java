@@ -18,16 +18,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/**
- * Kills each cluster node once under load from the Pravega client. Takes minutes, so it runs only with
- * {@code -Dheadrace.faults.minutes=1}.
- */
+/** Kills each cluster node once under load from the Pravega client. */
 @DisplayName("Cluster failover")
-@EnabledIfSystemProperty(named = "headrace.faults.minutes", matches = "[1-9][0-9]*")
+@Tag("soak")
 class ClusterKillTest {
     private static final int KEYS = 16;
     private static final int EVENTS = 2_000;

@@ -21,6 +21,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -33,10 +34,11 @@ class MoveTest {
     /** Offset of the fourth event in a stream of one-character events. */
     private static final long FOURTH_EVENT_OFFSET = 27;
 
-    /** Uses a real Pravega server, which needs a separate network namespace. See the {@code move} profile. */
+    /** Uses a real Pravega server, which binds all addresses and therefore needs a separate network namespace. */
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
-    @EnabledIfSystemProperty(named = "compat.move", matches = "true")
+    @Tag("soak")
+    @EnabledIfSystemProperty(named = "compat.isolated", matches = "true", disabledReason = "run .ci/soak migration")
     void migratesFromPravega() throws Exception {
         migrate(Server.startReference("move-pravega"), 10);
     }
@@ -49,7 +51,7 @@ class MoveTest {
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    @EnabledIfSystemProperty(named = "compat.move", matches = "true")
+    @Tag("soak")
     void migratesFromStandaloneToCluster() throws Exception {
         migrate(Server.startHeadrace("move-single"), Server.startLocalCluster("move-cluster"), 3);
     }

@@ -10,10 +10,12 @@ import io.headrace.server.ServerProcess;
 import io.headrace.server.TestServer;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("long")
 final class BenchIT {
 
     @Test

@@ -20,9 +20,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code headrace mirror} between two servers and an archive. */
+@Tag("long")
 final class MirrorCommandsTest extends CommandTest {
     private static TestServer other;
 

@@ -41,12 +41,14 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests recovery from connections that are reset mid-transfer while the server keeps running and retains its state. */
+@Tag("long")
 final class ReconnectTest {
     private static final String SCOPE = "scope";
     private static final int DISCONNECTS = 12;

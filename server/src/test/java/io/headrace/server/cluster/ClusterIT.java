@@ -17,13 +17,13 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Verifies that process and network faults never cause lost, duplicated, torn or reordered events. */
+@Tag("long")
 final class ClusterIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterIT.class);
 
@@ -74,7 +74,6 @@ final class ClusterIT {
     }
 
     @Test
-    @Tag("long")
     @Timeout(1_200)
     void keepsAcknowledgedEventsThroughStorageFaultsOnHdfs() throws Exception {
         FaultPlan plan =
@@ -85,15 +84,16 @@ final class ClusterIT {
         }
     }
 
-    /** Runs a campaign of configurable length. Not part of the regular build. */
+    /** Runs a campaign of configurable length.  */
     @Test
-    @EnabledIfSystemProperty(named = PROPERTIES + "count", matches = "[1-9][0-9]*")
+    @Tag("soak")
     void manyFaults() throws Exception {
         long seed = Long.getLong(PROPERTIES + "seed", System.nanoTime());
         String quorums = property("quorums", "2/2/2");
         String storageName = property("storage", "hdfs");
         var storage =
                 SharedStorage.Type.valueOf(storageName.toUpperCase(Locale.ROOT).replace('-', '_'));
+        System.out.println("Fault seed: " + seed);
         Random random = new Random(seed);
         FaultPlan plan = plan(random, storage);
         Files.writeString(REPORT, "### Seed " + seed + ", " + quorums + ", " + storageName + "\n\n");
@@ -114,7 +114,7 @@ final class ClusterIT {
         }
         return FaultPlan.random(
                 random,
-                Integer.getInteger(PROPERTIES + "count"),
+                Integer.getInteger(PROPERTIES + "count", 100),
                 fault -> fault.name().matches(property("only", ".*"))
                         && (storage != SharedStorage.Type.FILES || fault.layer() != Layer.HDFS));
     }

@@ -21,8 +21,8 @@ import org.apache.hadoop.hdfs.MiniDFSCluster;
 import org.slf4j.LoggerFactory;
 
 /** A NameNode and three DataNodes, with default block size and replication, in a process that can be killed. */
-final class HdfsProcess implements AutoCloseable {
-    enum Command {
+public final class HdfsProcess implements AutoCloseable {
+    public enum Command {
         AWAIT_READY,
         STOP_NAMENODE,
         START_NAMENODE,
@@ -37,7 +37,7 @@ final class HdfsProcess implements AutoCloseable {
     private final int port = TestPorts.next();
     private LineProcess process;
 
-    HdfsProcess(Path directory) throws IOException {
+    public HdfsProcess(Path directory) throws IOException {
         this.directory = directory;
         process = launch();
     }
@@ -52,7 +52,7 @@ final class HdfsProcess implements AutoCloseable {
                 Integer.toString(port));
     }
 
-    URI address() {
+    public URI address() {
         return URI.create("hdfs://127.0.0.1:" + port + "/");
     }
 
@@ -61,7 +61,7 @@ final class HdfsProcess implements AutoCloseable {
         return directory.resolve("data/data1");
     }
 
-    void run(Command command) throws IOException, InterruptedException {
+    public void run(Command command) throws IOException, InterruptedException {
         assertThat(process.call(command.name())).isEqualTo(DONE);
     }
 

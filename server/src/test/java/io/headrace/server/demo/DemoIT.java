@@ -13,10 +13,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies that the demo detects lost, reordered and duplicated events. */
+@Tag("long")
 final class DemoIT {
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
     private final List<Edit> edits = WikipediaEdits.all();

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * screenshots in {@code docs/console}.
  */
 @Timeout(300)
+@Tag("long")
 final class ConsoleIT {
     /** Transfer size limit for the initial page load. */
     private static final int MAX_BYTES = 200_000;
@@ -325,7 +326,6 @@ final class ConsoleIT {
     }
 
     @Test
-    @Tag("long")
     void searchesLargeNumberOfStreams() throws Exception {
         Administration admin = shop.client().administration();
         admin.createScope("many").ignoreElement().blockingAwait();

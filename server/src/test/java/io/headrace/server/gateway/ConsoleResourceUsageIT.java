@@ -24,6 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests that browser and server resource usage stays bounded while the console is left open. */
 @Timeout(900)
+@Tag("long")
 final class ConsoleResourceUsageIT {
     private static final Logger LOG = LoggerFactory.getLogger(ConsoleResourceUsageIT.class);
     private static final int LOADS = 10;
@@ -75,7 +76,6 @@ final class ConsoleResourceUsageIT {
 
     /** Set {@code -Dheadrace.hours=22} to simulate a full day. */
     @Test
-    @Tag("long")
     void keepsMemoryUsageStable() throws Exception {
         page.awaitText("Healthy");
         page.reloadWith("day.js");

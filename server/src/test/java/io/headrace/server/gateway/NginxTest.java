@@ -24,10 +24,12 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the gateway behind an nginx reverse proxy. Skipped if nginx is not installed. */
+@Tag("long")
 final class NginxTest extends GatewayTest {
     private static final Pattern DOCUMENTED_CONFIG = Pattern.compile("```nginx\n(.*?)```", Pattern.DOTALL);
     private static final String LISTEN = "listen 80;";

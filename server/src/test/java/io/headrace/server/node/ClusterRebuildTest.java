@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(300)
+@Tag("long")
 final class ClusterRebuildTest {
     private static final String SEGMENTS = "segments-0,segments-1";
 
@@ -79,7 +80,6 @@ final class ClusterRebuildTest {
     }
 
     @Test
-    @Tag("long")
     void rebuildsWholeClusterAndRejectsItsPreviousMetadata() throws Exception {
         cluster.expect(0, "kvt create shop/prices");
         cluster.expect(0, "kvt put shop/prices tea 3");
@@ -121,7 +121,6 @@ final class ClusterRebuildTest {
     }
 
     @Test
-    @Tag("long")
     void adjustsOlderSegmentsToCurrentStreams() throws Exception {
         Path earlier = restartAndCopyCheckpoints();
         cluster.writeAndFlush("shop/orders", 100, 200);
@@ -152,7 +151,6 @@ final class ClusterRebuildTest {
     }
 
     @Test
-    @Tag("long")
     void adjustsCurrentSegmentsToOlderStreams() throws Exception {
         Path earlier = restartAndCopyCheckpoints();
         cluster.write("shop/orders", 100, 200);

@@ -27,12 +27,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how corrupt chunks and checkpoints in a cluster are reported to readers and operators. */
 @Timeout(300)
+@Tag("long")
 final class DamagedChunkTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final String STREAM = "shop/orders";

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * or downloadable.
  */
 @Timeout(120)
+@Tag("long")
 final class BuiltConsoleTest {
     private static final Path SOURCES = Path.of("console");
     private static final Path BUILT = Path.of("src/main/resources/io/headrace/verticles/gateway/console");

@@ -26,13 +26,13 @@ import org.apache.flink.runtime.testutils.MiniClusterResourceConfiguration;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
 import org.apache.flink.test.junit5.MiniClusterExtension;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Reads thousands of segments and prints the elapsed time; see client-reactive/connectors/REPORT.md. */
-@EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
+@Tag("soak")
 final class LargeStreamIT {
     private static final int SEGMENTS = 5000;
     private static final int EVENTS = 50_000;

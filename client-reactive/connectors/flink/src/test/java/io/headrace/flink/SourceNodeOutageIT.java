@@ -27,13 +27,13 @@ import org.apache.flink.runtime.testutils.MiniClusterResourceConfiguration;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
 import org.apache.flink.test.junit5.MiniClusterExtension;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Starts a job while one of two nodes is down, before its segments have failed over. */
-@EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
+@Tag("soak")
 final class SourceNodeOutageIT {
     private static final String OUTPUT_NAME = "node-away";
     private static final int SEGMENTS = 12;

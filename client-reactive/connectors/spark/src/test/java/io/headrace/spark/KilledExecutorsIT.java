@@ -4,12 +4,12 @@ package io.headrace.spark;
 import io.headrace.client.StreamName;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills executors while a query is writing, with speculative execution enabled. */
-@EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
+@Tag("soak")
 final class KilledExecutorsIT extends SparkTest {
     private static final int KILLS = 4;
 

@@ -24,8 +24,8 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.Trigger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 final class SecurityIT extends SparkTest {
@@ -70,7 +70,7 @@ final class SecurityIT extends SparkTest {
 
     /** The TLS classes are relocated in the shaded jar, so it needs a separate test. */
     @Test
-    @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
+    @Tag("soak")
     void authenticatesOverTlsWithShadedJar(@TempDir Path directory) throws Exception {
         try (HeadraceServer server = HeadraceServer.start(directory, "--security", "on");
                 HeadraceClient client = server.connectAsAdministrator()) {

@@ -25,12 +25,14 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the permanent loss of successive bookies. */
 @Timeout(180)
+@Tag("long")
 final class LostBookieRecoveryTest {
     /** Enough to span several ledgers, the last of which stays open. */
     private static final int FRAMES = 55;

@@ -3,11 +3,13 @@ package io.headrace.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class JournalSimulationTest {
 
     @Test
+    @Tag("scaled")
     void appliesAcknowledgedOperationsExactlyOnce() {
         long[] totals = new long[3];
         SimulationRunner.run(200, seed -> {

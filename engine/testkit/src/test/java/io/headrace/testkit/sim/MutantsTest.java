@@ -24,11 +24,13 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Validates the invariant checks by injecting one bug at a time and expecting the simulation to detect it. */
+@Tag("long")
 class MutantsTest {
     private static final int SEEDS = 60;
 

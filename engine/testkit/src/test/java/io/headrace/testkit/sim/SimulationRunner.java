@@ -1,9 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.testkit.sim;
 
+import io.headrace.testkit.tier.TestTier;
 import io.netty.buffer.PoolArenaMetric;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.util.ResourceLeakDetector;
+import java.util.Random;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
@@ -15,10 +17,18 @@ import java.util.stream.Stream;
 public final class SimulationRunner {
     private SimulationRunner() {}
 
-    public static void run(int defaultCount, LongConsumer simulation) {
+    /**
+     * Runs the first tenth of the seeds in the default tier, all of them in the long tier, and the same number of fresh
+     * seeds in the soak tier.
+     */
+    public static void run(int seeds, LongConsumer simulation) {
+        TestTier tier = TestTier.current();
         Long single = Long.getLong("headrace.seed");
-        long first = single == null ? 1 : single;
-        long count = single == null ? Integer.getInteger("headrace.seeds", defaultCount) : 1;
+        long first = single != null ? single : tier == TestTier.SOAK ? new Random().nextLong(1L << 47) : 1;
+        int count = single != null
+                ? 1
+                : Integer.getInteger("headrace.seeds", tier == TestTier.DEFAULT ? seeds / 10 : seeds);
+        System.out.println("Simulating seeds " + first + " to " + (first + count - 1));
         for (long seed = first; seed < first + count; seed++) {
             run(seed, simulation);
         }

@@ -4,11 +4,13 @@ package io.headrace.testkit.streams;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.testkit.sim.SimulationRunner;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class StreamsSimulationTest {
 
     @Test
+    @Tag("scaled")
     void preservesStreamInvariantsUnderFaults() {
         long[] totals = new long[9];
         SimulationRunner.run(250, seed -> {

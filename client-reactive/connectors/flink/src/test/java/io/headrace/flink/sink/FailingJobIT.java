@@ -18,15 +18,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Injects 200 failures over one hour into a job that reads and writes, covering every checkpoint phase. Use
  * {@code -Dheadrace.minutes} for a shorter run at the same failure rate.
  */
-@EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
+@Tag("soak")
 final class FailingJobIT {
     private static final Duration DURATION = Duration.ofMinutes(Long.getLong("headrace.minutes", 60));
     private static final Duration ROUND = Duration.ofSeconds(80);

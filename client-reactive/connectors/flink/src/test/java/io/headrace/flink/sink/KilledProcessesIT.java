@@ -26,9 +26,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -36,7 +36,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Kills processes while a job is writing and verifies that events are stored exactly once, in order per key. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class KilledProcessesIT {
-    private static final String FAULTS_PROPERTY = "headrace.faults";
     private static final String COUNT = "2000";
     /** Large enough that the job is still writing when the last fault is injected. */
     private static final String LARGE_COUNT = "8000";
@@ -88,7 +87,7 @@ final class KilledProcessesIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = FAULTS_PROPERTY, matches = "on")
+    @Tag("soak")
     void recoversFromTaskManagerCrashInEachCheckpointPhase(@TempDir Path markerDir) throws Exception {
         StreamName stream = createStream("steps");
         submit(stream, COUNT, "2", markerDir.toString(), "-");
@@ -99,7 +98,7 @@ final class KilledProcessesIT {
 
     /** The previous JobManager's tasks keep writing for a while. */
     @Test
-    @EnabledIfSystemProperty(named = FAULTS_PROPERTY, matches = "on")
+    @Tag("soak")
     void resumesWithDifferentParallelismAfterJobManagerCrash() throws Exception {
         StreamName stream = createStream("subtasks");
         String job = submit(stream, COUNT, "4", "-", "-");
@@ -114,7 +113,7 @@ final class KilledProcessesIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = FAULTS_PROPERTY, matches = "on")
+    @Tag("soak")
     void survivesServerCrashes() throws Exception {
         StreamName stream = createStream("server");
         submit(stream, COUNT, "2", "-", "-");
@@ -128,7 +127,7 @@ final class KilledProcessesIT {
 
     /** The transactions of the last checkpoint must survive the downtime. */
     @Test
-    @EnabledIfSystemProperty(named = FAULTS_PROPERTY, matches = "on")
+    @Tag("soak")
     void commitsAfterMoreThanOneDayOfDowntime(@TempDir Path markerDir) throws Exception {
         StreamName stream = createStream("away");
         enableOnly(CrashPoint.CHECKPOINT_COMPLETE, markerDir);
@@ -158,7 +157,7 @@ final class KilledProcessesIT {
      */
     @ParameterizedTest
     @EnumSource(names = {"AT_LEAST_ONCE", "EXACTLY_ONCE"})
-    @EnabledIfSystemProperty(named = FAULTS_PROPERTY, matches = "on")
+    @Tag("soak")
     void survivesFiveMinuteServerOutage(DeliveryGuarantee guarantee) throws Exception {
         StreamName stream = createStream("away-" + guarantee);
         String job = submit(stream, LARGE_COUNT, "2", "-", "-", guarantee);
@@ -181,7 +180,7 @@ final class KilledProcessesIT {
 
     /** Crashes twice in each checkpoint phase. See {@link FailingJobIT} for failures that leave the process running. */
     @Test
-    @EnabledIfSystemProperty(named = FAULTS_PROPERTY, matches = "on")
+    @Tag("soak")
     void leavesNoOpenTransactionsAfterRepeatedCrashes(@TempDir Path markerDir) throws Exception {
         StreamName stream = createStream("failing");
         submit(stream, LARGE_COUNT, "2", markerDir.toString(), "-");

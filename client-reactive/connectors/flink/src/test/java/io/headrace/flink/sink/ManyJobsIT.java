@@ -14,8 +14,8 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies that finished jobs leak neither threads nor classes, using a cluster with limited metaspace. */
@@ -23,7 +23,7 @@ final class ManyJobsIT {
     private static final int JOBS = 20;
 
     @Test
-    @EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
+    @Tag("soak")
     void leaksNoThreadsOrClassesAcrossJobs(@TempDir Path directory) throws Exception {
         StreamName stream = StreamName.of("shop/orders");
         try (HeadraceServer server = HeadraceServer.start(Files.createDirectory(directory.resolve("server")));

@@ -13,15 +13,15 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.apache.spark.sql.SparkSession;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Verifies that {@code spark-submit --packages} resolves the connector from a Maven repository. Artifacts referenced by
  * the parent POM come from Maven Central, as they do for users.
  */
-@EnabledIfSystemProperty(named = "headrace.faults", matches = "on")
+@Tag("soak")
 public final class PackagesIT {
     private static final Path CONNECTORS = Path.of("..").toAbsolutePath().normalize();
     private static final String NAME = "headrace-connector-spark";

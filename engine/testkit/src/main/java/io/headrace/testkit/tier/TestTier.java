@@ -1,0 +1,17 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.testkit.tier;
+
+/** The test tier that Maven is running. Tests tagged {@code scaled} use it to size their workload. */
+public enum TestTier {
+    /** {@code mvn verify}, and runs from an IDE. */
+    DEFAULT,
+    /** {@code mvn verify -Plong}. */
+    LONG,
+    /** {@code mvn verify -Psoak}. */
+    SOAK;
+
+    /** Returns the tier named by the system property {@code headrace.tier}. */
+    public static TestTier current() {
+        return valueOf(System.getProperty("headrace.tier", "DEFAULT"));
+    }
+}
