@@ -33,6 +33,8 @@
     <module>engine/persistence</module>
     <module>verticles</module>
     <module>server</module>
+    <module>client-reactive/it</module>
+    <module>verticles/it</module>
     <module>server/compatibility</module>
     <module>client-reactive/connectors</module>
     <module>docker</module>

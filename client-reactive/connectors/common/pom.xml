@@ -16,6 +16,17 @@
       <groupId>io.headrace</groupId>
       <artifactId>headrace-client-reactive</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-testkit</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
   </dependencies>
 
   <build>

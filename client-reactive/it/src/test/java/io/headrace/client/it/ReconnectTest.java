@@ -1,0 +1,305 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.it;
+
+import static io.headrace.testkit.waiting.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.client.Administration;
+import io.headrace.client.ByteStreamWriter;
+import io.headrace.client.ClientOptions;
+import io.headrace.client.Event;
+import io.headrace.client.EventWriter;
+import io.headrace.client.GroupReader;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.KeyRange;
+import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamCut;
+import io.headrace.client.StreamName;
+import io.headrace.client.UnavailableException;
+import io.headrace.client.WriterOptions;
+import io.headrace.server.SubscriberAwaiter;
+import io.headrace.server.TestServer;
+import io.reactivex.rxjava3.core.Completable;
+import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.observers.TestObserver;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests recovery from connections that are reset mid-transfer while the server keeps running and retains its state. */
+@Tag("long")
+final class ReconnectTest {
+    private static final String SCOPE = "scope";
+    private static final int DISCONNECTS = 12;
+
+    /** Larger than an append block, so that every connection makes progress. */
+    private static final int BYTES_BETWEEN_DISCONNECTS = 300_000;
+
+    /** The wire type of the append response. */
+    private static final int DATA_APPENDED = 7;
+
+    /** The wire type of the merge response. */
+    private static final int SEGMENTS_MERGED = 59;
+
+    @TempDir
+    static Path data;
+
+    private static TestServer server;
+    private static DisconnectingProxy proxy;
+    private static HeadraceClient client;
+
+    @BeforeAll
+    static void start() {
+        server = TestServer.advertising(data, DisconnectingProxy.HOST);
+        proxy = DisconnectingProxy.start(server.storePort());
+        client = HeadraceClient.connect(controller());
+        client.administration().createScope(SCOPE).ignoreElement().blockingAwait();
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        client.close();
+        proxy.close();
+        server.close();
+    }
+
+    private static URI controller() {
+        return URI.create("tcp://127.0.0.1:" + server.controller().getPort());
+    }
+
+    @BeforeEach
+    void resetProxy() {
+        proxy.scheduleDisconnects(0, 1);
+        proxy.unblock();
+    }
+
+    private static StreamName stream(String name, int segments) {
+        StreamName stream = new StreamName(SCOPE, name);
+        Administration admin = client.administration();
+        admin.createStream(stream, StreamConfiguration.fixed(segments))
+                .ignoreElement()
+                .blockingAwait();
+        return stream;
+    }
+
+    @Test
+    void storesBytesExactlyOnceInOrder() {
+        StreamName stream = stream("bytes", 1);
+        byte[] bytes = new byte[12_000_000];
+        new Random(1).nextBytes(bytes);
+        ByteStreamWriter writer = client.byteWriter(stream);
+        proxy.scheduleDisconnects(DISCONNECTS, BYTES_BETWEEN_DISCONNECTS);
+        // Mix small buffers that are batched into blocks with buffers larger than a block.
+        Flowable<ByteBuffer> pieces = Flowable.generate(() -> 0, (offset, out) -> {
+            int length = Math.min(bytes.length - offset, offset % 7 == 0 ? 400_000 : 1 + offset % 20_011);
+            if (length == 0) {
+                out.onComplete();
+            } else {
+                out.onNext(ByteBuffer.wrap(bytes, offset, length).slice());
+            }
+            return offset + length;
+        });
+        writer.writeAll(pieces).blockingAwait();
+        assertThat(proxy.remainingDisconnects()).isZero();
+        assertThat(writer.tailOffset().blockingGet()).isEqualTo(bytes.length);
+        writer.seal().blockingAwait();
+
+        proxy.scheduleDisconnects(DISCONNECTS, BYTES_BETWEEN_DISCONNECTS);
+        byte[] read = client.byteReader(stream)
+                .bytes(0)
+                .collect(ByteArrayOutputStream::new, (all, buffer) -> {
+                    byte[] piece = new byte[buffer.remaining()];
+                    buffer.get(piece);
+                    all.writeBytes(piece);
+                })
+                .blockingGet()
+                .toByteArray();
+        assertThat(proxy.remainingDisconnects()).isZero();
+        assertThat(read).isEqualTo(bytes);
+    }
+
+    @Test
+    void storesAndReadsEventsExactlyOnce() {
+        StreamName stream = stream("events", 3);
+        int events = 60_000;
+        String padding = "x".repeat(150);
+        proxy.scheduleDisconnects(DISCONNECTS, BYTES_BETWEEN_DISCONNECTS);
+        client.writer(stream, Serializers.utf8())
+                .writeAll(
+                        Flowable.range(0, events).map(i -> i % 10 + "/" + i + "/" + padding),
+                        event -> event.substring(0, 1))
+                .blockingAwait();
+        assertThat(proxy.remainingDisconnects()).isZero();
+
+        proxy.scheduleDisconnects(DISCONNECTS, BYTES_BETWEEN_DISCONNECTS);
+        List<String> read = new ArrayList<>();
+        client.reader(stream, Serializers.utf8())
+                .until(client.administration().tail(stream).blockingGet())
+                .events()
+                .map(Event::value)
+                .timeout(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .blockingForEach(event -> read.add(event.substring(0, event.lastIndexOf('/'))));
+        assertThat(proxy.remainingDisconnects()).isZero();
+        ClientTest.assertOrder(read, 10, events);
+    }
+
+    /** Without the response, the client has no confirmation that the merge succeeded. */
+    @Test
+    void storesLargeEventOnceAfterLostResponse() {
+        StreamName stream = stream("large", 1);
+        proxy.dropNext(SEGMENTS_MERGED);
+        client.writer(stream, Serializers.bytes())
+                .write("k", new byte[9_000_000])
+                .ignoreElement()
+                .blockingAwait();
+        assertThat(proxy.hasDropped()).isTrue();
+        assertThat(client.administration().tail(stream).blockingGet().offsets().values())
+                .containsExactly(9_000_008L);
+    }
+
+    /** Resending the event to the successors would duplicate it for readers that read it before the deletion. */
+    @ParameterizedTest
+    @ValueSource(ints = {100, 9_000_000})
+    void failsWriteWhenResponseIsLostAndSegmentIsDeleted(int bytes) {
+        StreamName stream = stream("deleted-" + bytes, 1);
+        Administration admin = client.administration();
+        proxy.dropNextAndBlock(bytes < 1_000_000 ? DATA_APPENDED : SEGMENTS_MERGED);
+        var written = client.writer(stream, Serializers.bytes())
+                .write("k", new byte[bytes])
+                .test();
+        eventually(proxy::hasDropped);
+        admin.scale(stream, Set.of(0L), List.of(new KeyRange(0, 1))).blockingAwait();
+        StreamCut successorStart = new StreamCut(
+                stream,
+                Map.of(admin.currentSegments(stream).blockingGet().get(0).id(), 0L));
+        admin.truncate(successorStart).blockingAwait();
+        proxy.unblock();
+
+        written.awaitDone(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .assertError(failure -> String.valueOf(failure.getMessage()).contains("it is unknown whether"));
+        assertThat(admin.tail(stream).blockingGet()).isEqualTo(successorStart);
+    }
+
+    /**
+     * The disconnects are further apart than the deadline, so the reader would fail if the deadline were not reset
+     * after the first.
+     */
+    @Test
+    void reconnectsIdleReaderRepeatedly() {
+        StreamName stream = stream("quiet", 1);
+        EventWriter<String> writer = client.writer(stream, Serializers.utf8());
+        ClientOptions options = ClientOptions.of(controller()).withDeadline(Duration.ofSeconds(10));
+        try (HeadraceClient other = HeadraceClient.connect(options)) {
+            var reading = other.reader(stream, Serializers.utf8()).events().test();
+            writer.write("1").ignoreElement().blockingAwait();
+            SubscriberAwaiter.await(reading, 1);
+            disconnectOnce();
+            Completable.timer(15, TimeUnit.SECONDS).blockingAwait();
+            disconnectOnce();
+            writer.write("2").ignoreElement().blockingAwait();
+            SubscriberAwaiter.await(reading, 2).assertNoErrors().assertValueCount(2);
+            reading.cancel();
+        }
+    }
+
+    /**
+     * The join succeeded on the server, so the reader would otherwise hold its name and its share of segments
+     * indefinitely.
+     */
+    @Test
+    void leavesGroupAfterJoinTimeout() {
+        StreamName stream = stream("joined", 1);
+        client.writer(stream, Serializers.utf8()).write("1").ignoreElement().blockingAwait();
+        client.readerGroups(SCOPE)
+                .create("g", ReaderGroupConfiguration.of(stream))
+                .ignoreElement()
+                .blockingAwait();
+        ClientOptions options = ClientOptions.of(controller()).withDeadline(Duration.ofSeconds(10));
+        try (HeadraceClient other = HeadraceClient.connect(options)) {
+            GroupReader<String> reader = other.readerGroups(SCOPE).group("g").reader("r", Serializers.utf8());
+            proxy.dropNextAndBlock(DATA_APPENDED);
+            reader.events()
+                    .test()
+                    .awaitDone(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .assertError(UnavailableException.class);
+            assertThat(proxy.hasDropped()).isTrue();
+            proxy.unblock();
+            SubscriberAwaiter.await(reader.events().test(), 1).assertNoErrors().cancel();
+        }
+    }
+
+    /** The operating system would take many minutes to detect the dead connection. */
+    @Test
+    void replacesDeadControllerConnection() throws IOException {
+        int port = server.controller().getPort();
+        try (DisconnectingProxy controllerProxy = DisconnectingProxy.start(port);
+                HeadraceClient other =
+                        HeadraceClient.connect(URI.create("tcp://" + DisconnectingProxy.HOST + ":" + port))) {
+            Administration admin = other.administration();
+            assertThat(admin.scopeExists(SCOPE).blockingGet()).isTrue();
+            controllerProxy.blackhole();
+            assertThat(admin.scopeExists(SCOPE).blockingGet()).isTrue();
+        }
+    }
+
+    /** A smaller window would limit throughput on slow disks and high-latency links. */
+    @Test
+    void fillsSegmentWindowAndResendsAfterDisconnect() {
+        StreamName stream = stream("window", 1);
+        int events = 24 << 10;
+        EventWriter<byte[]> writer = client.writer(
+                stream, Serializers.bytes(), WriterOptions.defaults().withMaxBytesInFlight(32 << 20));
+        writer.write(numbered(0)).ignoreElement().blockingAwait();
+        long before = proxy.discardedBytes();
+        proxy.blackhole();
+
+        AtomicBoolean isInputConsumed = new AtomicBoolean();
+        TestObserver<Void> written = writer.writeAll(Flowable.range(1, events)
+                        .map(ReconnectTest::numbered)
+                        .doOnComplete(() -> isInputConsumed.set(true)))
+                .test();
+        eventually(() -> isInputConsumed.get() && proxy.discardedBytes() - before >= 12 << 20);
+        proxy.disconnectAll();
+        written.awaitDone(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS).assertComplete();
+
+        assertThat(proxy.discardedBytes() - before).isLessThan(16 << 20);
+        client.administration().sealStream(stream).blockingAwait();
+        assertThat(client.reader(stream, Serializers.bytes())
+                        .events()
+                        .map(event -> ByteBuffer.wrap(event.value()).getInt())
+                        .toList()
+                        .blockingGet())
+                .isEqualTo(IntStream.rangeClosed(0, events).boxed().toList());
+    }
+
+    private static byte[] numbered(int number) {
+        return ByteBuffer.allocate(1 << 10).putInt(number).array();
+    }
+
+    /** Disconnects once. Keep-alive probes generate enough traffic to trigger this. */
+    private static void disconnectOnce() {
+        proxy.scheduleDisconnects(1, 1);
+        eventually(() -> proxy.remainingDisconnects() == 0);
+    }
+}

@@ -1,0 +1,228 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamName;
+import io.headrace.server.PortForwarder;
+import io.headrace.server.TestServer;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests the gateway with the WebSocket and EventSource clients of a real browser and of Node.js. Each test is skipped
+ * if its program is not installed.
+ */
+@Timeout(180)
+@Tag("long")
+final class ExternalClientsIT {
+    private static final long TIMEOUT_SECONDS = 90;
+    private static final int COUNT = 20;
+    private static final int KEYS = 4;
+    private static final Pattern VERSION = Pattern.compile("v(\\d+)\\.(\\d+)\\..*", Pattern.DOTALL);
+
+    @TempDir
+    Path temporary;
+
+    private final String scope = "scope-" + UUID.randomUUID();
+    private PageServer pages;
+    private TestServer server;
+    private HeadraceClient client;
+    private PortForwarder forwarder;
+
+    @BeforeEach
+    void startServer() throws Exception {
+        pages = new PageServer();
+        server = TestServer.with(temporary.resolve("data"), Map.of("http-origins", pages.origin()));
+        client = HeadraceClient.connect(server.controller());
+        client.administration().createScope(scope).ignoreElement().blockingAwait();
+        for (String stream : List.of("plain", "numbered", "binary", "tail", "other", "foreign")) {
+            client.administration()
+                    .createStream(stream(stream), StreamConfiguration.fixed(2))
+                    .ignoreElement()
+                    .blockingAwait();
+        }
+        forwarder = PortForwarder.to(server.http().getPort());
+    }
+
+    @AfterEach
+    void stopServer() throws Exception {
+        forwarder.close();
+        client.close();
+        server.close();
+        pages.close();
+    }
+
+    private StreamName stream(String name) {
+        return new StreamName(scope, name);
+    }
+
+    private JsonObject config() {
+        URI http = server.http();
+        return new JsonObject()
+                .put("socket", "ws://" + http.getAuthority() + "/v1/socket")
+                .put("http", http.toString())
+                .put("cuttable", "http://127.0.0.1:" + forwarder.port())
+                .put("scope", scope);
+    }
+
+    @Test
+    void servesBrowserOnlyFromAllowedOrigin() throws Exception {
+        Optional<Path> browser = ExternalProgram.findBrowser();
+        assumeTrue(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
+        try (PageServer foreign = new PageServer()) {
+            foreign.configure(config(), () -> {});
+            pages.configure(config().put("foreign", foreign.origin()), forwarder::dropConnections);
+            List<String> command =
+                    BrowserPage.command(browser.get(), temporary.resolve("browser"), pages.origin() + "/page.html");
+            try (ExternalProgram program = ExternalProgram.start(temporary, command)) {
+                JsonObject rejected = await(program, foreign.result());
+                assertThat(rejected.getString("socket")).isEqualTo("refused");
+                assertThat(rejected.getString("tail")).isEqualTo("refused");
+                assertThat(rejected.getString("read")).isEqualTo("refused");
+                assertThat(rejected.getString("publish")).isEqualTo("opaque");
+                verifyReport(await(program, pages.result()));
+                assertThat(stored("foreign")).isEmpty();
+            }
+        }
+    }
+
+    /** An EventSource reconnects indefinitely unless it receives a terminal status. */
+    @Test
+    void stopsEventSourceAtEndOfStream() throws Exception {
+        Optional<Path> browser = ExternalProgram.findBrowser();
+        assumeTrue(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
+        client.administration().sealStream(stream("other")).blockingAwait();
+        try (BrowserPage page =
+                BrowserPage.open(browser.get(), temporary, server.http().resolve("/"))) {
+            page.evaluate("source = new EventSource('/v1/scopes/" + scope + "/streams/other/events');"
+                    + " source.addEventListener('ended', () => window.ends = (window.ends || 0) + 1); 0");
+            page.await("source.readyState === EventSource.CLOSED");
+            assertThat(page.evaluate("window.ends")).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void servesNodeJsClient() throws Exception {
+        Optional<Path> node = ExternalProgram.find("node", "nodejs");
+        assumeTrue(node.isPresent(), "node is not on the PATH");
+        List<String> command = new ArrayList<>(List.of(node.get().toString()));
+        int version = version(node.get());
+        assumeTrue(version >= 2010, "WebSocket support requires Node.js 20.10 or later");
+        if (version < 2200) {
+            command.add("--experimental-websocket");
+        }
+        command.add(resource("program.mjs").toString());
+        command.add(pages.origin());
+        pages.configure(config(), forwarder::dropConnections);
+        try (ExternalProgram program = ExternalProgram.start(temporary, command)) {
+            verifyReport(await(program, pages.result()));
+        }
+    }
+
+    /** Returns the major and minor version as one number, such as 2010 for 20.10. */
+    private int version(Path node) throws Exception {
+        try (ExternalProgram program = ExternalProgram.start(temporary, List.of(node.toString(), "--version"))) {
+            Matcher matcher = VERSION.matcher(program.awaitOutput());
+            return matcher.matches()
+                    ? Integer.parseInt(matcher.group(1)) * 100 + Integer.parseInt(matcher.group(2))
+                    : 0;
+        }
+    }
+
+    private static Path resource(String name) throws Exception {
+        return Path.of(Objects.requireNonNull(ExternalClientsIT.class.getResource(name))
+                .toURI());
+    }
+
+    /** Waits for the program's result. Fails if the program exits without reporting one. */
+    private static JsonObject await(ExternalProgram program, CompletableFuture<JsonObject> result) {
+        try {
+            CompletableFuture.anyOf(result, program.onExit()).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            JsonObject report = result.getNow(new JsonObject());
+            assertThat(report.getString("error")).isNull();
+            assertThat(report).isNotEmpty();
+            return report;
+        } catch (Exception | AssertionError e) {
+            throw new AssertionError("program did not report success; output:\n" + program, e);
+        }
+    }
+
+    private void verifyReport(JsonObject report) {
+        JsonObject plain = report.getJsonObject("plain");
+        assertThat(plain.getJsonArray("published")).hasSize(COUNT).contains("p0", "p" + (COUNT - 1));
+        List<Integer> read = numbers(plain.getJsonArray("read"));
+        assertExactlyOnceInKeyOrder(COUNT, read);
+        // Resuming from a position yields exactly the events not yet delivered.
+        assertThat(numbers(plain.getJsonArray("resumed"))).containsExactlyInAnyOrderElementsOf(read.subList(10, COUNT));
+        JsonObject numbered = report.getJsonObject("numbered");
+        int last = numbered.getInteger("last");
+        assertThat(last).isBetween(7, COUNT);
+        assertThat(numbered.getJsonArray("sequences"))
+                .isEqualTo(new JsonArray(
+                        IntStream.rangeClosed(1, 2 * COUNT).boxed().toList()));
+        assertThat(numbered.getJsonArray("duplicates"))
+                .isEqualTo(new JsonArray(IntStream.rangeClosed(1, last).boxed().toList()));
+        assertExactlyOnceInKeyOrder(
+                2 * COUNT, stored("numbered").stream().map(Integer::valueOf).toList());
+        JsonObject binary = report.getJsonObject("binary");
+        assertThat(binary.getJsonArray("published")).isEqualTo(JsonArray.of(1, 2, 3));
+        assertThat(binary.getBoolean("isSame")).isTrue();
+        assertThat(binary.getBoolean("isSameResumed")).isTrue();
+        JsonObject tail = report.getJsonObject("tail");
+        assertThat(numbers(tail.getJsonArray("texts")))
+                .isEqualTo(IntStream.range(0, 10).boxed().toList());
+        assertThat(tail.getInteger("connections")).isGreaterThanOrEqualTo(2);
+    }
+
+    private static List<Integer> numbers(JsonArray texts) {
+        return texts.stream().map(text -> Integer.valueOf((String) text)).toList();
+    }
+
+    /** Asserts that each number appears exactly once, in order per key. */
+    private static void assertExactlyOnceInKeyOrder(int count, List<Integer> numbers) {
+        assertThat(numbers)
+                .containsExactlyInAnyOrderElementsOf(
+                        IntStream.range(0, count).boxed().toList());
+        for (int key = 0; key < KEYS; key++) {
+            int residue = key;
+            assertThat(numbers.stream().filter(number -> number % KEYS == residue))
+                    .isSorted();
+        }
+    }
+
+    /** Reads all events in a stream. */
+    private List<String> stored(String name) {
+        return client.administration()
+                .tail(stream(name))
+                .flatMap(tail -> client.reader(stream(name), Serializers.utf8())
+                        .until(tail)
+                        .events()
+                        .map(event -> event.value())
+                        .toList())
+                .blockingGet();
+    }
+}

@@ -1,0 +1,82 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.it;
+
+import io.headrace.server.ProcessTree;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Runs an external program with its output redirected to a file. Closing it kills the whole process tree. */
+final class ExternalProgram implements AutoCloseable {
+    private static final long EXIT_TIMEOUT_SECONDS = 30;
+
+    private final Process process;
+    private final Path output;
+
+    private ExternalProgram(Process process, Path output) {
+        this.process = process;
+        this.output = output;
+    }
+
+    /** Returns the first of the given executables found on the PATH. */
+    static Optional<Path> find(String... names) {
+        String path = System.getenv().getOrDefault("PATH", "");
+        return Arrays.stream(names)
+                .flatMap(name -> Arrays.stream(path.split(File.pathSeparator))
+                        .filter(directory -> !directory.isEmpty())
+                        .map(directory -> Path.of(directory, name)))
+                .filter(Files::isExecutable)
+                .findFirst();
+    }
+
+    /** Finds Chromium or Chrome under any of their common names. */
+    static Optional<Path> findBrowser() {
+        return find("chromium", "chromium-browser", "google-chrome-stable", "google-chrome");
+    }
+
+    static ExternalProgram start(Path logs, List<String> command) throws IOException {
+        Path output = Files.createTempFile(logs, "program", ".out");
+        return new ExternalProgram(
+                new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .redirectOutput(output.toFile())
+                        .start(),
+                output);
+    }
+
+    /** Returns a future that completes when the process exits. */
+    CompletableFuture<Process> onExit() {
+        return process.onExit();
+    }
+
+    /** Waits for the process to exit and returns its output. */
+    String awaitOutput() throws InterruptedException {
+        if (!process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            throw new AssertionError("process did not exit; output: " + this);
+        }
+        return toString();
+    }
+
+    @Override
+    public void close() {
+        ProcessTree.kill(process);
+    }
+
+    /** Returns the output so far. */
+    @Override
+    public String toString() {
+        try {
+            return Files.readString(output, StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
