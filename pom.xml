@@ -32,6 +32,7 @@
     <module>engine/testkit</module>
     <module>engine/persistence</module>
     <module>verticles</module>
+    <module>server/cli</module>
     <module>server</module>
     <module>client-reactive/it</module>
     <module>verticles/it</module>
@@ -167,6 +168,11 @@
         <artifactId>headrace-connector-common</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.headrace</groupId>
+        <artifactId>headrace-cli</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.headrace</groupId>

@@ -43,7 +43,7 @@
     </dependency>
     <dependency>
       <groupId>io.headrace</groupId>
-      <artifactId>headrace-mirror</artifactId>
+      <artifactId>headrace-cli</artifactId>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>
@@ -52,10 +52,6 @@
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.hdrhistogram</groupId>
-      <artifactId>HdrHistogram</artifactId>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>

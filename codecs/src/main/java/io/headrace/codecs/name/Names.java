@@ -6,6 +6,9 @@ public final class Names {
     /** The scope that contains the system streams. */
     public static final String SYSTEM_SCOPE = "_system";
 
+    /** The stream in {@link #SYSTEM_SCOPE} that contains the audit log. */
+    public static final String AUDIT_STREAM = "audit";
+
     /** Maximum length of a user-defined stream, table, reader group, reader or writer name. */
     public static final int MAX_USER_NAME = 250;
 

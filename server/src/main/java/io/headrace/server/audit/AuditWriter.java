@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class AuditWriter implements AutoCloseable {
     /** The audit stream. Its scope is visible only to users with access to all resources. */
-    public static final StreamName STREAM = new StreamName(Names.SYSTEM_SCOPE, "audit");
+    public static final StreamName STREAM = new StreamName(Names.SYSTEM_SCOPE, Names.AUDIT_STREAM);
 
     private static final Logger LOG = LoggerFactory.getLogger(AuditWriter.class);
     private static final long MAX_STREAM_BYTES = 1L << 30;

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.launch;
 
-import io.headrace.server.Version;
+import io.headrace.server.cli.Version;
 import io.headrace.server.cli.session.CommandLogin;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.debug.DebugBundle;

@@ -2,7 +2,7 @@
 package io.headrace.server.node;
 
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
-import io.headrace.server.Version;
+import io.headrace.server.cli.Version;
 import io.headrace.server.health.Problem;
 import io.headrace.server.storage.LocalJournal;
 import io.headrace.server.storage.LongTermStorage;

@@ -2,7 +2,7 @@
 package io.headrace.server.node;
 
 import io.headrace.codecs.flow.ByteBudget;
-import io.headrace.server.Version;
+import io.headrace.server.cli.Version;
 import io.headrace.server.debug.DebugRoutes;
 import io.headrace.server.metrics.Metrics;
 import io.headrace.verticles.gateway.HttpResponses;

@@ -1,13 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import io.headrace.codecs.name.Names;
 import io.headrace.client.Event;
 import io.headrace.client.EventReader;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
-import io.headrace.server.audit.AuditWriter;
+import io.headrace.client.StreamName;
 import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
@@ -22,6 +23,8 @@ import picocli.CommandLine.Option;
 
 /** Implements {@code headrace audit}. */
 final class AuditCommand {
+    private static final StreamName STREAM = new StreamName(Names.SYSTEM_SCOPE, Names.AUDIT_STREAM);
+
     private AuditCommand() {}
 
     @Command(
@@ -41,7 +44,7 @@ final class AuditCommand {
             throws InterruptedException {
         Instant begin = parseSince(since);
         connection.run(session -> {
-            EventReader<String> reader = session.client().reader(AuditWriter.STREAM, Serializers.utf8());
+            EventReader<String> reader = session.client().reader(STREAM, Serializers.utf8());
             try {
                 StreamCut end = reader.from(ReadFrom.latest()).start().blockingGet();
                 EventReader<String> part = reader.from(ReadFrom.time(begin));
