@@ -23,7 +23,7 @@ COPY --from=distribution / /opt/headrace
 # A CDS archive is only valid for the JVM and path that created it. The CLI archive is removed: it would be 10% of the image.
 RUN ln -s /opt/headrace/headrace /usr/local/bin/headrace \
     && headrace prepare \
-    && rm /opt/headrace/lib/headrace-commands.jsa \
+    && rm /opt/headrace/lib/headrace-cli.jsa \
     && useradd --uid 10001 --no-create-home --home-dir /var/lib/headrace headrace \
     && install -d -o headrace -g headrace /var/lib/headrace
 

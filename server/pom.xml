@@ -147,6 +147,19 @@
               <outputDirectory>${distribution}/lib</outputDirectory>
             </configuration>
           </execution>
+          <execution>
+            <!-- The launcher needs a file name without a version. -->
+            <id>distribution-cli</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeArtifactIds>headrace-cli</includeArtifactIds>
+              <stripVersion>true</stripVersion>
+              <outputDirectory>${distribution}/lib</outputDirectory>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>
@@ -179,35 +192,6 @@
                   </zip>
                   <move file="${druid}.new" tofile="${druid}"/>
                 </sequential>
-              </target>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- The classes of headrace-server.jar with fewer dependencies. Netty and Vert.x probe for missing classes and resources, and
-                 each probe opens every jar, which takes a third of a short command's run time. -->
-            <id>commands-without-servers</id>
-            <phase>package</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <configuration>
-              <target xmlns:unless="ant:unless" xmlns:rsel="antlib:org.apache.tools.ant.types.resources.selectors">
-                <pathconvert property="libraries" pathsep=" ">
-                  <restrict>
-                    <path refid="maven.runtime.classpath"/>
-                    <rsel:name regex="^(headrace-(?!tiering-remote)|vertx-|netty-(buffer|codec|common|handler|resolver|transport-[0-9]|transport-native-unix)|jackson-core|protobuf-java-[0-9]|rxjava|reactive-streams|HdrHistogram|picocli|slf4j-api|logback).*\.jar$"/>
-                  </restrict>
-                  <flattenmapper/>
-                </pathconvert>
-                <!-- Rebuilding the jar unnecessarily would invalidate its CDS archive. -->
-                <property name="commands" location="${distribution}/lib/headrace-commands.jar"/>
-                <uptodate property="commands.there" srcfile="${distribution}/lib/headrace-server.jar" targetfile="${commands}"/>
-                <jar unless:set="commands.there" destfile="${commands}" basedir="${project.build.outputDirectory}" modificationtime="${entries.time}">
-                  <manifest>
-                    <attribute name="Class-Path" value="${libraries}"/>
-                    <attribute name="Implementation-Version" value="${project.version}"/>
-                  </manifest>
-                </jar>
               </target>
             </configuration>
           </execution>

@@ -5,7 +5,7 @@
  *
  * <ul>
  *   <li>this package: shared startup and shutdown support ({@code StartedComponents}, {@code StartException})
- *   <li>{@code settings}: setting definitions, descriptions and defaults
+ *   <li>{@code settings} (in the {@code cli} module): setting definitions, descriptions and defaults
  *   <li>{@code ports}: addresses, and sockets that are bound before the server is ready
  *   <li>{@code storage}: the data directory, the journal and long-term storage
  *   <li>{@code audit}: the audit log of logins, denials and changes

@@ -1,230 +1,183 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.launch;
 
+import io.headrace.persistence.bookkeeper.AbandonedLedgerCleaner;
 import io.headrace.persistence.bookkeeper.LogOptions;
-import io.headrace.persistence.bookkeeper.LostBookieRecovery;
-import io.headrace.persistence.bookkeeper.ReplicationReport;
+import io.headrace.server.cli.session.BaseCommand;
 import io.headrace.server.cli.text.CommandException;
-import io.headrace.server.health.Problem;
-import io.headrace.server.node.ClusterProblems;
-import io.headrace.server.node.PendingMoves;
-import io.headrace.verticles.cluster.ClockSkew;
-import io.headrace.verticles.cluster.ClusterMetadata;
-import io.headrace.verticles.cluster.ClusterView;
-import io.headrace.verticles.cluster.NodeInfo;
-import io.headrace.verticles.cluster.ReportedProblem;
-import io.headrace.verticles.cluster.Role;
-import io.headrace.verticles.zookeeper.ClusterAdmin;
-import java.io.PrintStream;
-import java.util.ArrayList;
+import io.headrace.server.node.ClusterSecurity;
+import io.headrace.server.ports.ServerAddresses;
+import io.headrace.server.settings.Setting;
+import io.headrace.server.settings.Settings;
+import io.headrace.server.settings.SettingsException;
+import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/**
- * Implements the {@code headrace cluster} commands that show status, move partitions and recover lost bookies. All
- * commands block.
- */
-public final class ClusterCommands {
-    private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
-    private static final int POLL_MILLIS = 200;
-    private static final long STALL_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
+/** Implements the {@code headrace cluster} commands. */
+@Command(
+        name = "cluster",
+        description =
+                "Starts a local trial cluster, shows cluster status, moves partitions, and recovers lost bookies.",
+        subcommands = {
+            ClusterCommands.Start.class,
+            CertificateCommand.class,
+            ClusterCommands.Status.class,
+            RebuildCommand.class,
+            ClusterCommands.Drain.class,
+            ClusterCommands.Weigh.class,
+            ClusterCommands.Rebalance.class,
+            ClusterCommands.Recover.class,
+            ClusterCommands.Prune.class
+        })
+final class ClusterCommands extends BaseCommand {
+    @Command(name = "start", description = LocalCluster.DESCRIPTION)
+    static final class Start extends ServerCommand {
+        @Option(
+                names = "--data",
+                paramLabel = "DIR",
+                description = {"Directory for all data and logs.", "Default: " + LocalCluster.DEFAULT_DATA_DIRECTORY})
+        private String data = LocalCluster.DEFAULT_DATA_DIRECTORY;
 
-    private final String zooKeeper;
-    private final PrintStream out;
+        Start() {
+            super(LocalCluster.SETTINGS);
+        }
 
-    /**
-     * Creates the commands for one cluster.
-     *
-     * @param zooKeeper the ZooKeeper connection string
-     */
-    public ClusterCommands(String zooKeeper, PrintStream out) {
-        this.zooKeeper = zooKeeper;
-        this.out = out;
+        @Override
+        int run() throws InterruptedException {
+            return serve(LocalCluster.start(configureLogging(settings()), Path.of(data)), ServerAddresses::toJson);
+        }
     }
 
-    /** Prints the live nodes with their partitions and problems. */
-    public void status() throws InterruptedException {
-        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
-            ClusterMetadata cluster = requireCluster(admin);
-            ClusterView view = admin.view();
-            out.printf("cluster %s: %d nodes%n%n", cluster.id(), view.nodes().size());
-            Map<String, List<String>> owned = new TreeMap<>();
-            view.owners().forEach((partition, node) -> owned.computeIfAbsent(node, key -> new ArrayList<>())
-                    .add(partition));
-            out.printf("%-20s %-26s %6s  %-22s %s%n", "NODE", "ROLES", "WEIGHT", "CONTROLLER", "PARTITIONS");
-            new TreeMap<>(view.nodes()).values().forEach(node -> print(node, owned.getOrDefault(node.id(), List.of())));
-            int partitions = cluster.segmentsPartitions() + cluster.streamsPartitions();
-            out.printf("%n%d of %d partitions have an owner%n", view.owners().size(), partitions);
-            List<ReportedProblem> problems = ClusterProblems.collect(admin);
-            long unavailable = problems.stream()
-                    .filter(problem -> problem.kind().equals(Problem.Kind.PARTITION_UNAVAILABLE.label()))
-                    .count();
-            if (unavailable > 0) {
-                out.printf("%d of them not serving%n", unavailable);
+    /** The cluster that a command operates on, with its BookKeeper connection options. */
+    record Target(ClusterOperations operations, LogOptions logs, Settings settings) {}
+
+    /** A command that connects to a running cluster. Its options are read through {@link #settings}. */
+    abstract static class AdminCommand extends ServerCommand {
+        @Option(
+                names = "--zookeeper",
+                paramLabel = "HOSTS",
+                description = "ZooKeeper connection string (env: HEADRACE_ZOOKEEPER).")
+        @Nullable
+        String zooKeeper;
+
+        @Option(
+                names = "--cluster-certificate",
+                paramLabel = "FILE",
+                description = "Cluster certificate, required if access control is enabled"
+                        + " (env: HEADRACE_CLUSTER_CERTIFICATE).")
+        @Nullable
+        String certificate;
+
+        @Option(
+                names = "--cluster-trust",
+                paramLabel = "FILE",
+                description = "Cluster CA, if not authority.pem next to the certificate (env: HEADRACE_CLUSTER_TRUST).")
+        @Nullable
+        String trust;
+
+        AdminCommand(Setting<?>... accepted) {
+            super(List.of(accepted));
+        }
+
+        abstract int run(Target cluster) throws InterruptedException;
+
+        @Override
+        final int run() throws InterruptedException {
+            Logging.setLevel(Settings.LogLevel.ERROR);
+            Settings settings = settings();
+            String address = settings.get(Settings.ZOOKEEPER)
+                    .orElseThrow(() -> new SettingsException(
+                            "the ZooKeeper address is required; specify it with --" + Settings.ZOOKEEPER.name()));
+            LogOptions logs = LogOptions.of(address).withCertificate(ClusterSecurity.of(settings));
+            return run(new Target(new ClusterOperations(address, console().out()), logs, settings));
+        }
+    }
+
+    @Command(name = "status", description = "Shows the live nodes and their partitions.")
+    static final class Status extends AdminCommand {
+        @Override
+        int run(Target cluster) throws InterruptedException {
+            cluster.operations().status();
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(name = "drain", description = "Moves all partitions off a node until it restarts.")
+    static final class Drain extends AdminCommand {
+        @Parameters(index = "0", paramLabel = "NODE", description = "Node name, as shown by headrace cluster status.")
+        private String node;
+
+        @Override
+        int run(Target cluster) throws InterruptedException {
+            cluster.operations().setWeight(node, 0);
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "weigh",
+            description = "Sets a node's weight, which determines its share of partitions, until it restarts.")
+    static final class Weigh extends AdminCommand {
+        @Parameters(index = "0", paramLabel = "NODE", description = "Node name, as shown by headrace cluster status.")
+        private String node;
+
+        @Parameters(index = "1", paramLabel = "WEIGHT", description = "Weight from 0 to 100; 0 drains the node.")
+        private int weight;
+
+        @Override
+        int run(Target cluster) throws InterruptedException {
+            if (weight < 0 || weight > 100) {
+                throw CommandException.badUsage("weight must be between 0 and 100, got " + weight);
             }
-            int moves = pendingMoves(cluster, view).size();
-            if (moves > 0) {
-                out.printf("%d of them not on their assigned node%n", moves);
-            }
-            new TreeMap<>(view.nodes()).values().forEach(this::printDiskWarning);
-            new TreeMap<>(admin.reports()).forEach(this::print);
-            problems.forEach(problem -> out.printf("problem: %s: %s%n", problem.subject(), problem.message()));
+            cluster.operations().setWeight(node, weight);
+            return ExitCode.OK;
         }
     }
 
-    private void print(NodeInfo node, List<String> partitions) {
-        String roles = node.roles().stream().sorted().map(Role::text).collect(Collectors.joining(","));
-        String weight = node.weight() == 0 ? "drain" : Integer.toString(node.weight());
-        out.printf(
-                "%-20s %-26s %6s  %-22s %s%n",
-                node.id(),
-                roles,
-                weight,
-                node.controller(),
-                partitions.stream().sorted().collect(Collectors.joining(" ")));
-    }
-
-    private void printDiskWarning(NodeInfo node) {
-        if (!node.rejected().isEmpty()) {
-            out.printf(
-                    "warning: a disk problem prevents node %s from opening %s; check its log, repair"
-                            + " the disk, then restart the node%n",
-                    node.id(), String.join(" ", new TreeSet<>(node.rejected())));
+    @Command(name = "rebalance", description = "Shows pending moves until every partition is on its assigned node.")
+    static final class Rebalance extends AdminCommand {
+        @Override
+        int run(Target cluster) throws InterruptedException {
+            return exitCode(cluster.operations().rebalance());
         }
     }
 
-    /**
-     * Prints pending moves until every partition is on its assigned node. This method only observes; nodes move
-     * partitions automatically, a few at a time.
-     *
-     * @return false if pending moves made no progress for a minute
-     */
-    public boolean rebalance() throws InterruptedException {
-        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
-            ClusterMetadata cluster = requireCluster(admin);
-            Map<String, String> previous = Map.of();
-            long deadline = System.nanoTime() + STALL_TIMEOUT_NANOS;
-            while (true) {
-                Map<String, String> moves = pendingMoves(cluster, admin.view());
-                if (moves.isEmpty()) {
-                    out.println("all partitions are on their assigned nodes");
-                    return true;
-                }
-                if (!moves.equals(previous)) {
-                    moves.forEach((partition, move) -> out.println(partition + ": " + move));
-                    out.printf("%d to move%n", moves.size());
-                    previous = moves;
-                    deadline = System.nanoTime() + STALL_TIMEOUT_NANOS;
-                } else if (System.nanoTime() > deadline) {
-                    out.println("no progress for one minute; check the logs of the affected nodes");
-                    return false;
-                }
-                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-            }
+    @Command(name = "recover", description = "Declares bookies lost and immediately re-replicates their ledgers.")
+    static final class Recover extends AdminCommand {
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "BOOKIE",
+                description = "Bookie name, as shown by headrace doctor. Default: all bookies that are not running.")
+        private String bookie = "";
+
+        @Option(
+                names = "--check",
+                description = "Only checks replication. Exits with 1 unless all replicas exist and are verified.")
+        private boolean check;
+
+        Recover() {
+            super(Settings.BOOKIE_RACKS);
+        }
+
+        @Override
+        int run(Target cluster) throws InterruptedException {
+            LogOptions logs = cluster.logs().withRacks(cluster.settings().get(Settings.BOOKIE_RACKS));
+            ClusterOperations operations = cluster.operations();
+            return exitCode(check ? operations.checkReplication(logs) : operations.recover(bookie, logs));
         }
     }
 
-    private static Map<String, String> pendingMoves(ClusterMetadata cluster, ClusterView view) {
-        return PendingMoves.of(cluster.segmentsPartitions(), cluster.streamsPartitions(), view);
-    }
-
-    private ClusterMetadata requireCluster(ClusterAdmin admin) throws InterruptedException {
-        return admin.metadata()
-                .orElseThrow(() -> CommandException.failed("no cluster found in ZooKeeper at " + zooKeeper
-                        + "; correct --zookeeper, or start a node with headrace server"));
-    }
-
-    private void print(String node, ClusterAdmin.ReportedStatus report) {
-        if (ClockSkew.exceedsTolerance(report.aheadMillis())) {
-            out.printf("warning: the clock of %s %s%n", node, ClockSkew.describe(report.aheadMillis()));
+    @Command(name = "prune", description = "Deletes the ledgers abandoned by a partition rebuild.")
+    static final class Prune extends AdminCommand {
+        @Override
+        int run(Target cluster) throws InterruptedException {
+            console().out().println("abandoned ledgers deleted: " + AbandonedLedgerCleaner.delete(cluster.logs()));
+            return ExitCode.OK;
         }
-        new TreeMap<>(report.unreachable())
-                .forEach((other, reason) -> out.printf(
-                        "warning: %s cannot reach %s at its advertised event bus address %s%n", node, other, reason));
-    }
-
-    /**
-     * Sets the weight of a node until it restarts.
-     *
-     * @param weight the new weight, or 0 to drain the node
-     * @throws CommandException if the node is not running
-     */
-    public void setWeight(String node, int weight) throws InterruptedException {
-        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
-            if (!admin.setWeight(node, weight)) {
-                Set<String> nodes = new TreeSet<>(admin.view().nodes().keySet());
-                throw CommandException.failed("node " + node + " not found; "
-                        + (nodes.isEmpty()
-                                ? "no nodes are running, start one with headrace server"
-                                : "live nodes: " + String.join(", ", nodes)));
-            }
-            out.println(
-                    weight == 0
-                            ? "draining " + node + "; see headrace cluster status"
-                            : "set the weight of " + node + " to " + weight);
-        }
-    }
-
-    /**
-     * Declares bookies lost and immediately re-replicates their ledgers.
-     *
-     * @param bookie a bookie ID, or empty for all bookies that are not running
-     * @param logs the BookKeeper connection and rack settings
-     * @return false if a partition is still under-replicated
-     * @throws CommandException if the bookie is running or is not listed as missing
-     */
-    boolean recover(String bookie, LogOptions logs) throws InterruptedException {
-        Set<String> missing;
-        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
-            if (admin.bookies().stream().anyMatch(running -> running.name().equals(bookie))) {
-                throw CommandException.failed(
-                        bookie + " is running and has its data; to remove it permanently, stop it first");
-            }
-            missing = new TreeSet<>(admin.missingBookies());
-        }
-        missing.addAll(ReplicationReport.read(logs).missing());
-        if (!bookie.isEmpty() && !missing.contains(bookie)) {
-            throw CommandException.failed(
-                    "bookie " + bookie + " is not listed as missing; run headrace doctor to list missing bookies");
-        }
-        for (String lost : bookie.isEmpty() ? missing : Set.of(bookie)) {
-            out.println(lost + " is declared lost; restoring its replicas");
-            LostBookieRecovery.recover(lost, logs);
-        }
-        return printReplication(ReplicationReport.read(logs));
-    }
-
-    /**
-     * Prints under-replicated partitions without repairing them. Returns whether all replicas exist and are verified.
-     */
-    boolean checkReplication(LogOptions logs) throws InterruptedException {
-        // Fails with a clear message if ZooKeeper cannot be reached.
-        ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS).close();
-        ReplicationReport report = ReplicationReport.read(logs);
-        report.verifying().forEach(bookie -> out.println(bookie + " is still verifying its ledgers"));
-        return printReplication(report) && report.isHealthy();
-    }
-
-    private boolean printReplication(ReplicationReport report) {
-        report.missing().forEach(bookie -> out.println(bookie + " holds ledgers but is not running"));
-        report.underReplicated()
-                .forEach((partition, ledgers) -> out.printf(
-                        "%s: ledgers %s are under-replicated: %s%n",
-                        partition, ledgers, Problem.Kind.LEDGERS_UNDER_REPLICATED.remedy()));
-        report.unrecoverable()
-                .forEach((partition, ledgers) -> out.printf(
-                        "%s: ledgers %s are still needed, but no running bookie has a verified replica: %s%n",
-                        partition, ledgers, Problem.Kind.LEDGERS_UNRECOVERABLE.remedy()));
-        boolean isComplete =
-                report.underReplicated().isEmpty() && report.unrecoverable().isEmpty();
-        if (isComplete) {
-            out.println("all ledgers are fully replicated");
-        }
-        return isComplete;
     }
 }

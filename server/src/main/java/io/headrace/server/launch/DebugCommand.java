@@ -2,7 +2,8 @@
 package io.headrace.server.launch;
 
 import io.headrace.server.cli.Version;
-import io.headrace.server.cli.session.CommandLogin;
+import io.headrace.server.cli.session.BaseCommand;
+import io.headrace.server.cli.session.LoginOptions;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.debug.DebugBundle;
 import io.headrace.server.settings.IoErrorMessages;
@@ -10,7 +11,6 @@ import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.net.Endpoint;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.LocalDateTime;
@@ -18,68 +18,77 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Map;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.ParseResult;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
-/** Implements {@code headrace debug bundle}, which accepts all server settings. */
-final class DebugCommand {
-    static final String DESCRIPTION = "Collects server diagnostics into one file.";
-    static final String BUNDLE_DESCRIPTION =
-            "Collects server diagnostics into one file: settings, health, metrics, a thread dump,"
+/** Implements {@code headrace debug}. */
+@Command(
+        name = "debug",
+        description = "Collects server diagnostics into one file.",
+        subcommands = DebugCommand.Bundle.class)
+final class DebugCommand extends BaseCommand {
+    @Command(
+            name = "bundle",
+            description = "Collects server diagnostics into one file: settings, health, metrics, a thread dump,"
                     + " doctor findings, and file names and sizes. Run it on the server's machine with the"
-                    + " server's settings. Secrets and stream data are excluded.";
+                    + " server's settings. Secrets and stream data are excluded.")
+    static final class Bundle extends ServerCommand {
+        @Mixin
+        private final LoginOptions login = new LoginOptions();
 
-    private static final String FILE = "--file";
-    private static final String CONTROLLER = "--controller";
-    private static final String HTTP = "--http";
-    private static final String LOG = "--log";
+        @Option(names = "--file", paramLabel = "FILE", description = "Output file. Default: headrace-debug-TIME.zip.")
+        private Path file = defaultFile();
 
-    private DebugCommand() {}
+        @Option(names = "--log", paramLabel = "FILE", description = "Server log file (the server's standard error).")
+        private @Nullable Path log;
 
-    static CommandSpec addOptions(CommandSpec command) {
-        return CommandLogin.addOptions(command)
-                .addOption(option(FILE, Path.class, "FILE", "Output file. Default: headrace-debug-TIME.zip."))
-                .addOption(option(LOG, Path.class, "FILE", "Server log file (the server's standard error)."))
-                .addOption(option(
-                        CONTROLLER,
-                        Endpoint.class,
-                        "HOST:PORT",
-                        "Controller address. Default: derived from the settings."))
-                .addOption(
-                        option(HTTP, Endpoint.class, "HOST:PORT", "HTTP address. Default: derived from the settings."));
-    }
+        @Option(
+                names = "--controller",
+                paramLabel = "HOST:PORT",
+                description = "Controller address. Default: derived from the settings.")
+        private @Nullable Endpoint controller;
 
-    private static OptionSpec option(String name, Class<?> type, String label, String description) {
-        return OptionSpec.builder(name)
-                .type(type)
-                .paramLabel(label)
-                .description(description)
-                .build();
-    }
+        @Option(
+                names = "--http",
+                paramLabel = "HOST:PORT",
+                description = "HTTP address. Default: derived from the settings.")
+        private @Nullable Endpoint http;
 
-    /** Writes the bundle, then prints its path and any omitted entries. */
-    static void run(ParseResult command, Settings settings, Map<String, String> environment, PrintStream out)
-            throws InterruptedException {
-        String time = DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").format(LocalDateTime.now(ZoneOffset.UTC));
-        Path file = command.matchedOptionValue(FILE, Path.of("headrace-debug-" + time + ".zip"));
-        DebugBundle.Sources sources = new DebugBundle.Sources(
-                endpoint(command, CONTROLLER, settings, Settings.CONTROLLER_PORT),
-                endpoint(command, HTTP, settings, Settings.HTTP_PORT),
-                command.matchedOptionValue(LOG, (Path) null),
-                CommandLogin.of(command, environment));
-        try {
-            List<String> missing = new DebugBundle(Version.current(), settings, environment, sources).write(file);
-            out.println("wrote " + file.toAbsolutePath());
-            missing.forEach(part -> out.println("omitted " + part.strip()));
-        } catch (IOException e) {
-            throw CommandException.failed("cannot write " + file + " (" + IoErrorMessages.describe(e)
-                    + "); choose another path with " + FILE);
+        Bundle() {
+            super(Settings.ALL);
+        }
+
+        @Override
+        int run() throws InterruptedException {
+            Settings settings = configureLogging(settings());
+            Logging.setLevel(Settings.LogLevel.ERROR); // Failures are recorded in the bundle.
+            Map<String, String> environment = console().environment();
+            DebugBundle.Sources sources = new DebugBundle.Sources(
+                    endpoint(controller, settings, Settings.CONTROLLER_PORT),
+                    endpoint(http, settings, Settings.HTTP_PORT),
+                    log,
+                    login.resolve(environment));
+            try {
+                List<String> missing = new DebugBundle(Version.current(), settings, environment, sources).write(file);
+                console().out().println("wrote " + file.toAbsolutePath());
+                missing.forEach(part -> console().out().println("omitted " + part.strip()));
+            } catch (IOException e) {
+                throw CommandException.failed("cannot write " + file + " (" + IoErrorMessages.describe(e)
+                        + "); choose another path with --file");
+            }
+            return ExitCode.OK;
         }
     }
 
-    private static Endpoint endpoint(ParseResult command, String option, Settings settings, Setting<Integer> port) {
-        Endpoint given = command.matchedOptionValue(option, (Endpoint) null);
+    private static Path defaultFile() {
+        String time = DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").format(LocalDateTime.now(ZoneOffset.UTC));
+        return Path.of("headrace-debug-" + time + ".zip");
+    }
+
+    private static Endpoint endpoint(@Nullable Endpoint given, Settings settings, Setting<Integer> port) {
         if (given != null) {
             return given;
         }

@@ -1,31 +1,43 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.launch;
 
+import io.headrace.server.cli.session.BaseCommand;
 import io.headrace.server.metrics.GrafanaDashboard;
 import io.headrace.server.metrics.MetricsPage;
 import io.headrace.server.metrics.PrometheusAlerts;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.Supplier;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
 
-/** Implements the {@code headrace generate} commands, which print monitoring files. */
-final class GenerateCommand {
-    static final String DESCRIPTION = "Prints files for monitoring a server.";
-
-    record GeneratedFile(String description, Supplier<String> text) {}
-
-    static final Map<String, GeneratedFile> FILES = new TreeMap<>(Map.of(
-            "grafana-dashboard", new GeneratedFile("Prints a Grafana dashboard (JSON).", GrafanaDashboard::json),
-            "prometheus-alerts", new GeneratedFile("Prints Prometheus alerting rules (YAML).", PrometheusAlerts::yaml),
-            "metrics-page", new GeneratedFile("Prints the metrics reference (Markdown).", MetricsPage::markdown)));
-
-    private GenerateCommand() {}
-
-    static String text(String name) {
-        GeneratedFile file = FILES.get(name);
-        if (file == null) {
-            throw new IllegalArgumentException("unknown file: " + name);
+/** Implements {@code headrace generate}. */
+@Command(
+        name = "generate",
+        description = "Prints files for monitoring a server.",
+        subcommands = {GenerateCommand.Dashboard.class, GenerateCommand.Reference.class, GenerateCommand.Alerts.class})
+final class GenerateCommand extends BaseCommand {
+    @Command(name = "grafana-dashboard", description = "Prints a Grafana dashboard (JSON).")
+    static final class Dashboard extends ServerCommand {
+        @Override
+        int run() {
+            console().out().print(GrafanaDashboard.json());
+            return ExitCode.OK;
         }
-        return file.text().get();
+    }
+
+    @Command(name = "metrics-page", description = "Prints the metrics reference (Markdown).")
+    static final class Reference extends ServerCommand {
+        @Override
+        int run() {
+            console().out().print(MetricsPage.markdown());
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(name = "prometheus-alerts", description = "Prints Prometheus alerting rules (YAML).")
+    static final class Alerts extends ServerCommand {
+        @Override
+        int run() {
+            console().out().print(PrometheusAlerts.yaml());
+            return ExitCode.OK;
+        }
     }
 }

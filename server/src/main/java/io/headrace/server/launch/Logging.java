@@ -13,7 +13,7 @@ import java.util.Iterator;
 import java.util.logging.LogManager;
 import org.slf4j.LoggerFactory;
 
-/** Adjusts the logging configuration created by {@link DefaultLog}. */
+/** Adjusts the logging configuration in {@code logback.xml}. */
 final class Logging {
     static final String HEADRACE_LOGGER = "io.headrace";
     static final String STORAGE_LOGGER = "org.apache";

@@ -17,7 +17,6 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.jspecify.annotations.Nullable;
 
 /** Exposes the server and JVM metrics to Prometheus. Thread-safe. */
 public final class Metrics implements MultiCollector, AutoCloseable {
@@ -26,33 +25,21 @@ public final class Metrics implements MultiCollector, AutoCloseable {
 
     private final List<Source> sources = new CopyOnWriteArrayList<>();
 
-    /** Created lazily because initialization would take a tenth of the startup time. */
-    private @Nullable Registry registry;
+    private final PrometheusMeterRegistry meters;
+    private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
 
-    private boolean closed;
-
-    /** Combines the JVM metrics with the server metrics. Garbage collections are counted from its creation. */
-    private static final class Registry {
-        private final PrometheusMeterRegistry meters;
-        private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
-
-        Registry(MultiCollector collector) {
-            PrometheusRegistry all = new PrometheusRegistry();
-            meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT, all, Clock.SYSTEM);
-            new JvmMemoryMetrics().bindTo(meters);
-            new JvmThreadMetrics().bindTo(meters);
-            new ClassLoaderMetrics().bindTo(meters);
-            new ProcessorMetrics().bindTo(meters);
-            new FileDescriptorMetrics().bindTo(meters);
-            new UptimeMetrics().bindTo(meters);
-            gcMetrics.bindTo(meters);
-            all.register(collector);
-        }
-
-        void close() {
-            gcMetrics.close();
-            meters.close();
-        }
+    /** Creates the registry and starts counting garbage collections. */
+    public Metrics() {
+        PrometheusRegistry all = new PrometheusRegistry();
+        meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT, all, Clock.SYSTEM);
+        new JvmMemoryMetrics().bindTo(meters);
+        new JvmThreadMetrics().bindTo(meters);
+        new ClassLoaderMetrics().bindTo(meters);
+        new ProcessorMetrics().bindTo(meters);
+        new FileDescriptorMetrics().bindTo(meters);
+        new UptimeMetrics().bindTo(meters);
+        gcMetrics.bindTo(meters);
+        all.register(this);
     }
 
     /** Registers a metric source. */
@@ -72,34 +59,14 @@ public final class Metrics implements MultiCollector, AutoCloseable {
         return samples;
     }
 
-    /**
-     * Returns all current values in the Prometheus text format. Blocks for a few milliseconds, and longer on the first
-     * call.
-     */
+    /** Returns all current values in the Prometheus text format. Blocks for a few milliseconds. */
     public String text() {
-        return registry().meters.scrape();
-    }
-
-    /** Starts counting garbage collections without waiting for the first scrape. This method blocks. */
-    public void observeJvm() {
-        var unused = registry();
-    }
-
-    private synchronized Registry registry() {
-        if (registry == null) {
-            if (closed) {
-                throw new IllegalStateException("the server is shutting down");
-            }
-            registry = new Registry(this);
-        }
-        return registry;
+        return meters.scrape();
     }
 
     @Override
-    public synchronized void close() {
-        closed = true;
-        if (registry != null) {
-            registry.close();
-        }
+    public void close() {
+        gcMetrics.close();
+        meters.close();
     }
 }

@@ -45,7 +45,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
 /** Starts a server's listeners and registers them for shutdown. */
@@ -64,9 +63,6 @@ public final class Listeners {
      * size.
      */
     private static final long MAX_IN_FLIGHT_BYTES = 128L << 20;
-
-    /** Delays JVM metrics collection until startup has finished and the queued clients have been served. */
-    private static final long JVM_METRICS_DELAY_MILLIS = 10_000;
 
     private final Settings settings;
     private final ListenerConfig config;
@@ -213,10 +209,6 @@ public final class Listeners {
     int startHttp(Vertx vertx, Supplier<HealthServer.Report> report, Metrics metrics, Routes extraRoutes)
             throws InterruptedException {
         started.add("metrics", metrics, Metrics::close);
-        // Collect JVM metrics even without a scraper, so that a debug bundle includes earlier garbage collections.
-        vertx.setTimer(JVM_METRICS_DELAY_MILLIS, timer -> {
-            var unused = vertx.executeBlocking(Executors.callable(metrics::observeJvm));
-        });
         HttpCounters counters = new HttpCounters();
         metrics.add(counters::addTo);
         security.audit().ifPresent(log -> metrics.add(to -> to.add(Metric.AUDIT_DROPPED, log.dropped())));

@@ -12,7 +12,6 @@ import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.rocksdb.RocksOptions;
 import io.headrace.server.Await;
 import io.headrace.server.FatalErrorHandler;
-import io.headrace.server.Preloader;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.StartedComponents;
@@ -86,7 +85,6 @@ public final class StandaloneServer {
         PartitionCounts counts = PartitionCounts.readOrCreate(data.path(), settings);
         LocalJournal journal = started.add("journal", LocalJournal.open(data.path(), settings), LocalJournal::close);
         Path rows = data.path().resolve("rows");
-        Preloader preload = started.add("preload", preload(rows), Preloader::await);
         ChunkStorage chunks = LocalClaims.openCheckpoints(data.path(), started);
         LongTermStorage tier2 = started.add(
                 "long-term storage",
@@ -105,7 +103,6 @@ public final class StandaloneServer {
         DiskSpaceMonitor disk = journal.disk();
         Vertx vertx = started.add(
                 "event loops", createVertx(ports), v -> Await.result("shutdown", v.close(), SHUTDOWN_TIMEOUT));
-        preload.await();
         RocksCheckpointStore checkpoints = started.add(
                 "rows", new RocksCheckpointStore(rows, chunks, RocksOptions.DEFAULT), RocksCheckpointStore::close);
 
@@ -176,14 +173,6 @@ public final class StandaloneServer {
                 security.readyFields());
         advertised.check(vertx);
         return addresses;
-    }
-
-    /** Preloads RocksDB and the controller classes while this thread initializes Netty and Vert.x. */
-    private static Preloader preload(Path rows) {
-        return Preloader.start(() -> {
-            RocksCheckpointStore.loadLibrary(rows);
-            ControlVerticle.preload();
-        });
     }
 
     private static void onDiskSpaceChanged(WireNode node, boolean lowOnSpace, DiskSpaceMonitor disk) {

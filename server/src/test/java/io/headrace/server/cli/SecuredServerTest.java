@@ -304,6 +304,22 @@ final class SecuredServerTest {
     }
 
     @Test
+    void authenticatesDoctorWithClientCertificate() throws Exception {
+        String certificate = directory.resolve("admin.pem").toString();
+        user("certificate", "admin", "--out", certificate);
+        eventually(() ->
+                run(Map.of(), "scope", "list", "--certificate", certificate).exitCode() == 0);
+        String controller = server.addresses().controller();
+        Outcome outcome = run(Map.of(), "doctor", "--controller", controller, "--certificate", certificate);
+        assertThat(outcome.exitCode()).as(outcome.toString()).isZero();
+        assertThat(run(Map.of(), "doctor", "--controller", controller).exitCode())
+                .isEqualTo(1);
+        assertThat(run(Map.of(), "doctor", "--controller", controller, "--certificate", "missing.pem")
+                        .err())
+                .startsWith("headrace: cannot load certificate missing.pem");
+    }
+
+    @Test
     void appliesAccountChangesWithoutRestart() throws Exception {
         asAdministrator("scope", "create", "plant");
         Path password = Files.writeString(directory.resolve("password"), "the-first-password\n");

@@ -6,11 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.joran.spi.JoranException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -45,14 +50,52 @@ final class LoggingTest {
     }
 
     @Test
-    void omitsStackTracesOnlyForStorage() {
-        DefaultLog.setUp(context);
+    void omitsStackTracesOnlyForStorage() throws JoranException {
+        configure();
         IllegalStateException cause = new IllegalStateException("first\nsecond");
         assertThat(text("ROOT", cause))
                 .matches(
                         "(?s)\\d{4}-\\d\\d-\\d\\dT[^ ]+ WARN  Some: a line\\R.*IllegalStateException: first.*\\tat .*");
         assertThat(text("org.apache", cause)).matches("[^ ]+ WARN  Some: a line .*IllegalStateException: first\\R");
         assertThat(text("org.apache", null)).matches("[^ ]+ WARN  Some: a line\\R");
+    }
+
+    @Test
+    void limitsLibraryMessagesPerLoggerAndLevel() throws JoranException {
+        configure();
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        RateLimitedAppender appender =
+                (RateLimitedAppender) context.getLogger("ROOT").getAppender("stderr");
+        appender.setOutputStream(out);
+        int limit = RateLimitedAppender.MESSAGES_PER_INTERVAL;
+        for (int i = 0; i < limit + 3; i++) {
+            log("library.Noisy", Level.WARN, i);
+            log("io.headrace.Own", Level.WARN, i);
+        }
+        log("library.Noisy", Level.ERROR, 100);
+        log("library.Quiet", Level.WARN, 100);
+        List<String> lines = out.toString(StandardCharsets.UTF_8).lines().toList();
+        assertThat(lines).filteredOn(line -> line.contains("WARN  Noisy")).hasSize(limit);
+        assertThat(lines).filteredOn(line -> line.contains("Own")).hasSize(limit + 3);
+        assertThat(lines).anyMatch(line -> line.contains("ERROR Noisy")).anyMatch(line -> line.contains("Quiet"));
+
+        out.reset();
+        log("library.Noisy", Level.WARN, RateLimitedAppender.INTERVAL_MILLIS);
+        assertThat(out.toString(StandardCharsets.UTF_8))
+                .containsSubsequence("Noisy: Suppressed 3 messages", "Noisy: a line");
+    }
+
+    private void configure() throws JoranException {
+        context.setMDCAdapter(new LogbackMDCAdapter());
+        JoranConfigurator configurator = new JoranConfigurator();
+        configurator.setContext(context);
+        configurator.doConfigure(Logging.class.getResource("/logback.xml"));
+    }
+
+    private void log(String logger, Level level, long millis) {
+        LoggingEvent event = new LoggingEvent("", context.getLogger(logger), level, "a line", null, null);
+        event.setTimeStamp(millis);
+        context.getLogger(logger).callAppenders(event);
     }
 
     /** Formats a message with the encoder of the given logger's appender. */

@@ -13,7 +13,7 @@ import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.doctor.Doctor;
 import io.headrace.server.doctor.Findings;
-import io.headrace.server.launch.ClusterCommands;
+import io.headrace.server.launch.ClusterOperations;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import io.headrace.testkit.net.TestPorts;
@@ -233,13 +233,13 @@ final class NodesTest {
 
     private String command(Command command) throws InterruptedException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        command.run(new ClusterCommands(zooKeeper, new PrintStream(out, true, StandardCharsets.UTF_8)));
+        command.run(new ClusterOperations(zooKeeper, new PrintStream(out, true, StandardCharsets.UTF_8)));
         return out.toString(StandardCharsets.UTF_8);
     }
 
     @FunctionalInterface
     private interface Command {
-        void run(ClusterCommands commands) throws InterruptedException;
+        void run(ClusterOperations commands) throws InterruptedException;
     }
 
     private void awaitBalance() throws InterruptedException {
@@ -378,7 +378,7 @@ final class NodesTest {
         } while (unreachable.isEmpty());
         String reason = "127.0.0.1:" + b.forwarder("bus").port() + ": refused";
         assertThat(unreachable.getString("b")).isEqualTo(reason);
-        while (!command(ClusterCommands::status).contains("warning: a cannot reach b")) {
+        while (!command(ClusterOperations::status).contains("warning: a cannot reach b")) {
             TimeUnit.MILLISECONDS.sleep(50);
         }
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.headrace.server.StartException;
-import io.headrace.server.launch.EnsembleCommands;
+import io.headrace.server.launch.EnsembleLauncher;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.settings.SettingsException;
 import io.headrace.verticles.net.Endpoint;
@@ -41,7 +41,7 @@ final class ListenerConfigTest {
     void rejectsWildcardAddressForZooKeeper() {
         Settings all = Settings.resolve(Map.of("host", "0.0.0.0", "security", "open"), Map.of(), null);
         assertThatExceptionOfType(SettingsException.class)
-                .isThrownBy(() -> EnsembleCommands.startZooKeeper(all, 0, 1, ""))
+                .isThrownBy(() -> EnsembleLauncher.startZooKeeper(all, 0, 1, ""))
                 .withMessageContaining("name one address of this machine");
     }
 

@@ -207,14 +207,6 @@ public final class ControlVerticle extends VerticleBase {
         return procedures;
     }
 
-    /**
-     * Initializes Protobuf and most message classes on the calling thread, to keep that work off the event loop at
-     * startup.
-     */
-    public static void preload() {
-        var unused = partitionProcedures((command, replyTo) -> {});
-    }
-
     private void handle(GrpcServer grpc, HttpServerRequest request) {
         String contentType = request.getHeader(HttpHeaders.CONTENT_TYPE);
         String encoding = request.getHeader(GrpcHeaderNames.GRPC_ENCODING);

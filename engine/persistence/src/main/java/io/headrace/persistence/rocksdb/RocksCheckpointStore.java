@@ -42,9 +42,9 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     private final ExecutorService uploadExecutor = newThreadPool("rows-checkpoints", 2);
 
     /**
-     * Preloads the RocksDB native library, which is the slowest part of creating the first store.
+     * Loads the RocksDB native library for other users of RocksDB in this process, such as a bookie.
      *
-     * @param directory the directory that will be passed to the store
+     * @param directory the directory to unpack the library into, if it is not on the library path
      */
     public static void loadLibrary(Path directory) {
         RocksSharedResources.loadLibrary(directory);

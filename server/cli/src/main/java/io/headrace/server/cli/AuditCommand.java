@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
-import io.headrace.codecs.name.Names;
 import io.headrace.client.Event;
 import io.headrace.client.EventReader;
 import io.headrace.client.NotFoundException;
@@ -9,6 +8,7 @@ import io.headrace.client.ReadFrom;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
+import io.headrace.codecs.name.Names;
 import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
@@ -17,31 +17,34 @@ import io.headrace.server.cli.text.Units;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Implements {@code headrace audit}. */
-final class AuditCommand {
+@Command(
+        name = "audit",
+        description = "Prints the audit log of a server with --security on: logins, denied requests and" + " changes.")
+final class AuditCommand implements Callable<Integer> {
     private static final StreamName STREAM = new StreamName(Names.SYSTEM_SCOPE, Names.AUDIT_STREAM);
 
-    private AuditCommand() {}
+    @Mixin
+    private final ServerOptions connection = new ServerOptions();
 
-    @Command(
-            name = "audit",
-            description =
-                    "Prints the audit log of a server with --security on: logins, denied requests and" + " changes.")
-    static void audit(
-            @Mixin ServerOptions connection,
-            @Option(
-                            names = "--since",
-                            defaultValue = "24h",
-                            paramLabel = "TIME",
-                            description = "Start of the time range: a duration such as 15min or 7d, or a"
-                                    + " timestamp such as 2026-12-22T10:00:00Z. Default: 24h.")
-                    String since,
-            @Option(names = "--follow", description = "Keeps printing new audit events until Ctrl-C.") boolean follow)
-            throws InterruptedException {
+    @Option(
+            names = "--since",
+            paramLabel = "TIME",
+            description = "Start of the time range: a duration such as 15min or 7d, or a"
+                    + " timestamp such as 2026-12-22T10:00:00Z. Default: 24h.")
+    private String since = "24h";
+
+    @Option(names = "--follow", description = "Keeps printing new audit events until Ctrl-C.")
+    private boolean follow;
+
+    @Override
+    public Integer call() throws InterruptedException {
         Instant begin = parseSince(since);
         connection.run(session -> {
             EventReader<String> reader = session.client().reader(STREAM, Serializers.utf8());
@@ -59,6 +62,7 @@ final class AuditCommand {
                         "the audit log is empty; it requires --security on and starts with the first" + " login");
             }
         });
+        return ExitCode.OK;
     }
 
     private static Instant parseSince(String text) {

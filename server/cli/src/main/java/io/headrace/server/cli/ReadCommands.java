@@ -14,9 +14,11 @@ import io.headrace.server.cli.text.OutputFormat;
 import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
 import io.reactivex.rxjava3.core.Flowable;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -46,65 +48,85 @@ final class ReadCommands {
     private ReadCommands() {}
 
     @Command(name = "read", description = "Prints the events currently in a stream, in order per routing key.")
-    static void read(
-            @Mixin ServerOptions connection,
-            @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
-            @Option(
-                            names = "--from",
-                            defaultValue = "earliest",
-                            paramLabel = "POSITION",
-                            description = "Start position: earliest, latest, time:INSTANT (events received at or"
-                                    + " after that time), cut:CUT (see headrace stream cut) or position:POSITION"
-                                    + " (see --format json). Default: earliest.")
-                    String from,
-            @Option(
-                            names = "--to",
-                            defaultValue = "latest",
-                            paramLabel = "POSITION",
-                            description = "End position, in the same format as --from. Default: latest.")
-                    String to,
-            @Mixin PrintOptions options)
-            throws InterruptedException {
-        connection.run(CommandSubject.stream(stream), session -> {
-            EventReader<byte[]> reader =
-                    session.client().reader(stream, Serializers.bytes()).from(ReadPositionFormat.parse(stream, from));
-            StreamCut end =
-                    reader.from(ReadPositionFormat.parse(stream, to)).start().blockingGet();
-            EventOutput output = options.createOutput(session);
-            try {
-                forEach(reader.until(end).events().take(options.limit), output::print);
-            } finally {
-                output.flush();
-            }
-        });
+    static final class Read implements Callable<Integer> {
+        @Mixin
+        private final ServerOptions connection = new ServerOptions();
+
+        @Parameters(paramLabel = "SCOPE/STREAM")
+        private StreamName stream;
+
+        @Option(
+                names = "--from",
+                paramLabel = "POSITION",
+                description = "Start position: earliest, latest, time:INSTANT (events received at or"
+                        + " after that time), cut:CUT (see headrace stream cut) or position:POSITION"
+                        + " (see --format json). Default: earliest.")
+        private String from = "earliest";
+
+        @Option(
+                names = "--to",
+                paramLabel = "POSITION",
+                description = "End position, in the same format as --from. Default: latest.")
+        private String to = "latest";
+
+        @Mixin
+        private final PrintOptions options = new PrintOptions();
+
+        @Override
+        public Integer call() throws InterruptedException {
+            connection.run(CommandSubject.stream(stream), session -> {
+                EventReader<byte[]> reader = session.client()
+                        .reader(stream, Serializers.bytes())
+                        .from(ReadPositionFormat.parse(stream, from));
+                StreamCut end = reader.from(ReadPositionFormat.parse(stream, to))
+                        .start()
+                        .blockingGet();
+                EventOutput output = options.createOutput(session);
+                try {
+                    forEach(reader.until(end).events().take(options.limit), output::print);
+                } finally {
+                    output.flush();
+                }
+            });
+            return ExitCode.OK;
+        }
     }
 
     @Command(
             name = "tail",
             description = "Prints new events as they are written, until Ctrl-C or the end of a sealed stream.")
-    static void tail(
-            @Mixin ServerOptions connection,
-            @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
-            @Option(
-                            names = "--from",
-                            defaultValue = "latest",
-                            paramLabel = "POSITION",
-                            description = "Start position, in the same format as for headrace read. Default: latest.")
-                    String from,
-            @Mixin PrintOptions options)
-            throws InterruptedException {
-        connection.run(CommandSubject.stream(stream), session -> {
-            EventOutput output = options.createOutput(session);
-            Flowable<Event<byte[]>> events = session.client()
-                    .reader(stream, Serializers.bytes())
-                    .from(ReadPositionFormat.parse(stream, from))
-                    .events()
-                    .take(options.limit);
-            forEach(events, event -> {
-                output.print(event);
-                output.flush();
+    static final class Tail implements Callable<Integer> {
+        @Mixin
+        private final ServerOptions connection = new ServerOptions();
+
+        @Parameters(paramLabel = "SCOPE/STREAM")
+        private StreamName stream;
+
+        @Option(
+                names = "--from",
+                paramLabel = "POSITION",
+                description = "Start position, in the same format as for headrace read. Default: latest.")
+        private String from = "latest";
+
+        @Mixin
+        private final PrintOptions options = new PrintOptions();
+
+        @Override
+        public Integer call() throws InterruptedException {
+            connection.run(CommandSubject.stream(stream), session -> {
+                EventOutput output = options.createOutput(session);
+                Flowable<Event<byte[]>> events = session.client()
+                        .reader(stream, Serializers.bytes())
+                        .from(ReadPositionFormat.parse(stream, from))
+                        .events()
+                        .take(options.limit);
+                forEach(events, event -> {
+                    output.print(event);
+                    output.flush();
+                });
             });
-        });
+            return ExitCode.OK;
+        }
     }
 
     /** Unlike {@code blockingForEach}, delivers the queued events before it throws an error. */

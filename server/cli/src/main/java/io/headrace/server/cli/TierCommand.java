@@ -9,23 +9,27 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 
 /** Implements {@code headrace tier}. */
-final class TierCommand {
-    private TierCommand() {}
+@Command(
+        name = "tier",
+        description = "Shows the long-term storage address, each node's backlog, and the cause of any delay.")
+final class TierCommand implements Callable<Integer> {
+    @Mixin
+    private final ServerOptions connection = new ServerOptions();
 
-    @Command(
-            name = "tier",
-            description = "Shows the long-term storage address, each node's backlog, and the cause of any delay.")
-    static void tier(@Mixin ServerOptions connection) {
+    @Override
+    public Integer call() {
         CliHttpClient http = connection.http();
         JsonObject health = http.get("/health");
         JsonArray nodes = health.getJsonObject("cluster", new JsonObject()).getJsonArray("nodes", new JsonArray());
         if (nodes.size() < 2) {
             connection.printer().show(describe(new OutputRow(), health));
-            return;
+            return ExitCode.OK;
         }
         List<OutputRow> rows = new ArrayList<>();
         for (Object node : nodes) {
@@ -37,6 +41,7 @@ final class TierCommand {
             rows.add(describe(new OutputRow().with("node", node), other));
         }
         connection.printer().list(rows, "no nodes");
+        return ExitCode.OK;
     }
 
     private static OutputRow describe(OutputRow row, JsonObject health) {

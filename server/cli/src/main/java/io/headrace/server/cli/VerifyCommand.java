@@ -1,150 +1,27 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
-import io.headrace.server.cli.session.CliHttpClient;
 import io.headrace.server.cli.session.ServerOptions;
-import io.headrace.server.cli.text.CommandException;
-import io.headrace.server.cli.text.OutputFormat;
-import io.headrace.server.cli.text.OutputPrinter;
-import io.headrace.server.cli.text.OutputRow;
-import io.headrace.server.cli.text.ProgressBar;
-import io.headrace.server.settings.EnvVariables;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.UUID;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 
 /** Implements {@code headrace verify}. */
-final class VerifyCommand {
-    private final CliHttpClient http;
-    private final ProgressBar progress;
-    private final List<JsonObject> ranges = new ArrayList<>();
-    private final List<OutputRow> damagedFiles = new ArrayList<>();
+@Command(
+        name = "verify",
+        description = {
+            "Verifies the checksums of all chunks and checkpoints, on all nodes.",
+            "Exits with 1 if a damaged range is neither repaired nor skipped, or if a partition"
+                    + " could not be checked."
+        })
+final class VerifyCommand implements Callable<Integer> {
+    @Mixin
+    private final ServerOptions connection = new ServerOptions();
 
-    /** The first failure of each partition. */
-    private final Map<String, String> failures = new TreeMap<>();
-
-    private long totalBytes;
-    private long intactBytes;
-    private long uncheckedBytes;
-    private long damagedBytes;
-    private long checkpointFiles;
-    private long lostFiles;
-
-    private VerifyCommand(CliHttpClient http, ProgressBar progress) {
-        this.http = http;
-        this.progress = progress;
-    }
-
-    @Command(
-            name = "verify",
-            description = {
-                "Verifies the checksums of all chunks and checkpoints, on all nodes.",
-                "Exits with 1 if a damaged range is neither repaired nor skipped, or if a partition"
-                        + " could not be checked."
-            })
-    static void verify(@Mixin ServerOptions connection) throws InterruptedException {
-        OutputPrinter printer = connection.printer();
-        boolean showProgress = printer.output() == OutputFormat.TABLE
-                && connection.console().environment().containsKey(EnvVariables.PROGRESS);
-        VerifyCommand command =
-                new VerifyCommand(connection.http(), new ProgressBar(connection.console(), 0, showProgress));
-        JsonObject partitions = command.http.call(DamageCommands.ROUTES, null);
-        command.forEach(partitions.getJsonArray("segments"), command::measure);
-        command.forEach(partitions.getJsonArray("segments"), command::verifyChunks);
-        command.forEach(partitions.getJsonArray("segments"), command::verifyCheckpoints);
-        command.forEach(partitions.getJsonArray("streams"), command::verifyCheckpoints);
-        command.progress.clear();
-        command.report(printer);
-    }
-
-    private interface Check {
-        void run(String partition) throws InterruptedException;
-    }
-
-    private void forEach(JsonArray partitions, Check check) throws InterruptedException {
-        for (int i = 0; i < partitions.size(); i++) {
-            String partition = partitions.getString(i);
-            try {
-                if (!failures.containsKey(partition)) {
-                    check.run(partition);
-                }
-            } catch (CommandException e) {
-                failures.put(partition, String.valueOf(e.getMessage()));
-            }
-        }
-    }
-
-    private JsonObject call(String partition, String subject, @Nullable JsonObject body) throws InterruptedException {
-        progress.showBytes(intactBytes + uncheckedBytes + damagedBytes, totalBytes, partition + ": " + subject);
-        return http.call(DamageCommands.ROUTES + "/" + partition + "/" + subject, body);
-    }
-
-    private void measure(String partition) throws InterruptedException {
-        totalBytes += call(partition, "damage", null).getLong("chunkBytes");
-    }
-
-    private void verifyChunks(String partition) throws InterruptedException {
-        JsonObject step = new JsonObject();
-        do {
-            step = call(
-                    partition,
-                    "chunks",
-                    new JsonObject()
-                            .put("segmentId", step.getLong("segmentId", 0L))
-                            .put("offset", step.getLong("offset", 0L)));
-            intactBytes += step.getLong("intactBytes");
-            uncheckedBytes += step.getLong("uncheckedBytes");
-            damagedBytes += step.getLong("damagedBytes");
-        } while (step.getLong("segmentId") != 0);
-        ranges.addAll(DamageCommands.fetchRanges(http, partition));
-    }
-
-    private void verifyCheckpoints(String partition) throws InterruptedException {
-        JsonObject run = new JsonObject().put("run", UUID.randomUUID().toString());
-        JsonObject result;
-        do {
-            result = call(partition, "checkpoints", run);
-        } while (!result.getBoolean("done"));
-        checkpointFiles += result.getLong("files");
-        lostFiles += result.getJsonArray("lost").size();
-        for (String state : List.of("repaired", "lost")) {
-            result.getJsonArray(state)
-                    .forEach(file ->
-                            damagedFiles.add(new OutputRow().with("file", file).with("state", state)));
-        }
-    }
-
-    private void report(OutputPrinter printer) {
-        printer.show(new OutputRow()
-                .withBytes("intactBytes", intactBytes)
-                .withBytes("bytesWithoutChecksums", uncheckedBytes)
-                .withBytes("damagedBytes", damagedBytes)
-                .with("checkpointFiles", checkpointFiles)
-                .withJsonOnly("uncheckedPartitions", List.copyOf(failures.keySet()))
-                .with("damagedRanges", DamageCommands.rows(ranges))
-                .with("damagedCheckpointFiles", damagedFiles));
-        DamageCommands.failIfIncomplete(failures.entrySet().stream()
-                .map(failure -> failure.getKey() + ": " + failure.getValue())
-                .toList());
-        // A partition lists a limited number of ranges.
-        long listedBytes = ranges.stream()
-                .mapToLong(range -> range.getLong("to") - range.getLong("from"))
-                .sum();
-        if (damagedBytes > listedBytes || ranges.stream().anyMatch(range -> !range.getBoolean("skipped"))) {
-            throw CommandException.failed(
-                    "data is corrupt or missing; restore the chunks from a backup, or see headrace"
-                            + " damage skip --help");
-        }
-        if (lostFiles > 0) {
-            throw CommandException.failed(
-                    "checkpoint files are lost; keep the server running until new checkpoints replace them");
-        }
+    @Override
+    public Integer call() throws InterruptedException {
+        StorageVerification.verify(connection);
+        return ExitCode.OK;
     }
 }

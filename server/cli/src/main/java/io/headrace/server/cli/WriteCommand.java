@@ -17,39 +17,46 @@ import io.headrace.server.cli.text.Units;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Implements {@code headrace write}. */
-final class WriteCommand {
-    private WriteCommand() {}
+@Command(
+        name = "write",
+        description = {
+            "Writes each line of the given files or standard input as an event.",
+            "Input is read as fast as events are acknowledged. Events with the same routing key"
+                    + " stay in order; events without a key may go to any segment.",
+            EventOptions.LINES_HELP
+        })
+final class WriteCommand implements Callable<Integer> {
+    @Mixin
+    private final ServerOptions connection = new ServerOptions();
 
-    @Command(
-            name = "write",
-            description = {
-                "Writes each line of the given files or standard input as an event.",
-                "Input is read as fast as events are acknowledged. Events with the same routing key"
-                        + " stay in order; events without a key may go to any segment.",
-                EventOptions.LINES_HELP
-            })
-    static void write(
-            @Mixin ServerOptions connection,
-            @Parameters(index = "0", paramLabel = "SCOPE/STREAM") StreamName stream,
-            @Parameters(
-                            index = "1..*",
-                            arity = "0..*",
-                            paramLabel = "FILE",
-                            description = "Input files; use - for standard input.")
-                    @Nullable
-                    List<Path> files,
-            @Mixin EventOptions options,
-            @Option(names = "--transaction", description = "Writes all events atomically in one transaction.")
-                    boolean transaction)
-            throws InterruptedException {
+    @Parameters(index = "0", paramLabel = "SCOPE/STREAM")
+    private StreamName stream;
+
+    @Parameters(
+            index = "1..*",
+            arity = "0..*",
+            paramLabel = "FILE",
+            description = "Input files; use - for standard input.")
+    private @Nullable List<Path> files;
+
+    @Mixin
+    private final EventOptions options = new EventOptions();
+
+    @Option(names = "--transaction", description = "Writes all events atomically in one transaction.")
+    private boolean transaction;
+
+    @Override
+    public Integer call() throws InterruptedException {
         CommandSubject subject = CommandSubject.stream(stream);
         connection.run(subject, session -> {
             EventInput input = options.read(files, session.console());
@@ -72,6 +79,7 @@ final class WriteCommand {
                                     .with("transaction", transaction),
                             Units.events(input.count()) + " written to " + stream);
         });
+        return ExitCode.OK;
     }
 
     private static void writeAtomically(EventWriter<RoutingKeyOptions.KeyedEvent> writer, EventInput input) {

@@ -30,7 +30,7 @@ public class CommonOptions {
     boolean help;
 
     public final Console console() {
-        return (Console) Objects.requireNonNull(root().userObject());
+        return RootCommand.consoleOf(root());
     }
 
     /** Returns the root command. */

@@ -11,28 +11,23 @@ import io.headrace.server.StartException;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.node.ClusterSecurity;
 import io.headrace.server.ports.ListenerConfig;
-import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.settings.SettingsException;
 import io.headrace.server.storage.DataDirectory;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.json.JsonObject;
 import java.net.InetAddress;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Implements {@code headrace bookie} and {@code headrace zookeeper}, which run the bundled storage services for small
- * clusters.
- */
-public final class EnsembleCommands {
+/** Starts the bundled bookie and ZooKeeper server, which are intended for small clusters. */
+public final class EnsembleLauncher {
     private static final Pattern SERVER = Pattern.compile("([1-9][0-9]{0,2})=([^:,\\s]+:[0-9]+:[0-9]+)");
 
-    private EnsembleCommands() {}
+    private EnsembleLauncher() {}
 
     /**
      * Starts a bookie and blocks until it is serving.
@@ -109,29 +104,5 @@ public final class EnsembleCommands {
             parsed.put(Integer.parseInt(matcher.group(1)), matcher.group(2));
         }
         return parsed;
-    }
-
-    /** Returns the settings that a command accepts in addition to its own options. */
-    static List<Setting<?>> settings(boolean forBookie) {
-        return forBookie
-                ? List.of(
-                        Settings.DATA,
-                        Settings.HOST,
-                        Settings.ADVERTISED_HOST,
-                        Settings.SECURITY,
-                        Settings.CLUSTER_CERTIFICATE,
-                        Settings.CLUSTER_TRUST,
-                        Settings.ZOOKEEPER,
-                        Settings.BOOKIE_TIMEOUT,
-                        Settings.LOG_LEVEL,
-                        Settings.LOG_FORMAT)
-                : List.of(
-                        Settings.DATA,
-                        Settings.HOST,
-                        Settings.SECURITY,
-                        Settings.CLUSTER_CERTIFICATE,
-                        Settings.CLUSTER_TRUST,
-                        Settings.LOG_LEVEL,
-                        Settings.LOG_FORMAT);
     }
 }

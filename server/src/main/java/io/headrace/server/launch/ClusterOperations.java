@@ -1,0 +1,227 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.launch;
+
+import io.headrace.persistence.bookkeeper.LogOptions;
+import io.headrace.persistence.bookkeeper.LostBookieRecovery;
+import io.headrace.persistence.bookkeeper.ReplicationReport;
+import io.headrace.server.cli.text.CommandException;
+import io.headrace.server.health.Problem;
+import io.headrace.server.node.ClusterProblems;
+import io.headrace.server.node.PendingMoves;
+import io.headrace.verticles.cluster.ClockSkew;
+import io.headrace.verticles.cluster.ClusterMetadata;
+import io.headrace.verticles.cluster.ClusterView;
+import io.headrace.verticles.cluster.NodeInfo;
+import io.headrace.verticles.cluster.ReportedProblem;
+import io.headrace.verticles.cluster.Role;
+import io.headrace.verticles.zookeeper.ClusterAdmin;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/** Shows cluster status, moves partitions and recovers lost bookies for {@link ClusterCommands}. All methods block. */
+public final class ClusterOperations {
+    private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
+    private static final int POLL_MILLIS = 200;
+    private static final long STALL_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final String zooKeeper;
+    private final PrintStream out;
+
+    /**
+     * Creates the operations for one cluster.
+     *
+     * @param zooKeeper the ZooKeeper connection string
+     */
+    public ClusterOperations(String zooKeeper, PrintStream out) {
+        this.zooKeeper = zooKeeper;
+        this.out = out;
+    }
+
+    /** Prints the live nodes with their partitions and problems. */
+    public void status() throws InterruptedException {
+        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
+            ClusterMetadata cluster = requireCluster(admin);
+            ClusterView view = admin.view();
+            out.printf("cluster %s: %d nodes%n%n", cluster.id(), view.nodes().size());
+            Map<String, List<String>> owned = new TreeMap<>();
+            view.owners().forEach((partition, node) -> owned.computeIfAbsent(node, key -> new ArrayList<>())
+                    .add(partition));
+            out.printf("%-20s %-26s %6s  %-22s %s%n", "NODE", "ROLES", "WEIGHT", "CONTROLLER", "PARTITIONS");
+            new TreeMap<>(view.nodes()).values().forEach(node -> print(node, owned.getOrDefault(node.id(), List.of())));
+            int partitions = cluster.segmentsPartitions() + cluster.streamsPartitions();
+            out.printf("%n%d of %d partitions have an owner%n", view.owners().size(), partitions);
+            List<ReportedProblem> problems = ClusterProblems.collect(admin);
+            long unavailable = problems.stream()
+                    .filter(problem -> problem.kind().equals(Problem.Kind.PARTITION_UNAVAILABLE.label()))
+                    .count();
+            if (unavailable > 0) {
+                out.printf("%d of them not serving%n", unavailable);
+            }
+            int moves = pendingMoves(cluster, view).size();
+            if (moves > 0) {
+                out.printf("%d of them not on their assigned node%n", moves);
+            }
+            new TreeMap<>(view.nodes()).values().forEach(this::printDiskWarning);
+            new TreeMap<>(admin.reports()).forEach(this::print);
+            problems.forEach(problem -> out.printf("problem: %s: %s%n", problem.subject(), problem.message()));
+        }
+    }
+
+    private void print(NodeInfo node, List<String> partitions) {
+        String roles = node.roles().stream().sorted().map(Role::text).collect(Collectors.joining(","));
+        String weight = node.weight() == 0 ? "drain" : Integer.toString(node.weight());
+        out.printf(
+                "%-20s %-26s %6s  %-22s %s%n",
+                node.id(),
+                roles,
+                weight,
+                node.controller(),
+                partitions.stream().sorted().collect(Collectors.joining(" ")));
+    }
+
+    private void printDiskWarning(NodeInfo node) {
+        if (!node.rejected().isEmpty()) {
+            out.printf(
+                    "warning: a disk problem prevents node %s from opening %s; check its log, repair"
+                            + " the disk, then restart the node%n",
+                    node.id(), String.join(" ", new TreeSet<>(node.rejected())));
+        }
+    }
+
+    /**
+     * Prints pending moves until every partition is on its assigned node. This method only observes; nodes move
+     * partitions automatically, a few at a time.
+     *
+     * @return false if pending moves made no progress for a minute
+     */
+    public boolean rebalance() throws InterruptedException {
+        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
+            ClusterMetadata cluster = requireCluster(admin);
+            Map<String, String> previous = Map.of();
+            long deadline = System.nanoTime() + STALL_TIMEOUT_NANOS;
+            while (true) {
+                Map<String, String> moves = pendingMoves(cluster, admin.view());
+                if (moves.isEmpty()) {
+                    out.println("all partitions are on their assigned nodes");
+                    return true;
+                }
+                if (!moves.equals(previous)) {
+                    moves.forEach((partition, move) -> out.println(partition + ": " + move));
+                    out.printf("%d to move%n", moves.size());
+                    previous = moves;
+                    deadline = System.nanoTime() + STALL_TIMEOUT_NANOS;
+                } else if (System.nanoTime() > deadline) {
+                    out.println("no progress for one minute; check the logs of the affected nodes");
+                    return false;
+                }
+                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+            }
+        }
+    }
+
+    private static Map<String, String> pendingMoves(ClusterMetadata cluster, ClusterView view) {
+        return PendingMoves.of(cluster.segmentsPartitions(), cluster.streamsPartitions(), view);
+    }
+
+    private ClusterMetadata requireCluster(ClusterAdmin admin) throws InterruptedException {
+        return admin.metadata()
+                .orElseThrow(() -> CommandException.failed("no cluster found in ZooKeeper at " + zooKeeper
+                        + "; correct --zookeeper, or start a node with headrace server"));
+    }
+
+    private void print(String node, ClusterAdmin.ReportedStatus report) {
+        if (ClockSkew.exceedsTolerance(report.aheadMillis())) {
+            out.printf("warning: the clock of %s %s%n", node, ClockSkew.describe(report.aheadMillis()));
+        }
+        new TreeMap<>(report.unreachable())
+                .forEach((other, reason) -> out.printf(
+                        "warning: %s cannot reach %s at its advertised event bus address %s%n", node, other, reason));
+    }
+
+    /**
+     * Sets the weight of a node until it restarts.
+     *
+     * @param weight the new weight, or 0 to drain the node
+     * @throws CommandException if the node is not running
+     */
+    public void setWeight(String node, int weight) throws InterruptedException {
+        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
+            if (!admin.setWeight(node, weight)) {
+                Set<String> nodes = new TreeSet<>(admin.view().nodes().keySet());
+                throw CommandException.failed("node " + node + " not found; "
+                        + (nodes.isEmpty()
+                                ? "no nodes are running, start one with headrace server"
+                                : "live nodes: " + String.join(", ", nodes)));
+            }
+            out.println(
+                    weight == 0
+                            ? "draining " + node + "; see headrace cluster status"
+                            : "set the weight of " + node + " to " + weight);
+        }
+    }
+
+    /**
+     * Declares bookies lost and immediately re-replicates their ledgers.
+     *
+     * @param bookie a bookie ID, or empty for all bookies that are not running
+     * @param logs the BookKeeper connection and rack settings
+     * @return false if a partition is still under-replicated
+     * @throws CommandException if the bookie is running or is not listed as missing
+     */
+    boolean recover(String bookie, LogOptions logs) throws InterruptedException {
+        Set<String> missing;
+        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
+            if (admin.bookies().stream().anyMatch(running -> running.name().equals(bookie))) {
+                throw CommandException.failed(
+                        bookie + " is running and has its data; to remove it permanently, stop it first");
+            }
+            missing = new TreeSet<>(admin.missingBookies());
+        }
+        missing.addAll(ReplicationReport.read(logs).missing());
+        if (!bookie.isEmpty() && !missing.contains(bookie)) {
+            throw CommandException.failed(
+                    "bookie " + bookie + " is not listed as missing; run headrace doctor to list missing bookies");
+        }
+        for (String lost : bookie.isEmpty() ? missing : Set.of(bookie)) {
+            out.println(lost + " is declared lost; restoring its replicas");
+            LostBookieRecovery.recover(lost, logs);
+        }
+        return printReplication(ReplicationReport.read(logs));
+    }
+
+    /**
+     * Prints under-replicated partitions without repairing them. Returns whether all replicas exist and are verified.
+     */
+    boolean checkReplication(LogOptions logs) throws InterruptedException {
+        // Fails with a clear message if ZooKeeper cannot be reached.
+        ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS).close();
+        ReplicationReport report = ReplicationReport.read(logs);
+        report.verifying().forEach(bookie -> out.println(bookie + " is still verifying its ledgers"));
+        return printReplication(report) && report.isHealthy();
+    }
+
+    private boolean printReplication(ReplicationReport report) {
+        report.missing().forEach(bookie -> out.println(bookie + " holds ledgers but is not running"));
+        report.underReplicated()
+                .forEach((partition, ledgers) -> out.printf(
+                        "%s: ledgers %s are under-replicated: %s%n",
+                        partition, ledgers, Problem.Kind.LEDGERS_UNDER_REPLICATED.remedy()));
+        report.unrecoverable()
+                .forEach((partition, ledgers) -> out.printf(
+                        "%s: ledgers %s are still needed, but no running bookie has a verified replica: %s%n",
+                        partition, ledgers, Problem.Kind.LEDGERS_UNRECOVERABLE.remedy()));
+        boolean isComplete =
+                report.underReplicated().isEmpty() && report.unrecoverable().isEmpty();
+        if (isComplete) {
+            out.println("all ledgers are fully replicated");
+        }
+        return isComplete;
+    }
+}

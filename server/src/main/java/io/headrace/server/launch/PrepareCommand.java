@@ -1,0 +1,67 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.launch;
+
+import io.headrace.persistence.rocksdb.RocksCheckpointStore;
+import io.headrace.server.StartException;
+import io.headrace.server.demo.Demo;
+import io.headrace.server.doctor.Doctor;
+import io.headrace.server.ports.ServerAddresses;
+import io.headrace.server.settings.Settings;
+import io.headrace.verticles.net.Endpoint;
+import io.vertx.core.json.JsonObject;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+
+/** Implements {@code headrace prepare}: silently runs common code paths, so that the launcher can archive their classes. */
+@Command(
+        name = "prepare",
+        hidden = true,
+        description = "Loads the classes to include in the class data sharing archive.")
+final class PrepareCommand extends ServerCommand {
+    @Override
+    int run() {
+        Logging.setLevel(Settings.LogLevel.ERROR);
+        PrintStream discard = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+        try {
+            String libraries = System.getProperty("java.library.path");
+            // The launcher puts the target directory first in the library path.
+            RocksCheckpointStore.unpackLibrary(
+                    Path.of(libraries.substring(0, libraries.indexOf(File.pathSeparatorChar))));
+        } catch (IOException e) {
+            log().error("Failed to unpack the RocksDB library; it will be unpacked on every start", e);
+        }
+        Main commands = new Main(
+                InputStream.nullInputStream(), discard, discard, console().environment());
+        commands.run("standalone", "--help");
+        try (TemporaryServer server = TemporaryServer.start()) {
+            String controller = server.addresses().controller();
+            Demo.run(Endpoint.parse(controller), discard);
+            commands.run("scope", "list", "--controller", controller);
+            commands.run("stream", "list", Demo.SCOPE, "--controller", controller);
+            var unused = Doctor.examineProcess(Settings.resolve(Map.of(), Map.of(), null));
+        }
+        try (TemporaryServer server = TemporaryServer.startSecured()) {
+            ServerAddresses addresses = server.addresses();
+            JsonObject login = addresses.securityFields();
+            commands.run(
+                    "scope",
+                    "list",
+                    "--controller=" + addresses.controller(),
+                    "--trust=" + login.getString("trust"),
+                    "--user=" + login.getString("user"),
+                    "--password-file=" + login.getString("passwordFile"));
+        } catch (StartException e) {
+            // Fails if keytool is missing, for example. The archive still speeds up unsecured starts.
+            log().error("Failed to archive the security classes; startup with access control will be slower", e);
+        }
+        return ExitCode.OK;
+    }
+}

@@ -1,0 +1,36 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- The default logging configuration. Logs go to standard error, because standard output is reserved for command output. -->
+<configuration>
+  <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
+  <turboFilter class="io.headrace.server.launch.BrokenConnectionFilter"/>
+
+  <appender name="stderr" class="io.headrace.server.launch.RateLimitedAppender">
+    <target>System.err</target>
+    <encoder>
+      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg%n%rEx{full}</pattern>
+    </encoder>
+  </appender>
+  <appender name="stderr-brief" class="io.headrace.server.launch.RateLimitedAppender">
+    <target>System.err</target>
+    <encoder>
+      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg%replace( %ex{short}){'[\r\n]+.*|^ $', ''}%n%nopex</pattern>
+    </encoder>
+  </appender>
+
+  <root level="WARN">
+    <appender-ref ref="stderr"/>
+  </root>
+  <logger name="io.headrace" level="INFO"/>
+  <!-- Storage libraries log without stack traces, unless the log-level setting is debug. -->
+  <logger name="org.apache" level="WARN" additivity="false">
+    <appender-ref ref="stderr-brief"/>
+  </logger>
+
+  <!-- These warn on every start about optional features: a connection limit and a rack resolver script. -->
+  <logger name="org.apache.zookeeper.server.ServerCnxnFactory" level="ERROR"/>
+  <logger name="org.apache.bookkeeper.client.RackawareEnsemblePlacementPolicyImpl" level="ERROR"/>
+  <!-- Warns in a new cluster that the auditor has not run yet. -->
+  <logger name="org.apache.bookkeeper.meta.ZkLedgerUnderreplicationManager" level="ERROR"/>
+  <!-- Warns about its worker pool on every bookie shutdown. -->
+  <logger name="org.apache.bookkeeper.client.BookKeeper" level="ERROR"/>
+</configuration>
