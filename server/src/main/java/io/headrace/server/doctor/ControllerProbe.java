@@ -16,6 +16,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpVersion;
+import io.vertx.core.net.KeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.grpc.client.GrpcClient;
@@ -35,7 +36,7 @@ final class ControllerProbe implements AutoCloseable {
             ServiceName.create("io.pravega.controller.stream.api.grpc.v1", "ControllerService");
     private static final int TIMEOUT_SECONDS = 5;
 
-    private final Vertx vertx = Vertx.vertx();
+    private final Vertx vertx;
     private final GrpcClient client;
     private final String authorization;
     private final SocketAddress controller;
@@ -48,6 +49,8 @@ final class ControllerProbe implements AutoCloseable {
                 .setUseAlpn(login.isPresent());
         login.flatMap(CommandLogin::trust)
                 .ifPresent(file -> options.setTrustOptions(new PemTrustOptions().addCertPath(file.toString())));
+        login.flatMap(CommandLogin::keyManagerFactory).map(KeyCertOptions::wrap).ifPresent(options::setKeyCertOptions);
+        this.vertx = Vertx.vertx();
         this.client = GrpcClient.client(vertx, options);
         this.authorization = login.map(CommandLogin::authorization).orElse("");
         this.controller = SocketAddress.inetSocketAddress(controller.port(), controller.host());

@@ -34,6 +34,22 @@ final class ArgumentConverters {
                 .registerConverter(Pattern.class, converter(ArgumentConverters::parseRegex));
     }
 
+    /** Converts a number of items, which may be zero. */
+    static final class Count implements ITypeConverter<Long> {
+        @Override
+        public Long convert(String text) {
+            try {
+                long count = Long.parseLong(text);
+                if (count >= 0) {
+                    return count;
+                }
+            } catch (NumberFormatException e) {
+                // Reported below.
+            }
+            throw new TypeConversionException("must be a non-negative integer, got \"" + text + "\"");
+        }
+    }
+
     private static UUID parseTransactionId(String text) {
         try {
             return UUID.fromString(text);

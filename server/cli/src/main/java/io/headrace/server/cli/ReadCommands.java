@@ -28,7 +28,11 @@ final class ReadCommands {
 
     /** Output options shared by both commands. */
     static final class PrintOptions {
-        @Option(names = "--limit", paramLabel = "N", description = "Maximum number of events to print.")
+        @Option(
+                names = "--limit",
+                converter = ArgumentConverters.Count.class,
+                paramLabel = "N",
+                description = "Maximum number of events to print.")
         long limit = Long.MAX_VALUE;
 
         @Option(

@@ -191,7 +191,12 @@ final class TableCommands {
                                     + " syntax.")
                     @Nullable
                     String prefix,
-            @Option(names = "--limit", paramLabel = "N", description = "Maximum number of entries to list.") @Nullable
+            @Option(
+                            names = "--limit",
+                            converter = ArgumentConverters.Count.class,
+                            paramLabel = "N",
+                            description = "Maximum number of entries to list.")
+                    @Nullable
                     Long limit)
             throws InterruptedException {
         connection.run(CommandSubject.table(table), session -> {

@@ -3,6 +3,7 @@ package io.headrace.server.cli.session;
 
 import java.nio.file.Path;
 import java.util.Optional;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 
 /** Credentials and TLS settings that diagnostic commands use to connect to a secured server. */
@@ -41,5 +42,10 @@ public final class CommandLogin {
     /** Creates an SSL context for TLS connections. */
     public SSLContext sslContext() {
         return identity.sslContext();
+    }
+
+    /** Loads the client certificate and its private key, or returns empty if no certificate is set. */
+    public Optional<KeyManagerFactory> keyManagerFactory() {
+        return identity.keyManagerFactory();
     }
 }

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Map;
+import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -108,12 +109,8 @@ public record Identity(String user, String passwordFile, String certificate, Str
     public SSLContext sslContext() {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
-            KeyManager[] keyManagers = null;
-            if (!certificate.isEmpty()) {
-                KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-                factory.init(read(certificate, Pem::keyStore), new char[0]);
-                keyManagers = factory.getKeyManagers();
-            }
+            KeyManager[] keyManagers =
+                    keyManagerFactory().map(KeyManagerFactory::getKeyManagers).orElse(null);
             TrustManager[] trusted = null;
             if (!trust.isEmpty()) {
                 TrustManagerFactory factory =
@@ -123,6 +120,20 @@ public record Identity(String user, String passwordFile, String certificate, Str
             }
             context.init(keyManagers, trusted, null);
             return context;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("cannot initialize TLS in this JVM", e);
+        }
+    }
+
+    /** Loads the client certificate and its private key, or returns empty if no certificate is set. */
+    Optional<KeyManagerFactory> keyManagerFactory() {
+        if (certificate.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+            factory.init(read(certificate, Pem::keyStore), new char[0]);
+            return Optional.of(factory);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("cannot initialize TLS in this JVM", e);
         }
