@@ -46,7 +46,12 @@ final class PrintedCommandsIT {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"reference/command-line.md", "guides/http.md", "guides/mirror.md", "operations/administration.md"
+            strings = {
+                "getting-started.md",
+                "reference/command-line.md",
+                "guides/http.md",
+                "guides/mirror.md",
+                "operations/administration.md"
             })
     void printsDocumentedOutput(String page) throws Exception {
         Files.createSymbolicLink(
