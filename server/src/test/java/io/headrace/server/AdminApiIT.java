@@ -114,8 +114,8 @@ final class AdminApiIT {
         expectJson(201, "POST", "/v1/scopes/one/streams", FIXED);
         expectProblem(412, "not empty", "DELETE", "/v1/scopes/one", "");
         expectNoContent("DELETE", "/v1/scopes/another");
-        expectProblem(404, "no scope another", "GET", "/v1/scopes/another", "");
-        expectProblem(404, "no scope another", "DELETE", "/v1/scopes/another", "");
+        expectProblem(404, "scope another does not exist", "GET", "/v1/scopes/another", "");
+        expectProblem(404, "scope another does not exist", "DELETE", "/v1/scopes/another", "");
     }
 
     @Test
@@ -155,13 +155,12 @@ final class AdminApiIT {
                         {"type": "LIMITED_DAYS", "value": 1, "timeBasedRetention": {"days": 1, "hours": 2, "minutes": 3}}"""));
 
         expectProblem(412, "not sealed", "DELETE", "/v1/scopes/life/streams/a", "");
-        expectProblem(
-                400, "only become SEALED", "PUT", "/v1/scopes/life/streams/a/state", "{\"streamState\": \"OPEN\"}");
+        expectProblem(400, "must be SEALED", "PUT", "/v1/scopes/life/streams/a/state", "{\"streamState\": \"OPEN\"}");
         expectJson(200, "PUT", "/v1/scopes/life/streams/a/state", "{\"streamState\": \"SEALED\"}");
         expectNoContent("DELETE", "/v1/scopes/life/streams/a");
-        expectProblem(404, "no stream life/a", "GET", "/v1/scopes/life/streams/a", "");
-        expectProblem(404, "no stream life/a", "DELETE", "/v1/scopes/life/streams/a", "");
-        expectProblem(404, "no stream life/a", "GET", "/v1/scopes/life/streams/a/scaling", "");
+        expectProblem(404, "stream life/a does not exist", "GET", "/v1/scopes/life/streams/a", "");
+        expectProblem(404, "stream life/a does not exist", "DELETE", "/v1/scopes/life/streams/a", "");
+        expectProblem(404, "stream life/a does not exist", "GET", "/v1/scopes/life/streams/a/scaling", "");
     }
 
     /** Pravega's model classes reject unknown fields. */
@@ -189,7 +188,7 @@ final class AdminApiIT {
         assertThat(names(get(path).getJsonArray("readerGroups"), "readerGroupName"))
                 .containsExactly("g");
         expectNoContent("DELETE", path + "/g");
-        expectProblem(404, "no reader group groups/g", "DELETE", path + "/g", "");
+        expectProblem(404, "reader group groups/g does not exist", "DELETE", path + "/g", "");
         assertThat(get(path).getJsonArray("readerGroups")).isEmpty();
     }
 
@@ -212,9 +211,14 @@ final class AdminApiIT {
         assertThat(events).hasSize(1);
         assertThat(events.getJsonObject(0).getJsonArray("segments")).hasSize(2);
         assertThat(send("GET", path + "?from=0&to=1", "").body()).startsWith("[ ]");
-        expectProblem(400, "from must be a time", "GET", path + "?to=1", "");
-        expectProblem(400, "from must not be behind to", "GET", path + "?from=2&to=1", "");
-        expectProblem(404, "no stream scaled/b", "GET", "/v1/scopes/scaled/streams/b/scaling-events?from=0&to=1", "");
+        expectProblem(400, "from must be a timestamp", "GET", path + "?to=1", "");
+        expectProblem(400, "from (2) must not be later than to (1)", "GET", path + "?from=2&to=1", "");
+        expectProblem(
+                404,
+                "stream scaled/b does not exist",
+                "GET",
+                "/v1/scopes/scaled/streams/b/scaling-events?from=0&to=1",
+                "");
     }
 
     @Test
@@ -240,10 +244,10 @@ final class AdminApiIT {
         assertThat(names(tagged, "streamName")).containsExactly("b");
         assertThat(get("/v1/scopes/lists/readergroups").getJsonArray("readerGroups"))
                 .isEmpty();
-        expectProblem(404, "no reader group lists/g", "GET", "/v1/scopes/lists/readergroups/g", "");
+        expectProblem(404, "reader group lists/g does not exist", "GET", "/v1/scopes/lists/readergroups/g", "");
         expectProblem(400, "filter_type", "GET", path + "?filter_type=colour", "");
-        expectProblem(404, "no scope none", "GET", "/v1/scopes/none/streams", "");
-        expectProblem(404, "no scope none", "GET", "/v1/scopes/none/readergroups", "");
+        expectProblem(404, "scope none does not exist", "GET", "/v1/scopes/none/streams", "");
+        expectProblem(404, "scope none does not exist", "GET", "/v1/scopes/none/readergroups", "");
     }
 
     @Test
@@ -253,10 +257,16 @@ final class AdminApiIT {
         expectProblem(400, "not a JSON object", "POST", path, "{");
         expectProblem(400, "not a JSON object", "POST", path, "[]");
         expectProblem(400, "streamName must be a string", "POST", path, "{}");
-        expectProblem(400, "scalingPolicy is missing", "POST", path, "{\"streamName\": \"a\"}");
-        expectProblem(400, "known are", "POST", path, "{\"streamNmae\": \"a\"}");
+        expectProblem(400, "scalingPolicy is required", "POST", path, "{\"streamName\": \"a\"}");
+        expectProblem(400, "expected one of", "POST", path, "{\"streamNmae\": \"a\"}");
         String policy = "{\"streamName\": \"a\", \"scalingPolicy\": {\"type\": ";
-        expectProblem(400, "scalingPolicy.type is \"X\"; it can be", "POST", path, policy + "\"X\"}}");
+        expectProblem(
+                400,
+                "scalingPolicy.type must be one of [FIXED_NUM_SEGMENTS, BY_RATE_IN_KBYTES_PER_SEC,"
+                        + " BY_RATE_IN_EVENTS_PER_SEC], got \"X\"",
+                "POST",
+                path,
+                policy + "\"X\"}}");
         expectProblem(
                 400,
                 "scalingPolicy.minSegments",
@@ -269,10 +279,11 @@ final class AdminApiIT {
                 "POST",
                 path,
                 policy + "\"FIXED_NUM_SEGMENTS\", \"minSegments\": 1.5}}");
-        expectProblem(400, "from 1 to 10000", "POST", path, policy + "\"FIXED_NUM_SEGMENTS\"}}");
+        expectProblem(400, "between 1 and 10000", "POST", path, policy + "\"FIXED_NUM_SEGMENTS\"}}");
         String retention =
                 "\"FIXED_NUM_SEGMENTS\", \"minSegments\": 1}, \"retentionPolicy\": {\"type\": \"LIMITED_SIZE_MB\"";
-        expectProblem(400, "not below", "POST", path, policy + retention + ", \"value\": 2, \"maxValue\": 1}}");
+        expectProblem(
+                400, "must not be less than", "POST", path, policy + retention + ", \"value\": 2, \"maxValue\": 1}}");
         expectProblem(413, "at most 65536 bytes", "POST", path, " ".repeat(70_000));
         expectProblem(405, "PATCH", "PATCH", path, "");
         expectProblem(404, "no resource exists at this path", "GET", "/v2", "");

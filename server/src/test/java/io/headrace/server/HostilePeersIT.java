@@ -75,8 +75,8 @@ final class HostilePeersIT {
             }
             assertThat(server.errorLines())
                     .noneMatch(line -> line.contains("ERROR"))
-                    .anyMatch(line -> line.contains("Peers: closed the connection from"))
-                    .anyMatch(line -> line.contains("broke the protocol: First received frame"));
+                    .anyMatch(line -> line.contains("ControlConnectionManager: Closed connection from"))
+                    .anyMatch(line -> line.contains("protocol violation: First received frame"));
         }
     }
 
@@ -102,8 +102,8 @@ final class HostilePeersIT {
                 assertThat(bystander.connections()).isEqualTo(1);
             }
             assertThat(server.errorLines())
-                    .anyMatch(line -> line.contains("the store port has reached its limit of 3"))
-                    .anyMatch(line -> line.contains("the HTTP port has reached its limit of 3"));
+                    .anyMatch(line -> line.contains("the store listener has reached its limit of 3"))
+                    .anyMatch(line -> line.contains("the HTTP listener has reached its limit of 3"));
         }
     }
 
@@ -116,11 +116,11 @@ final class HostilePeersIT {
     private static Map<String, byte[]> invalidInputs() {
         return Map.of(
                 "unknown command", garbage(0),
-                "it looks like HTTP:", ascii("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"),
-                "it looks like HTTP/2 (a gRPC client?)", ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
+                "input looks like HTTP,", ascii("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"),
+                "input looks like HTTP/2; gRPC clients", ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
                 "16777216", header(3, 16 << 20),
                 "-1", header(3, -1),
-                "it speaks versions 98 to 99", bytes(new WireCommand.Hello(99, 98)),
+                "unsupported protocol versions 98 to 99", bytes(new WireCommand.Hello(99, 98)),
                 "was not set up", appendFromUnknownWriter());
     }
 
@@ -176,7 +176,8 @@ final class HostilePeersIT {
     }
 
     private static void awaitLine(ServerProcess server, String text) throws Exception {
-        while (server.errorLines().stream().noneMatch(line -> line.contains("is closed: ") && line.contains(text))) {
+        while (server.errorLines().stream()
+                .noneMatch(line -> line.contains("Closing connection from ") && line.contains(text))) {
             assertThat(server.isAlive()).as(server.toString()).isTrue();
             TimeUnit.MILLISECONDS.sleep(10);
         }

@@ -25,10 +25,7 @@ final class LocalClusterIT {
         List<ProcessHandle> members;
         try (ServerProcess cluster = start()) {
             String controllers = cluster.awaitReady().controller();
-            assertThat(cluster.errorLines())
-                    .singleElement()
-                    .asString()
-                    .contains("the cluster's ZooKeeper is at 127.0.0.1:");
+            assertThat(cluster.errorLines()).singleElement().asString().contains("Cluster ZooKeeper is at 127.0.0.1:");
             assertThat(temporary.resolve("data/node-1.log")).content().contains("node node-1 of cluster");
             assertThat(controllers.split(",", -1)).hasSize(3);
             assertThat(temporary.resolve("archive")).isNotEmptyDirectory();

@@ -168,7 +168,7 @@ final class MirroredStreamTest {
         assertThat(readAll()).containsExactlyInAnyOrder("copied", "copied too", "early");
         assertThatThrownBy(() -> call(calls -> calls.seal(STREAM)))
                 .isInstanceOf(ConflictException.class)
-                .hasMessageContaining("no mirror changes it");
+                .hasMessageContaining("it cannot be changed by a mirror");
         assertBehavesLikeOrdinaryStream(writer);
     }
 

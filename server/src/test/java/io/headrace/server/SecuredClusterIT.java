@@ -162,7 +162,7 @@ final class SecuredClusterIT {
                     directory, "cluster", "status", "--zookeeper", clients, "--cluster-certificate", certificate)) {
                 status.awaitExit();
                 // This response proves that the ensemble has elected a leader.
-                assertThat(status.errorLines()).singleElement().asString().contains("no node has ever started");
+                assertThat(status.errorLines()).singleElement().asString().contains("no cluster found in ZooKeeper");
             }
             assertRejectsUntrustedClients(ports.get(3), security);
             assertRejectsUntrustedClients(ports.get(6), security);

@@ -67,7 +67,7 @@ final class SecurityIT {
             Path password = Path.of(ready.getString("passwordFile"));
             assertThat(runAs(ready, "admin", password, "scope", "create", "plant")
                             .output())
-                    .isEqualTo("created the scope plant\n");
+                    .isEqualTo("created scope plant\n");
             assertThat(runAs(ready, "admin", password, "stream", "create", "plant/raw")
                             .code())
                     .isZero();
@@ -91,7 +91,7 @@ final class SecurityIT {
                     .isZero();
             assertThat(run("user", "grant", "sensor", "prn::/scope:plant/stream:raw", "READ", "--accounts", accounts)
                             .output())
-                    .isEqualTo("sensor has READ on prn::/scope:plant/stream:raw\n");
+                    .isEqualTo("granted READ on prn::/scope:plant/stream:raw to sensor\n");
             // The server reloads the accounts file periodically.
             Outcome read = runAs(ready, "sensor", sensorPassword, "read", "plant/raw");
             long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
@@ -125,10 +125,10 @@ final class SecurityIT {
                     "--data",
                     data.toString());
             assertThat(written.code()).as(written.errors()).isZero();
-            assertThat(written.output().lines().filter(line -> line.startsWith("without")))
+            assertThat(written.output().lines().filter(line -> line.startsWith("omitted")))
                     .singleElement()
                     .asString()
-                    .startsWith("without server.log");
+                    .startsWith("omitted server.log");
             try (ZipFile zip = new ZipFile(bundle.toFile())) {
                 assertThat(text(zip, zip.getEntry("doctor.txt"))).contains("0 problems");
                 for (ZipEntry entry : Collections.list(zip.entries())) {
@@ -164,14 +164,14 @@ final class SecurityIT {
         try (ServerProcess server = ServerProcess.standalone(directory, data, options)) {
             var unused = server.awaitReadyLine();
             eventually(() -> String.join("\n", server.errorLines())
-                    .contains("is for other.example.org, but others are sent to 127.0.0.1"));
+                    .contains("is valid for other.example.org, but the server advertises 127.0.0.1"));
         }
         String key = Files.readString(other.key());
         Files.writeString(other.key(), key.substring(0, key.length() / 2));
         try (ServerProcess server = ServerProcess.standalone(directory, data, options)) {
             assertThat(server.awaitExit()).isEqualTo(1);
             assertThat(String.join("\n", server.errorLines()))
-                    .contains("failed to initialize access control", "the private key is damaged")
+                    .contains("failed to initialize access control", "private key is malformed")
                     .doesNotContain(key.lines().toList().get(1));
         }
     }

@@ -56,9 +56,9 @@ final class StandaloneIT {
                     .isEqualTo(404);
             HttpResponse<String> scaling = get("http://" + addresses.http() + "/v1/scopes/s/streams/none/scaling");
             assertThat(scaling.statusCode()).isEqualTo(404);
-            assertThat(new JsonObject(scaling.body()).getString("detail")).isEqualTo("there is no stream s/none");
+            assertThat(new JsonObject(scaling.body()).getString("detail")).isEqualTo("stream s/none does not exist");
             assertFails(ServerProcess.standalone(temporary, data), 1, data + " is in use by another server");
-            assertPrints("created the scope s\n", addresses, "scope", "create", "s");
+            assertPrints("created scope s\n", addresses, "scope", "create", "s");
             assertPrints("{\"scope\":\"s\"}\n", addresses, "scope", "list", "-o", "json");
 
             assertTerminates(server);
@@ -207,7 +207,7 @@ final class StandaloneIT {
                     .last()
                     .asString()
                     .startsWith("headrace: ")
-                    .contains("is damaged", "no data was modified");
+                    .contains("is corrupt", "no data was modified");
         }
         for (Path file : files) {
             Files.delete(file);
@@ -256,7 +256,7 @@ final class StandaloneIT {
         String command = "unset LANG LC_CTYPE && LC_ALL=POSIX \"$0\"/headrace stream create é/à";
         Process shell = new ProcessBuilder("bash", "-c", command, System.getProperty("headrace.distribution")).start();
         String errors = new String(shell.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(errors).contains("\"é\" cannot be the name of a scope").hasLineCount(1);
+        assertThat(errors).contains("invalid scope name \"é\"").hasLineCount(1);
         assertThat(shell.waitFor()).isEqualTo(2);
     }
 
@@ -268,7 +268,7 @@ final class StandaloneIT {
         String command = "\"$0\"/headrace completion > /dev/full";
         Process shell = new ProcessBuilder("bash", "-c", command, distribution).start();
         String errors = new String(shell.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(errors).isEqualTo("headrace: the answer could not be written: is the disk full?\n");
+        assertThat(errors).isEqualTo("headrace: cannot write to standard output; check whether the disk is full\n");
         assertThat(shell.waitFor()).isEqualTo(1);
     }
 
@@ -311,7 +311,7 @@ final class StandaloneIT {
     void runsDemoWithoutExternalServer() throws Exception {
         try (ServerProcess demo = ServerProcess.start(temporary, "demo")) {
             assertThat(demo.awaitExit()).as(demo.toString()).isZero();
-            assertThat(demo.output()).contains("Every edit came back once", "39,244 edits");
+            assertThat(demo.output()).contains("Every edit was read exactly once", "39,244 edits");
         }
     }
 

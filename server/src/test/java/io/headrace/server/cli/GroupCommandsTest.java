@@ -160,7 +160,8 @@ final class GroupCommandsTest extends CommandTest {
         assertThat(fails("kvt get " + table + " apple")).contains("key apple does not exist", "headrace kvt scan");
         assertThat(failsWithUsageError("kvt get " + table + " pomegranate")).contains("11 bytes", "8");
         ok("kvt delete " + table);
-        assertThat(fails("kvt get " + table + " apple")).contains("there is no", "headrace kvt list " + scope);
+        assertThat(fails("kvt get " + table + " apple"))
+                .contains(table + " does not exist", "headrace kvt list " + scope);
     }
 
     @Test

@@ -96,7 +96,7 @@ final class MirrorCommandsTest extends CommandTest {
                         .out())
                 .contains("readers");
         ok("more\n", "write", stream, "--controller", secondary());
-        assertThat(fails("mirror" + mirrorArgs(backup("one"), secondary()))).contains("is no mirrored one");
+        assertThat(fails("mirror" + mirrorArgs(backup("one"), secondary()))).contains("exists but is not mirrored");
     }
 
     @Test
@@ -210,7 +210,7 @@ final class MirrorCommandsTest extends CommandTest {
         ok("written after the restore\n", "write", stream);
 
         assertThat(fails("mirror" + mirrorArgs(primary(), backup("tuesday"))))
-                .contains(stream, "not the same on both sides");
+                .contains(stream, "differ between source and target");
         ok("mirror" + mirrorArgs(primary(), backup("monday")));
     }
 
@@ -223,7 +223,7 @@ final class MirrorCommandsTest extends CommandTest {
         ok("scope delete --recursive " + scope);
         ok("mirror release" + mirrorArgs(backup("before"), primary()));
         assertThat(fails("mirror" + mirrorArgs(primary(), backup("scaled"))))
-                .contains(stream, "this is not the source");
+                .contains(stream, "copied from a different source");
     }
 
     @Test
@@ -237,7 +237,7 @@ final class MirrorCommandsTest extends CommandTest {
             }
         }
         assertThat(fails("mirror release" + mirrorArgs(backup("damaged"), secondary())))
-                .contains("it is damaged");
+                .contains("the archive is corrupt or");
     }
 
     @Test
@@ -288,10 +288,10 @@ final class MirrorCommandsTest extends CommandTest {
         ok("stream create " + scope + "/numbers --controller " + secondary());
         assertThat(fails("mirror" + mirrorArgs(primary(), secondary())))
                 .contains(scope + "/numbers")
-                .contains("is no mirrored one");
+                .contains("exists but is not mirrored");
         assertThat(fails("mirror --from " + primary() + " --to " + secondary() + " nowhere"))
                 .contains("nowhere");
-        assertThat(fails("mirror" + mirrorArgs(backup("none"), secondary()))).contains("there is no archive");
+        assertThat(fails("mirror" + mirrorArgs(backup("none"), secondary()))).contains("archive not found");
         assertThat(failsWithUsageError("mirror " + scope)).contains("--from");
         assertThat(failsWithUsageError("mirror --from " + primary() + " --to " + secondary() + " _system"))
                 .contains("system scopes");

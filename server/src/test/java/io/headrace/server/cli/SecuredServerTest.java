@@ -187,7 +187,7 @@ final class SecuredServerTest {
                 .isEqualTo(1);
         assertThat(runAs("guest", wrong, "bench", "write", "--stream", "plant/raw", "--seconds", "1")
                         .err())
-                .contains("Authorization failed");
+                .containsIgnoringCase("Authorization failed");
         assertThat(runAs("guest", wrong, "audit").exitCode()).isEqualTo(1);
 
         List<JsonObject> expected = List.of(

@@ -83,7 +83,7 @@ final class StreamCommandsTest extends CommandTest {
         JsonObject scaling = ok("stream scaling -o json " + stream).json();
         assertThat(scaling.getInteger("targetRate")).isEqualTo(1000);
         assertThat(scaling.getJsonArray("segments")).hasSize(3);
-        assertThat(fails("stream scaling " + stream + "x")).contains("there is no stream");
+        assertThat(fails("stream scaling " + stream + "x")).contains("stream " + stream + "x does not exist");
         assertThat(failsWithUsageError("stream update " + stream)).contains("--retention 7d");
         assertThat(failsWithUsageError("stream create " + scope + "/b --segments 1 --rate-events 3"))
                 .contains("mutually exclusive");
@@ -130,7 +130,7 @@ final class StreamCommandsTest extends CommandTest {
         ok("stream truncate " + stream + " --before " + cut);
         assertThat(ok("read " + stream).out()).isEqualTo("three\n");
         assertThat(fails("stream truncate " + stream + " --before " + early))
-                .contains("no segment " + stream + "/0.#epoch.0 any more", "deleted already", "use a later one");
+                .contains("segment " + stream + "/0.#epoch.0 no longer exists", "already deleted", "use a later cut");
         assertThat(fails("stream delete " + stream)).contains("not sealed", "headrace stream seal " + stream);
         ok("stream seal " + stream);
         assertThat(errorMessage(run("four\n", "write", stream), 1)).contains("sealed", "is read-only");
@@ -213,7 +213,7 @@ final class StreamCommandsTest extends CommandTest {
         assertThat(run("one\n", "write", stream).out()).isEqualTo("1 event written to " + stream + "\n");
         assertThat(errorMessage(run("", "write", stream, data + "/none"), 1)).contains("no such file or directory");
         ok("", "write", stream);
-        assertThat(errorMessage(run("", "write", stream + "x"), 1)).contains("there is no stream");
+        assertThat(errorMessage(run("", "write", stream + "x"), 1)).contains("stream " + stream + "x does not exist");
     }
 
     @Test
@@ -253,13 +253,13 @@ final class StreamCommandsTest extends CommandTest {
         String aborted = ok("transaction begin -o json " + stream).json().getString("transaction");
         ok("6\n", "transaction", "write", stream, aborted);
         ok("transaction abort " + stream + " " + aborted);
-        assertThat(fails("transaction commit " + stream + " " + aborted)).contains("has already ended");
+        assertThat(fails("transaction commit " + stream + " " + aborted)).contains("is no longer open");
         awaitTransactionsCompleted(stream);
         assertThat(ok("transaction list -o json " + stream).jsonLines())
                 .extracting(ended -> ended.getString("transaction") + " " + ended.getString("status"))
                 .contains(committed + " committed", aborted + " aborted");
         assertThat(failsWithUsageError("transaction begin " + stream + " --lease 1s"))
-                .contains("a lease must be");
+                .contains("lease must be between");
     }
 
     /** Waits until no transaction is open. Commits and aborts complete asynchronously. */
@@ -300,12 +300,11 @@ final class StreamCommandsTest extends CommandTest {
                         prepared.get(1) + " prepared job 7",
                         prepared.get(2) + " prepared other 7");
         assertThat(failsWithUsageError("transaction abort " + stream)).contains("--open");
-        assertThat(fails("stream delete --force " + stream))
-                .contains("prepared", prepared.get(0) + " of the owner job");
+        assertThat(fails("stream delete --force " + stream)).contains("prepared", prepared.get(0) + " (owner job)");
         assertThat(fails("transaction abort --owner jo " + stream))
                 .contains("jo has no prepared transactions", "--open");
         ok("transaction abort --owner job " + stream);
-        assertThat(fails("stream seal " + stream)).contains("the owner other").doesNotContain("the owner job");
+        assertThat(fails("stream seal " + stream)).contains("(owner other)").doesNotContain("(owner job)");
         ok("stream seal --force " + stream);
         assertThat(ok("read " + stream).out()).isEmpty();
     }
@@ -314,33 +313,36 @@ final class StreamCommandsTest extends CommandTest {
     void explainsInvalidArguments() throws IOException {
         String stream = createStream("words", 1);
         assertThat(fails("read " + scope + "/wrods"))
-                .contains("there is no stream", "did you mean " + stream + "?", "headrace stream list " + scope);
+                .contains(
+                        "stream " + scope + "/wrods does not exist",
+                        "did you mean " + stream + "?",
+                        "headrace stream list " + scope);
         for (String command : List.of("list", "list --open", "abort --owner job")) {
             assertThat(fails("transaction " + command + " " + scope + "/wrods"))
                     .contains("did you mean " + stream + "?");
         }
         assertThat(fails("read " + scope + "x/words"))
                 .contains("scope " + scope + "x does not exist", "did you mean " + scope + "?");
-        assertThat(failsWithUsageError("read words")).contains("is not of the form scope/stream");
+        assertThat(failsWithUsageError("read words")).contains("must have the form scope/stream");
         assertThat(failsWithUsageError("stream descibe " + stream)).contains("did you mean", "describe");
         assertThat(failsWithUsageError("scope list --controller here")).contains("HOST:PORT");
         for (String command : List.of("demo", "doctor", "debug bundle")) {
             assertThat(failsWithUsageError(command + " --controller here"))
-                    .contains("\"here\" is not a host and a port");
+                    .contains("expected host:port", "got \"here\"");
             assertThat(failsWithUsageError(command + " --controller tcp://here:1"))
-                    .contains("no host and port");
+                    .contains("invalid host");
         }
         assertThat(failsWithUsageError("stream")).contains("--help");
         String other = scope + "/other";
         assertThat(failsWithUsageError("stream create " + scope + "/a_b"))
-                .contains("use letters, digits, dots and hyphens");
+                .contains("letters, digits, dots and hyphens");
         assertThat(failsWithUsageError("stream create --rate-bytes 10000TB " + other))
                 .contains("--rate-bytes must be");
         assertThat(failsWithUsageError("stream create --rate-events 9 --scale-factor 1 " + other))
-                .contains("2 or more");
+                .contains("must be at least 2");
         assertThat(failsWithUsageError("stream create --retention 9GB --retention-max 1GB " + other))
                 .contains("must not be less");
-        assertThat(failsWithUsageError("read --from cut:x " + stream)).contains("as it was printed");
+        assertThat(failsWithUsageError("read --from cut:x " + stream)).contains("pass the complete, unmodified value");
         assertThat(failsWithUsageError("write --key ( " + stream))
                 .contains("not a valid regular expression: Unclosed group");
         assertThat(failsWithUsageError("transaction status " + stream + " x")).contains("headrace transaction begin");

@@ -62,7 +62,7 @@ final class ClusterIT {
             run.inject(Fault.SLOW_NODE, TestMember.node(0));
             run.restartAllNodes();
 
-            assertThat(cluster.command("drain", "node-0")).contains("node-0 gives away its partitions");
+            assertThat(cluster.command("drain", "node-0")).contains("draining node-0");
             while (!DRAINED.matcher(cluster.command("status")).find()) {
                 traffic.awaitProgress();
             }

@@ -169,7 +169,7 @@ final class DoctorTest {
             assertFinding(Level.OK, "http port", "any free port");
         }
         ListenChecks.run(settings("host", "192.0.2.1", "security", "open"), false, findings);
-        assertFinding(Level.PROBLEM, "store port", "name an address of this machine with --host");
+        assertFinding(Level.PROBLEM, "store port", "specify a local address with --host");
         ListenChecks.run(settings("host", "0.0.0.0", "advertised-host", "a.test"), false, findings);
         assertFinding(Level.PROBLEM, "host", "--security open");
         ListenChecks.run(
@@ -201,7 +201,7 @@ final class DoctorTest {
             assertFinding(Level.WARNING, "store port", "a Headrace server is already running");
             assertThat(findings.isHealthy()).as(findings.toTable()).isTrue();
             ListenChecks.run(settings("store-port", store), false, findings);
-            assertFinding(Level.PROBLEM, "store port", "stop the program that has it");
+            assertFinding(Level.PROBLEM, "store port", "stop the process that is using the port");
         }
     }
 

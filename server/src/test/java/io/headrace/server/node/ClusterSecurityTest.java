@@ -53,7 +53,7 @@ final class ClusterSecurityTest {
         byte[] ca = Files.readAllBytes(directory.resolve(GeneratedCertificates.CA_FILE));
         Files.delete(directory.resolve("authority.p12"));
         assertThatThrownBy(() -> ClusterSecurity.prepare(directory, List.of("two.test")))
-                .hasMessageContaining("authority.p12, is missing");
+                .hasMessageContaining("authority.p12 is missing");
         assertThat(directory.resolve(GeneratedCertificates.CA_FILE)).hasBinaryContent(ca);
     }
 

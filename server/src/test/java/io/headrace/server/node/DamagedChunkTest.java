@@ -169,7 +169,7 @@ final class DamagedChunkTest {
         Files.delete(chunk);
         Files.write(chunk, backup);
         assertThat(cluster.expect(0, "read " + STREAM)).isEqualTo(events(100, 200));
-        cluster.awaitOutput("damage list", "no damage is known");
+        cluster.awaitOutput("damage list", "no known damaged ranges");
     }
 
     @Test

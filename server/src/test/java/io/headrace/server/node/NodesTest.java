@@ -244,7 +244,7 @@ final class NodesTest {
 
     private void awaitBalance() throws InterruptedException {
         assertThat(command(commands -> assertThat(commands.rebalance()).isTrue()))
-                .contains("every partition is where it should be");
+                .contains("all partitions are on their assigned nodes");
     }
 
     private ClusterView view() throws InterruptedException {
@@ -323,7 +323,7 @@ final class NodesTest {
                 .examine(Optional.of(Endpoint.parse(a.server.addresses().controller())));
         assertThat(findings.isHealthy()).as(findings.toTable()).isTrue();
         assertThat(findings.toTable())
-                .contains("a, event bus", "b, controller", "b, store", "bookie", "it is ", "--bookies 1/1/1");
+                .contains("a, event bus", "b, controller", "b, store", "bookie", " ID ", "--bookies 1/1/1");
     }
 
     private void assertPartitionsMoveUnderLoad(Node a, Node b) throws Exception {

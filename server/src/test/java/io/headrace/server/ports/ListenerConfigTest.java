@@ -42,7 +42,7 @@ final class ListenerConfigTest {
         Settings all = Settings.resolve(Map.of("host", "0.0.0.0", "security", "open"), Map.of(), null);
         assertThatExceptionOfType(SettingsException.class)
                 .isThrownBy(() -> EnsembleLauncher.startZooKeeper(all, 0, 1, ""))
-                .withMessageContaining("name one address of this machine");
+                .withMessageContaining("use a specific address of this machine");
     }
 
     @Test

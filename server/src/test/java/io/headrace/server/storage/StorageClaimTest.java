@@ -86,7 +86,7 @@ final class StorageClaimTest {
                 StorageClaim claim = claim(chunks, longTerm, NEVER, reason -> {})) {
             ChunkStorage shared = claim.guard(longTerm);
             Files.move(storage, moved);
-            assertThatThrownBy(() -> identify(shared)).hasMessageContaining("mount the file system again");
+            assertThatThrownBy(() -> identify(shared)).hasMessageContaining("remount the file system");
             Files.move(moved, storage);
             assertThatThrownBy(() -> identify(shared)).hasMessageContaining(CONFLICT_MESSAGE);
         }
@@ -99,7 +99,7 @@ final class StorageClaimTest {
                 ChunkStorage longTerm = ChunkStorages.open(storage.toUri());
                 StorageClaim claim = claim(chunks, longTerm, Duration.ofMillis(10), lost::complete)) {
             SyncChunkClient guarded = new SyncChunkClient(claim.guard(longTerm));
-            assertThatThrownBy(() -> guarded.delete("chunk")).hasMessageContaining("not verified yet");
+            assertThatThrownBy(() -> guarded.delete("chunk")).hasMessageContaining("has not been verified yet");
             guarded.identity();
             guarded.put("chunk", "data");
             simulateClaimByAnotherCopy();

@@ -107,12 +107,14 @@ final class AdministrationTest extends ClientTest {
         client.byteWriter(stream).write(ByteBuffer.allocate(100)).blockingAwait();
         admin.truncate(new StreamCut(stream, Map.of(0L, 60L))).blockingAwait();
         assertTruncationRejected(
-                new StreamCut(stream, Map.of(0L, 20L)), scope + "/a/0.#epoch.0 begins at 60 by now", "use a later one");
-        assertTruncationRejected(new StreamCut(stream, Map.of(0L, 200L)), "does not lie within its data");
+                new StreamCut(stream, Map.of(0L, 20L)),
+                scope + "/a/0.#epoch.0 already starts at offset 60",
+                "use a later cut");
+        assertTruncationRejected(new StreamCut(stream, Map.of(0L, 200L)), "the cut is out of range");
         admin.scale(stream, Set.of(0L), List.of(new KeyRange(0, 1))).blockingAwait();
         admin.truncate(admin.tail(stream).blockingGet()).blockingAwait();
         assertTruncationRejected(
-                new StreamCut(stream, Map.of(0L, 80L)), "no segment " + scope + "/a/0.#epoch.0 any more");
+                new StreamCut(stream, Map.of(0L, 80L)), "segment " + scope + "/a/0.#epoch.0 no longer exists");
     }
 
     private void assertTruncationRejected(StreamCut cut, String... reasons) {
@@ -202,7 +204,7 @@ final class AdministrationTest extends ClientTest {
                                 .scopeExists("_system")
                                 .blockingGet())
                         .isInstanceOf(UnavailableException.class)
-                        .hasMessageContaining("no answer within");
+                        .hasMessageContaining("no response within");
             }
         }
     }

@@ -108,7 +108,7 @@ final class GroupDeletionTest extends GroupTestBase {
         write(stream, 20, 2);
         assertThat(lag(group, stream).deleted()).isEqualTo(Deleted.FORMER_STREAM);
         assertThat(lag(group, stream).bytes()).isEqualTo(length(stream)).isPositive();
-        assertThat(readUntilFailure(group)).hasMessageContaining(stream + " was deleted and created again");
+        assertThat(readUntilFailure(group)).hasMessageContaining(stream + " was deleted and recreated");
         assertThat(readNext(group, 2)).containsExactly(event(20), event(21));
     }
 
@@ -186,7 +186,7 @@ final class GroupDeletionTest extends GroupTestBase {
         admin.truncate(admin.tail(stream).blockingGet()).blockingAwait();
         write(stream, 2, 1);
         assertThat(readUntilFailure(group))
-                .hasMessageContaining("events of " + stream + " were deleted before they were read");
+                .hasMessageContaining("events in " + stream + " were deleted before they were read");
         assertThat(readNext(group, 1)).containsExactly(event(2));
     }
 

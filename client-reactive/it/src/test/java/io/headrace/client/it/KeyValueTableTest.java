@@ -91,7 +91,7 @@ final class KeyValueTableTest extends ClientTest {
                                 new TableName(scope, "t"), TableConfiguration.of(1_000_000, PRIMARY, SECONDARY))
                         .blockingGet())
                 .isInstanceOf(RejectedException.class)
-                .hasMessageContaining("INVALID_ARGUMENT: a table must have 1 to 10000 partitions");
+                .hasMessageContaining("INVALID_ARGUMENT: table must have 1 to 10000 partitions");
     }
 
     @Test

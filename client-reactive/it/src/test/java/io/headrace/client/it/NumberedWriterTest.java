@@ -100,7 +100,7 @@ final class NumberedWriterTest extends ClientTest {
         assertThatThrownBy(() -> write(writer, 2).blockingGet())
                 .isInstanceOfSatisfying(OutOfSequenceException.class, gap -> assertThat(gap.last())
                         .isZero())
-                .hasMessageContaining("must be 1");
+                .hasMessageContaining("expected sequence number 1");
         write(writer, 1, 3);
         assertThatThrownBy(() -> write(writer, 5).blockingGet())
                 .isInstanceOfSatisfying(OutOfSequenceException.class, gap -> assertThat(gap.last())

@@ -390,7 +390,7 @@ final class ReaderGroupTest extends GroupTestBase {
         Checkpoint unrelatedCheckpoint =
                 new Checkpoint("c", Map.of(other.toString(), new StreamCut(other, Map.of(0L, 0L))));
         assertThatThrownBy(() -> group.resetTo(unrelatedCheckpoint).blockingAwait())
-                .hasMessageContaining("the group reads");
+                .hasMessageContaining("the reader group reads");
     }
 
     /**

@@ -197,7 +197,7 @@ final class ReconnectTest {
         proxy.unblock();
 
         written.awaitDone(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .assertError(failure -> String.valueOf(failure.getMessage()).contains("it is unknown whether"));
+                .assertError(failure -> String.valueOf(failure.getMessage()).contains("cannot determine whether"));
         assertThat(admin.tail(stream).blockingGet()).isEqualTo(successorStart);
     }
 

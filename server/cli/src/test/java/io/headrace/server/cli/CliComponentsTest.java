@@ -109,7 +109,7 @@ final class CliComponentsTest {
         EventInput lines = input(List.of(), "\ufeff{\"id\":1}\r\n\r\n{\"id\":2}\n{\"id\":null}\n", keys, false);
         assertThatThrownBy(() -> events(lines))
                 .hasMessage(
-                        "line 4 of standard input has null in the field id, not a string or a number: {\"id\":null}");
+                        "line 4 of standard input has null in field id, expected a string or a number: {\"id\":null}");
         assertThat(lines.count()).isEqualTo(2);
     }
 

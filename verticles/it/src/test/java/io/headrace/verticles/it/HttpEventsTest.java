@@ -288,7 +288,7 @@ final class HttpEventsTest extends GatewayTest {
         createStream("a", 1);
         String line = "application/x-ndjson";
         assertProblem(404, "stream " + scope + "/none does not exist", events("none"), "x");
-        assertProblem(400, "cannot be the name of a stream", events("_a%20b"), "x");
+        assertProblem(400, "invalid stream name", events("_a%20b"), "x");
         assertProblem(413, "at most 1048576 bytes", events("a"), "x".repeat((1 << 20) + 1));
         assertProblem(
                 400,

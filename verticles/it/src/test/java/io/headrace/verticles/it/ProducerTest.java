@@ -76,7 +76,7 @@ final class ProducerTest extends GatewayTest {
             assertThat(gap.getInteger("status")).isEqualTo(409);
             assertThat(gap.getString("field")).isEqualTo("sequence");
             assertThat(gap.getInteger("last")).isEqualTo(2);
-            assertThat(gap.getString("detail")).contains("must be 3").contains("not 4");
+            assertThat(gap.getString("detail")).contains("expected sequence number 3, got 4");
             assertThat(peer.send(publish("p-1", 3)).nextJson()).isEqualTo(published(3));
             assertThat(lastSequence(peer.send(queryProducer("p-1")).nextJson())).isEqualTo(3);
             for (JsonObject wrong : List.of(

@@ -194,7 +194,7 @@ final class SocketGroupTest extends GatewayTest {
             JsonObject missing = peer.nextJson();
             assertThat(missing.getInteger("status")).as(missing.encode()).isEqualTo(410);
             assertThat(missing.getString("detail"))
-                    .contains("events of " + stream + " were deleted before they were read", "join again");
+                    .contains("events in " + stream + " were deleted before they were read", "join again");
             peer.send(join("r", 10));
             assertJoined(peer);
             assertThat(number(peer.nextJson())).isEqualTo(30);
