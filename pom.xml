@@ -60,22 +60,22 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-12-28T00:00:00Z</project.build.outputTimestamp>
 
-    <netty.version>4.2.18.Final</netty.version>
-    <vertx.version>5.0.7</vertx.version>
-    <bookkeeper.version>4.18.0</bookkeeper.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <vertx.version>5.2.3</vertx.version>
+    <bookkeeper.version>4.18.2</bookkeeper.version>
     <rocksdb.version>9.9.3</rocksdb.version>
-    <zookeeper.version>3.9.5</zookeeper.version>
+    <zookeeper.version>3.9.6</zookeeper.version>
     <dropwizard-metrics.version>4.2.30</dropwizard-metrics.version>
     <snappy.version>1.1.10.7</snappy.version>
-    <micrometer.version>1.15.7</micrometer.version>
-    <protobuf.version>4.29.3</protobuf.version>
+    <micrometer.version>1.18.0</micrometer.version>
+    <protobuf.version>4.36.2</protobuf.version>
     <rxjava.version>3.1.12</rxjava.version>
     <reactive-streams.version>1.0.4</reactive-streams.version>
-    <jackson.version>2.18.2</jackson.version>
+    <jackson.version>2.23.0</jackson.version>
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.17</slf4j.version>
-    <logback.version>1.5.20</logback.version>
+    <logback.version>1.6.8</logback.version>
     <jspecify.version>1.0.0</jspecify.version>
     <jmh.version>1.37</jmh.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -86,13 +86,12 @@
     <s3proxy.guava.version>33.6.0-jre</s3proxy.guava.version>
     <s3proxy.servlet.version>6.0.0</s3proxy.servlet.version>
     <s3proxy.jackson.version>3.2.1</s3proxy.jackson.version>
-    <s3proxy.jackson-annotations.version>2.22</s3proxy.jackson-annotations.version>
     <druid.version>35.0.1</druid.version>
     <pravega.version>0.13.0</pravega.version>
     <flink.version>2.3.0</flink.version>
     <spark.version>4.3.0</spark.version>
 
-    <junit.version>5.13.4</junit.version>
+    <junit.version>5.14.5</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <testng.version>7.3.0</testng.version>
     <archunit.version>1.4.1</archunit.version>

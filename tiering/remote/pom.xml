@@ -88,12 +88,6 @@
       <version>${s3proxy.jackson.version}</version>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-annotations</artifactId>
-      <version>${s3proxy.jackson-annotations.version}</version>
-      <scope>test</scope>
-    </dependency>
 
     <!-- For testing partitions on these storage backends. -->
     <dependency>

@@ -47,8 +47,8 @@ final class PreboundTransport implements Transport, io.vertx.core.spi.transport.
     }
 
     @Override
-    public DatagramChannel datagramChannel() {
-        return delegate.datagramChannel();
+    public ChannelFactory<? extends DatagramChannel> datagramChannelFactory() {
+        return delegate.datagramChannelFactory();
     }
 
     @Override

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CommandFormat<T> {
     private static final JsonTypeInfo.Value TYPE =
-            JsonTypeInfo.Value.construct(JsonTypeInfo.Id.NAME, JsonTypeInfo.As.PROPERTY, "@", null, false, null);
+            JsonTypeInfo.Value.construct(JsonTypeInfo.Id.NAME, JsonTypeInfo.As.PROPERTY, "@", null, false, null, null);
 
     private static final ObjectMapper MAPPER = CBORMapper.builder()
             .annotationIntrospector(new SealedTypeIntrospector())

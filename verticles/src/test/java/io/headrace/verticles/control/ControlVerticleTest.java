@@ -5,7 +5,6 @@ import static io.headrace.verticles.control.ControlFixtures.SCOPE;
 import static io.headrace.verticles.control.ControlFixtures.createScope;
 import static io.headrace.verticles.control.ControlFixtures.withStream;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -17,7 +16,6 @@ import io.headrace.codecs.control.Controller;
 import io.headrace.codecs.control.CreateScopeStatus;
 import io.headrace.codecs.control.ScopeInfo;
 import io.headrace.codecs.control.StreamConfig;
-import io.vertx.grpc.common.GrpcErrorException;
 import io.vertx.grpc.common.GrpcStatus;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -119,9 +117,10 @@ final class ControlVerticleTest {
                                         .build())
                         .build())
                 .build();
-        assertThatThrownBy(() -> controller.call("createStream", broken, CreateScopeStatus.getDefaultInstance()))
-                .hasRootCauseInstanceOf(GrpcErrorException.class)
-                .hasMessageContaining("CANCELLED");
+        assertThat(controller
+                        .call("createStream", broken, CreateScopeStatus.getDefaultInstance())
+                        .status())
+                .isEqualTo(GrpcStatus.CANCELLED);
         assertStillServes();
     }
 

@@ -53,6 +53,9 @@ public record ProcessCertificate(Path file, Path caFile) {
         settings.put("ssl.clientAuth", "need");
         settings.put("ssl.quorum.clientAuth", "need");
         settings.put("ssl.quorum.context.supplier.class", QuorumSslContextSupplier.class.getName());
+        // Quorum members are authenticated by the cluster's CA, like event bus peers. Since 3.9.6, ZooKeeper also
+        // matches certificates against peer addresses by default, which fails behind NAT and for pod addresses.
+        settings.put("ssl.quorum.hostnameVerification", "false");
         settings.put("sslQuorum", "true");
         settings.put("sslQuorumReloadCertFiles", "true");
         settings.put("serverCnxnFactory", NettyServerCnxnFactory.class.getName());

@@ -30,7 +30,7 @@ public final class QuorumSslContextSupplier implements Supplier<SSLContext> {
         try {
             TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
             trust.init(X509Util.loadTrustStore(caFile, "", "PEM"));
-            SSLContext context = SSLContext.getInstance(X509Util.DEFAULT_PROTOCOL);
+            SSLContext context = SSLContext.getInstance("TLSv1.3");
             context.init(new KeyManager[] {new FileKeyManager(certificate)}, trust.getTrustManagers(), null);
             return context;
         } catch (IOException e) {
