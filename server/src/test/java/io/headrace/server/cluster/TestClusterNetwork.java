@@ -2,15 +2,11 @@
 package io.headrace.server.cluster;
 
 import io.headrace.server.cluster.ProxyLink.TrafficType;
-import io.vertx.core.Vertx;
-import io.vertx.core.VertxOptions;
-import io.vertx.core.net.NetClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -21,18 +17,12 @@ import java.util.stream.Collectors;
  * maps peer names to these addresses.
  */
 final class TestClusterNetwork implements AutoCloseable {
-    private static final long TIMEOUT_SECONDS = 20;
 
     private final boolean direct;
-    private final Vertx vertx;
-    private final NetClient client;
     private final List<ProxyLink> links = new CopyOnWriteArrayList<>();
 
     private TestClusterNetwork(boolean direct) {
         this.direct = direct;
-        vertx = Vertx.vertx(
-                new VertxOptions().setEventLoopPoolSize(1).setWorkerPoolSize(1).setInternalBlockingPoolSize(1));
-        client = vertx.createNetClient();
     }
 
     /** Creates a proxied network that supports fault injection. */
@@ -51,11 +41,9 @@ final class TestClusterNetwork implements AutoCloseable {
     }
 
     /** Opens a link from one process to a port of another. */
-    void open(TestMember from, TestMember to, TrafficType type, int port) throws Exception {
+    void open(TestMember from, TestMember to, TrafficType type, int port) {
         if (!direct && !from.equals(to)) {
-            ProxyLink link = new ProxyLink(vertx, client, from, to, type, port);
-            link.listen().toCompletionStage().toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-            links.add(link);
+            links.add(new ProxyLink(from, to, type, port));
         }
     }
 
@@ -101,15 +89,11 @@ final class TestClusterNetwork implements AutoCloseable {
     }
 
     private void forEachLink(Predicate<ProxyLink> filter, Consumer<ProxyLink> action) {
-        vertx.runOnContext(ignored -> links.stream().filter(filter).forEach(action));
+        links.stream().filter(filter).forEach(action);
     }
 
     @Override
     public void close() {
-        vertx.close()
-                .toCompletionStage()
-                .toCompletableFuture()
-                .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .join();
+        links.forEach(ProxyLink::close);
     }
 }

@@ -8,7 +8,6 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.persistence.ensemble.TestEnsemble;
-import io.headrace.server.PortForwarder;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.doctor.Doctor;
@@ -16,6 +15,7 @@ import io.headrace.server.doctor.Findings;
 import io.headrace.server.launch.ClusterOperations;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
+import io.headrace.testkit.net.FaultProxy;
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.net.Endpoint;
@@ -61,9 +61,8 @@ final class NodesTest {
     private String zooKeeper = "";
 
     /** A running node. */
-    private record Node(Server<ServerAddresses> server, Map<String, PortForwarder> forwarders)
-            implements AutoCloseable {
-        PortForwarder forwarder(String listener) {
+    private record Node(Server<ServerAddresses> server, Map<String, FaultProxy> forwarders) implements AutoCloseable {
+        FaultProxy forwarder(String listener) {
             return Objects.requireNonNull(forwarders.get(listener));
         }
 
@@ -78,7 +77,7 @@ final class NodesTest {
         @Override
         public void close() throws IOException {
             server.stop();
-            for (PortForwarder forwarder : forwarders.values()) {
+            for (FaultProxy forwarder : forwarders.values()) {
                 forwarder.close();
             }
         }
@@ -109,9 +108,9 @@ final class NodesTest {
     }
 
     private static Node startBehindNat(Map<String, String> options) throws IOException {
-        Map<String, PortForwarder> forwarders = new TreeMap<>();
+        Map<String, FaultProxy> forwarders = new TreeMap<>();
         for (String listener : LISTENERS) {
-            PortForwarder forwarder = PortForwarder.to(Integer.parseInt(options.getOrDefault(listener + "-port", "")));
+            FaultProxy forwarder = FaultProxy.to(Integer.parseInt(options.getOrDefault(listener + "-port", "")));
             forwarders.put(listener, forwarder);
             options.put("advertised-" + listener, "127.0.0.1:" + forwarder.port());
         }

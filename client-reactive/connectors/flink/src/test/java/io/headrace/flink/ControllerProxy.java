@@ -1,22 +1,19 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.net.NetClient;
-import io.vertx.core.net.NetSocket;
+import io.headrace.testkit.net.FaultProxy;
+import io.headrace.testkit.net.FaultProxy.Direction;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 
 /** A proxy between a source and the controller that detects, and optionally delays, requests for one stream. */
 final class ControllerProxy implements AutoCloseable {
-    private final Vertx vertx = Vertx.vertx();
-    private final NetClient client = vertx.createNetClient();
-    private final URI controller;
+    private final FaultProxy proxy;
     private final String stream;
-    private final int port;
-    private volatile CompletableFuture<Boolean> released = CompletableFuture.completedFuture(true);
+    private volatile CountDownLatch released = new CountDownLatch(0);
     private volatile boolean receivedRequest;
 
     /**
@@ -25,39 +22,23 @@ final class ControllerProxy implements AutoCloseable {
      * @param stream the stream name without its scope
      */
     ControllerProxy(String controller, String stream) {
-        this.controller = URI.create(controller);
         this.stream = stream;
-        this.port = vertx.createNetServer()
-                .connectHandler(this::forward)
-                .listen(0, "127.0.0.1")
-                .await()
-                .actualPort();
+        this.proxy = FaultProxy.to(URI.create(controller).getPort());
+        proxy.intercept(() -> this::forward);
     }
 
     String address() {
-        return "tcp://127.0.0.1:" + port;
+        return "tcp://" + proxy.address();
     }
 
-    private void forward(NetSocket source) {
-        source.pause();
-        client.connect(controller.getPort(), controller.getHost())
-                .onFailure(cause -> source.close())
-                .onSuccess(server -> {
-                    var unused = server.pipeTo(source);
-                    source.closeHandler(closed -> server.close());
-                    source.handler(bytes -> relay(bytes, source, server)).resume();
-                });
-    }
-
-    private void relay(Buffer bytes, NetSocket source, NetSocket server) {
-        source.pause();
-        Runnable forward = () -> server.write(bytes).onComplete(written -> source.resume());
-        if (bytes.toString(StandardCharsets.ISO_8859_1).contains(stream)) {
+    private boolean forward(Direction direction, byte[] bytes, OutputStream receiver)
+            throws IOException, InterruptedException {
+        if (direction == Direction.TO_SERVER && new String(bytes, StandardCharsets.ISO_8859_1).contains(stream)) {
             receivedRequest = true;
-            var unused = released.thenRun(forward);
-        } else {
-            forward.run();
+            released.await();
         }
+        receiver.write(bytes);
+        return true;
     }
 
     /** Resets {@link #receivedRequest()}. */
@@ -71,15 +52,15 @@ final class ControllerProxy implements AutoCloseable {
 
     /** Delays requests until {@link #release} is called. */
     void hold() {
-        released = new CompletableFuture<>();
+        released = new CountDownLatch(1);
     }
 
     void release() {
-        released.complete(true);
+        released.countDown();
     }
 
     @Override
     public void close() {
-        vertx.close().await();
+        proxy.close();
     }
 }

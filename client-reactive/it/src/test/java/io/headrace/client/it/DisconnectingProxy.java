@@ -2,24 +2,11 @@
 package io.headrace.client.it;
 
 import io.headrace.codecs.wire.FrameHeader;
+import io.headrace.testkit.net.FaultProxy;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
 import java.util.Random;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A TCP proxy that resets all connections after a given number of bytes, regardless of command boundaries. In-flight
@@ -29,16 +16,10 @@ final class DisconnectingProxy implements AutoCloseable {
     /** The address advertised to clients. It does not conflict with a server bound to 127.0.0.1. */
     static final String HOST = "127.0.0.2";
 
-    private static final int BUFFER_BYTES = 16 << 10;
-
     /** A sentinel that matches no command type. */
     private static final int NONE = Integer.MIN_VALUE;
 
-    private final ServerSocket serverSocket;
-    private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final List<Socket> open = Collections.synchronizedList(new ArrayList<>());
-    private final Set<Socket> blackholed = ConcurrentHashMap.newKeySet();
-    private final AtomicLong discarded = new AtomicLong();
+    private final FaultProxy proxy;
 
     // Guarded by this.
     private final Random random = new Random(7);
@@ -47,23 +28,14 @@ final class DisconnectingProxy implements AutoCloseable {
     private int bytesLeft;
     private int typeToDrop = NONE;
     private boolean blockAfterDrop;
-    private boolean isBlocked;
 
-    private DisconnectingProxy(ServerSocket serverSocket) {
-        this.serverSocket = serverSocket;
+    private DisconnectingProxy(int port) {
+        proxy = FaultProxy.at(HOST, port);
+        proxy.intercept(() -> (direction, bytes, receiver) -> forward(bytes, receiver));
     }
 
     static DisconnectingProxy start(int port) {
-        try {
-            ServerSocket serverSocket = new ServerSocket();
-            serverSocket.setReuseAddress(true);
-            serverSocket.bind(new InetSocketAddress(HOST, port));
-            DisconnectingProxy proxy = new DisconnectingProxy(serverSocket);
-            proxy.threads.execute(proxy::accept);
-            return proxy;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return new DisconnectingProxy(port);
     }
 
     /**
@@ -96,23 +68,17 @@ final class DisconnectingProxy implements AutoCloseable {
 
     synchronized void unblock() {
         blockAfterDrop = false;
-        isBlocked = false;
+        proxy.rejectConnections(false);
     }
 
     /** Discards all traffic on the current connections without closing them, simulating an unreachable host. */
     void blackhole() {
-        synchronized (open) {
-            blackholed.addAll(open);
-        }
+        proxy.blackhole();
     }
 
     /** Returns the number of bytes discarded on blackholed connections. */
     long discardedBytes() {
-        return discarded.get();
-    }
-
-    private synchronized boolean isBlocked() {
-        return isBlocked;
+        return proxy.discardedBytes();
     }
 
     synchronized boolean hasDropped() {
@@ -123,61 +89,20 @@ final class DisconnectingProxy implements AutoCloseable {
         return minBytes + random.nextInt(minBytes);
     }
 
-    private void accept() {
-        try {
-            while (true) {
-                connect(serverSocket.accept());
-            }
-        } catch (IOException e) {
-            // The proxy was closed.
+    private boolean forward(byte[] bytes, OutputStream receiver) throws IOException {
+        int forwarded = bytesToForward(bytes, bytes.length);
+        receiver.write(bytes, 0, forwarded);
+        if (forwarded < bytes.length) {
+            disconnectAll();
         }
-    }
-
-    private void connect(Socket client) {
-        if (isBlocked()) {
-            abort(client);
-            return;
-        }
-        try {
-            Socket server = new Socket(InetAddress.getLoopbackAddress(), serverSocket.getLocalPort());
-            open.add(client);
-            open.add(server);
-            threads.execute(() -> copy(client, server));
-            threads.execute(() -> copy(server, client));
-        } catch (IOException e) {
-            // The server is down; the client will retry.
-            abort(client);
-        }
-    }
-
-    private void copy(Socket from, Socket to) {
-        byte[] buffer = new byte[BUFFER_BYTES];
-        try {
-            InputStream in = from.getInputStream();
-            OutputStream out = to.getOutputStream();
-            for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-                if (blackholed.contains(from)) {
-                    discarded.addAndGet(read);
-                    continue;
-                }
-                int forwarded = bytesToForward(buffer, read);
-                out.write(buffer, 0, forwarded);
-                if (forwarded < read) {
-                    disconnectAll();
-                }
-            }
-        } catch (IOException e) {
-            // Reset by the proxy or closed by the peer.
-        }
-        abort(from);
-        abort(to);
+        return true;
     }
 
     /** Returns the number of bytes to forward. A result less than {@code bytes} triggers a disconnect. */
     private synchronized int bytesToForward(byte[] buffer, int bytes) {
         if (typeToDrop != NONE && containsCommand(typeToDrop, ByteBuffer.wrap(buffer, 0, bytes))) {
             typeToDrop = NONE;
-            isBlocked = blockAfterDrop;
+            proxy.rejectConnections(blockAfterDrop);
             return 0;
         }
         if (remainingDisconnects == 0) {
@@ -208,28 +133,11 @@ final class DisconnectingProxy implements AutoCloseable {
     }
 
     void disconnectAll() {
-        List<Socket> all;
-        synchronized (open) {
-            all = List.copyOf(open);
-            open.clear();
-        }
-        all.forEach(DisconnectingProxy::abort);
-    }
-
-    /** Resets the connection, discarding undelivered data. */
-    private static void abort(Socket socket) {
-        try {
-            socket.setSoLinger(true, 0);
-            socket.close();
-        } catch (IOException e) {
-            // Already closed.
-        }
+        proxy.resetConnections();
     }
 
     @Override
-    public void close() throws IOException {
-        serverSocket.close();
-        disconnectAll();
-        threads.shutdownNow();
+    public void close() {
+        proxy.close();
     }
 }

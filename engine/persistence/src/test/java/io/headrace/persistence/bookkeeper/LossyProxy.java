@@ -1,16 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
+import io.headrace.testkit.net.FaultProxy;
+import io.headrace.testkit.net.FaultProxy.Direction;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -31,31 +27,24 @@ public final class LossyProxy implements AutoCloseable {
         RESPONSE
     }
 
-    private final String host;
-    private final int port;
-    private final ServerSocket serverSocket;
-    private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
+    private final FaultProxy proxy;
     private final AtomicReference<Loss> next = new AtomicReference<>(Loss.NONE);
     private final AtomicInteger losses = new AtomicInteger();
-    private volatile boolean blocked;
+
     private volatile String path = "";
 
-    private LossyProxy(String host, int port) throws IOException {
-        this.host = host;
-        this.port = port;
-        this.serverSocket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    private LossyProxy(int port) {
+        proxy = FaultProxy.to(port);
+        proxy.intercept(PacketInterceptor::new);
     }
 
-    /** Starts listening on a free port. */
-    public static LossyProxy to(String address) throws IOException {
-        int colon = address.lastIndexOf(':');
-        LossyProxy proxy = new LossyProxy(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
-        proxy.run(proxy::accept);
-        return proxy;
+    /** Starts forwarding from a free port to a ZooKeeper server on 127.0.0.1. */
+    public static LossyProxy to(String address) {
+        return new LossyProxy(Integer.parseInt(address.substring(address.lastIndexOf(':') + 1)));
     }
 
     public String address() {
-        return "127.0.0.1:" + serverSocket.getLocalPort();
+        return proxy.address();
     }
 
     /** Drops the request or response of the next write. */
@@ -70,15 +59,13 @@ public final class LossyProxy implements AutoCloseable {
     }
 
     /** Closes all connections and rejects new ones until {@link #unblock} is called. */
-    public void block() throws IOException {
-        blocked = true;
-        for (Socket socket : sockets) {
-            socket.close();
-        }
+    public void block() {
+        proxy.rejectConnections(true);
+        proxy.dropConnections();
     }
 
     public void unblock() {
-        blocked = false;
+        proxy.rejectConnections(false);
     }
 
     /** Returns the number of connections dropped by injected losses. */
@@ -88,112 +75,75 @@ public final class LossyProxy implements AutoCloseable {
 
     @Override
     public void close() {
-        try {
-            serverSocket.close();
-            for (Socket socket : sockets) {
-                socket.close();
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        proxy.close();
     }
 
-    private void accept() throws IOException {
-        while (true) {
-            Socket client = serverSocket.accept();
-            sockets.add(client);
-            if (blocked) {
-                client.close();
-                continue;
-            }
-            Socket server = new Socket(host, port);
-            sockets.add(server);
-            AtomicInteger droppedXid = new AtomicInteger(Integer.MIN_VALUE);
-            run(() -> forwardRequests(client, server, droppedXid));
-            run(() -> forwardResponses(client, server, droppedXid));
-        }
-    }
+    /** Splits one connection's traffic into packets: a length, an ID (xid) and, in requests, an opcode. */
+    private final class PacketInterceptor implements FaultProxy.Interceptor {
+        private static final int XID_OFFSET = 4;
+        private static final int OPCODE_OFFSET = 8;
 
-    private void forwardRequests(Socket client, Socket server, AtomicInteger droppedXid) throws IOException {
-        try (client;
-                server) {
-            DataInputStream in = new DataInputStream(client.getInputStream());
-            DataOutputStream out = new DataOutputStream(server.getOutputStream());
-            boolean connected = false;
-            while (true) {
-                byte[] packet = read(in);
-                int type = connected ? readInt(packet, 4) : 0;
-                connected = true;
-                if ((type == CREATE || type == DELETE || type == SET_DATA)
-                        && new String(packet, StandardCharsets.ISO_8859_1).contains(path)) {
-                    Loss loss = next.getAndSet(Loss.NONE);
-                    if (loss == Loss.REQUEST) {
-                        losses.incrementAndGet();
-                        return;
-                    }
-                    if (loss == Loss.RESPONSE) {
-                        droppedXid.set(readInt(packet, 0));
-                    }
-                }
-                write(out, packet);
-            }
-        }
-    }
+        private final PacketBuffer requests = new PacketBuffer();
+        private final PacketBuffer responses = new PacketBuffer();
+        private volatile int droppedXid = Integer.MIN_VALUE;
 
-    private void forwardResponses(Socket client, Socket server, AtomicInteger droppedXid) throws IOException {
-        try (client;
-                server) {
-            DataInputStream in = new DataInputStream(server.getInputStream());
-            DataOutputStream out = new DataOutputStream(client.getOutputStream());
-            boolean connected = false;
-            while (true) {
-                byte[] packet = read(in);
-                if (connected && readInt(packet, 0) == droppedXid.get()) {
+        @Override
+        public boolean forward(Direction direction, byte[] bytes, OutputStream receiver) throws IOException {
+            boolean isRequest = direction == Direction.TO_SERVER;
+            PacketBuffer buffer = isRequest ? requests : responses;
+            buffer.append(bytes);
+            while (buffer.hasPacket()) {
+                byte[] packet = buffer.take();
+                // The first packet in each direction is the handshake, which has no xid.
+                if (buffer.taken > 1 && (isRequest ? dropsRequest(packet) : xid(packet) == droppedXid)) {
                     losses.incrementAndGet();
-                    return;
+                    return false;
                 }
-                connected = true;
-                write(out, packet);
+                receiver.write(packet);
             }
+            return true;
+        }
+
+        private boolean dropsRequest(byte[] packet) {
+            int type = ByteBuffer.wrap(packet).getInt(OPCODE_OFFSET);
+            boolean matches = (type == CREATE || type == DELETE || type == SET_DATA)
+                    && new String(packet, StandardCharsets.ISO_8859_1).contains(path);
+            Loss loss = matches ? next.getAndSet(Loss.NONE) : Loss.NONE;
+            if (loss == Loss.RESPONSE) {
+                droppedXid = xid(packet);
+            }
+            return loss == Loss.REQUEST;
+        }
+
+        private static int xid(byte[] packet) {
+            return ByteBuffer.wrap(packet).getInt(XID_OFFSET);
         }
     }
 
-    private static byte[] read(DataInputStream in) throws IOException {
-        byte[] packet = new byte[in.readInt()];
-        in.readFully(packet);
-        return packet;
-    }
+    private static final class PacketBuffer {
+        private ByteBuffer pending = ByteBuffer.allocate(0);
+        private long taken;
 
-    private static void write(DataOutputStream out, byte[] packet) throws IOException {
-        out.writeInt(packet.length);
-        out.write(packet);
-        out.flush();
-    }
-
-    private static int readInt(byte[] packet, int offset) {
-        int value = 0;
-        for (int i = 0; i < Integer.BYTES; i++) {
-            value = (value << Byte.SIZE) | (packet[offset + i] & 0xff);
+        void append(byte[] bytes) {
+            pending = ByteBuffer.allocate(pending.remaining() + bytes.length)
+                    .put(pending)
+                    .put(bytes)
+                    .flip();
         }
-        return value;
-    }
 
-    private interface IoTask {
-        void run() throws IOException;
-    }
+        boolean hasPacket() {
+            return pending.remaining() >= Integer.BYTES && pending.remaining() >= packetBytes();
+        }
 
-    /** Runs a task on a daemon thread until its sockets are closed. */
-    private void run(IoTask task) {
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        task.run();
-                    } catch (IOException e) {
-                        // Expected when a socket is closed.
-                    }
-                },
-                "lossy-proxy");
-        thread.setDaemon(true);
-        thread.start();
+        byte[] take() {
+            byte[] packet = new byte[packetBytes()];
+            pending.get(packet);
+            taken++;
+            return packet;
+        }
+
+        private int packetBytes() {
+            return Integer.BYTES + pending.getInt(pending.position());
+        }
     }
 }

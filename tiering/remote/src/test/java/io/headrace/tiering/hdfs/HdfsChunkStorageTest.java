@@ -3,12 +3,12 @@ package io.headrace.tiering.hdfs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.net.FaultProxy;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorageContract;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.SeededBytes;
-import io.headrace.tiering.SilentServer;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.TestChunkClient;
@@ -34,10 +34,10 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
     private static MiniHdfs hdfs;
     private static java.nio.file.Path configuration;
 
-    private final SilentServer nameNode;
+    private final FaultProxy nameNode;
 
     HdfsChunkStorageTest() throws IOException {
-        nameNode = new SilentServer();
+        nameNode = FaultProxy.unresponsive();
     }
 
     @BeforeAll

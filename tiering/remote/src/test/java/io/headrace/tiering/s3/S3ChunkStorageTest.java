@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
+import io.headrace.testkit.net.FaultProxy;
 import io.headrace.tiering.ChunkInfo;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorageContract;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.SeededBytes;
-import io.headrace.tiering.SilentServer;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.TestChunkClient;
@@ -92,7 +92,7 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
 
     @Override
     protected ChunkStorage openUnresponsiveStorage(StorageOptions options) throws IOException {
-        SilentServer silent = new SilentServer();
+        FaultProxy silent = FaultProxy.unresponsive();
         servers.add(silent);
         return ChunkStorages.open(TestS3Server.address("http://" + silent.address(), "b", "p"), options);
     }

@@ -8,8 +8,8 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
-import io.headrace.server.PortForwarder;
 import io.headrace.server.TestServer;
+import io.headrace.testkit.net.FaultProxy;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
@@ -51,7 +51,7 @@ final class ExternalClientsIT {
     private PageServer pages;
     private TestServer server;
     private HeadraceClient client;
-    private PortForwarder forwarder;
+    private FaultProxy forwarder;
 
     @BeforeEach
     void startServer() throws Exception {
@@ -65,7 +65,7 @@ final class ExternalClientsIT {
                     .ignoreElement()
                     .blockingAwait();
         }
-        forwarder = PortForwarder.to(server.http().getPort());
+        forwarder = FaultProxy.to(server.http().getPort());
     }
 
     @AfterEach
