@@ -124,7 +124,9 @@
               <outputDirectory>${project.build.directory}</outputDirectory>
               <archive combine.self="override"/>
               <includes>
-                <include>io/headrace/server/*.class</include>
+                <include>io/headrace/server/DirectoryTrees*</include>
+                <include>io/headrace/server/SubscriberAwaiter*</include>
+                <include>io/headrace/server/TestServer*</include>
               </includes>
             </configuration>
           </execution>

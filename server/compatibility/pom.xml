@@ -175,10 +175,10 @@
             <pravega.client.endOfDataNotification.poll.interval.seconds>1</pravega.client.endOfDataNotification.poll.interval.seconds>
             <pravega.client.segmentNotification.poll.interval.seconds>1</pravega.client.segmentNotification.poll.interval.seconds>
             <compat.server>${compat.server}</compat.server>
-            <compat.home>${compat.home}</compat.home>
+            <headrace.distribution>${compat.home}</headrace.distribution>
             <compat.reference>${compat.reference}</compat.reference>
             <compat.logs>${project.build.directory}/servers</compat.logs>
-            <compat.report>${project.basedir}/REPORT.md</compat.report>
+            <compat.report>${project.build.directory}/REPORT.md</compat.report>
           </systemPropertyVariables>
         </configuration>
         <executions>

@@ -8,7 +8,8 @@ import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroups;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
-import io.headrace.server.ports.ServerAddresses;
+import io.headrace.testkit.process.ReadyLine;
+import io.headrace.testkit.process.ServerProcess;
 import io.reactivex.rxjava3.disposables.Disposable;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -48,7 +49,7 @@ final class AdminApiIT {
     @BeforeAll
     static void start() throws Exception {
         server = ServerProcess.standalone(temporary, temporary.resolve("data"));
-        ServerAddresses addresses = server.awaitReady();
+        ReadyLine addresses = server.awaitReady();
         address = addresses.http();
         controller = addresses.controller();
     }

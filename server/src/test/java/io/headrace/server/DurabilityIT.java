@@ -10,7 +10,8 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
-import io.headrace.server.ports.ServerAddresses;
+import io.headrace.testkit.process.ReadyLine;
+import io.headrace.testkit.process.ServerProcess;
 import io.reactivex.rxjava3.core.Flowable;
 import java.net.URI;
 import java.nio.file.Path;
@@ -45,7 +46,7 @@ final class DurabilityIT {
     Path temporary;
 
     private ServerProcess server;
-    private volatile ServerAddresses addresses;
+    private volatile ReadyLine addresses;
 
     @BeforeEach
     void start() throws Exception {

@@ -4,7 +4,8 @@ package io.headrace.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.server.node.HealthReporter;
-import io.headrace.server.ports.ServerAddresses;
+import io.headrace.testkit.process.ReadyLine;
+import io.headrace.testkit.process.ServerProcess;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -36,7 +37,7 @@ final class FaultyDiskIT {
         try (SmallDisk disk = SmallDisk.mountExt2(temporary.resolve("disk"), MEBIBYTES)) {
             Path data = disk.path().resolve("data");
             try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
-                ServerAddresses addresses = server.awaitReady();
+                ReadyLine addresses = server.awaitReady();
                 try (ReconnectingWriter writer = new ReconnectingWriter(addresses::store, 0)) {
                     awaitProgress(writer);
                     disk.freeze();
@@ -103,7 +104,7 @@ final class FaultyDiskIT {
         }
     }
 
-    private JsonObject health(ServerAddresses addresses) throws Exception {
+    private JsonObject health(ReadyLine addresses) throws Exception {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + addresses.http() + "/health"))
                 .build();
         HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());

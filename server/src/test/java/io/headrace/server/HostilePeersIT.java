@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.codecs.wire.AppendBlockEncoder;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.codecs.wire.WireEncoder;
-import io.headrace.server.ports.ServerAddresses;
+import io.headrace.testkit.process.ReadyLine;
+import io.headrace.testkit.process.ServerProcess;
 import io.headrace.verticles.net.Endpoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -47,7 +48,7 @@ final class HostilePeersIT {
     @Test
     void closesOnlyOffendingConnectionOnProtocolError() throws Exception {
         try (ServerProcess server = ServerProcess.standalone(temporary, temporary.resolve("data"))) {
-            ServerAddresses addresses = server.awaitReady();
+            ReadyLine addresses = server.awaitReady();
             try (ReconnectingWriter bystander = new ReconnectingWriter(addresses::store, 1)) {
                 awaitProgress(bystander, server);
                 for (Map.Entry<String, byte[]> input : invalidInputs().entrySet()) {
@@ -85,7 +86,7 @@ final class HostilePeersIT {
     void rejectsConnectionsAboveLimit() throws Exception {
         try (ServerProcess server =
                 ServerProcess.standalone(temporary, temporary.resolve("data"), "--connections", "3")) {
-            ServerAddresses addresses = server.awaitReady();
+            ReadyLine addresses = server.awaitReady();
             try (ReconnectingWriter bystander = new ReconnectingWriter(addresses::store, 1)) {
                 awaitProgress(bystander, server);
                 for (String address : List.of(addresses.store(), addresses.http())) {

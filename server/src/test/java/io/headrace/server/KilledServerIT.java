@@ -3,7 +3,8 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.server.ports.ServerAddresses;
+import io.headrace.testkit.process.ReadyLine;
+import io.headrace.testkit.process.ServerProcess;
 import io.headrace.testkit.tier.TestTier;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ final class KilledServerIT {
 
     private final List<ReconnectingWriter> writers = new ArrayList<>();
     private ServerProcess server;
-    private volatile ServerAddresses addresses;
+    private volatile ReadyLine addresses;
 
     @BeforeEach
     void start() throws Exception {

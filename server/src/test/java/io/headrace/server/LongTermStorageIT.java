@@ -4,7 +4,8 @@ package io.headrace.server;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.server.ports.ServerAddresses;
+import io.headrace.testkit.process.ReadyLine;
+import io.headrace.testkit.process.ServerProcess;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;
@@ -48,7 +49,7 @@ final class LongTermStorageIT {
     static Path temporary;
 
     private static ServerProcess server;
-    private static volatile ServerAddresses addresses;
+    private static volatile ReadyLine addresses;
     private static int segments;
 
     private final List<ReconnectingWriter> writers = new ArrayList<>();

@@ -11,6 +11,7 @@ import io.headrace.codecs.wire.SegmentReply.SegmentCreated;
 import io.headrace.codecs.wire.SegmentReply.SegmentRead;
 import io.headrace.codecs.wire.SegmentRequest.CreateSegment;
 import io.headrace.codecs.wire.SegmentRequest.ReadSegment;
+import io.headrace.testkit.process.ServerProcess;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -9,7 +9,8 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
-import io.headrace.server.ports.ServerAddresses;
+import io.headrace.testkit.process.ReadyLine;
+import io.headrace.testkit.process.ServerProcess;
 import io.headrace.verticles.net.Endpoint;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.disposables.Disposable;
@@ -83,7 +84,7 @@ final class ManySocketsIT {
         assumeTrue(Files.isExecutable(jcmd) && Files.exists(Path.of("/proc/self/status")), "requires jcmd and Linux");
         try (ServerProcess server = ServerProcess.standalone(
                 JAVA_OPTIONS, temporary, temporary.resolve("data"), "--connections", "6000", "--cache-mib", "64")) {
-            ServerAddresses addresses = server.awaitReady();
+            ReadyLine addresses = server.awaitReady();
             try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://" + addresses.controller()));
                     Writer writer = new Writer(client)) {
                 writer.await(STEP_BYTES);

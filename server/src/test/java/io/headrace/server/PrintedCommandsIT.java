@@ -3,7 +3,9 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.server.ports.ServerAddresses;
+import io.headrace.testkit.process.ProcessTree;
+import io.headrace.testkit.process.ReadyLine;
+import io.headrace.testkit.process.ServerProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -66,7 +68,7 @@ final class PrintedCommandsIT {
         try (ServerProcess server = ServerProcess.standalone(directory, directory.resolve("data"));
                 ServerProcess other =
                         needsOther ? ServerProcess.standalone(directory, directory.resolve("other")) : null) {
-            ServerAddresses addresses = server.awaitReady();
+            ReadyLine addresses = server.awaitReady();
             String otherController = other == null ? "" : other.awaitReady().controller();
             for (Command command : commands) {
                 run(command, addresses, otherController);
@@ -74,7 +76,7 @@ final class PrintedCommandsIT {
         }
     }
 
-    private void run(Command command, ServerAddresses addresses, String other) throws Exception {
+    private void run(Command command, ReadyLine addresses, String other) throws Exception {
         String text = command.text()
                 .replace("127.0.0.1:10081", addresses.http())
                 .replace(SERVER, addresses.controller())

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.security.GeneratedCertificates;
 import io.headrace.testkit.net.TestPorts;
+import io.headrace.testkit.process.ReadyLine;
+import io.headrace.testkit.process.ServerProcess;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -83,21 +85,15 @@ final class SecuredClusterIT {
                 "0",
                 "--http-port",
                 "0")) {
-            JsonObject ready = cluster.awaitReadyLine();
-            assertThat(ready.getString("controller")).startsWith("tls://").contains(",");
+            ReadyLine ready = cluster.awaitReady();
+            assertThat(ready.controller()).startsWith("tls://").contains(",");
             // On a busy machine, a slow response may cause the client to retry.
             assertSucceeds(ready, "scope", "create", "s", "--if-absent");
             // Spread segments over all nodes, so that each must accept tokens issued by the others.
             assertSucceeds(ready, "stream", "create", "s/t", "--segments", "16", "--if-absent");
             assertSucceeds(ready, "bench", "write", "--stream", "s/t", "--seconds", "1");
             try (ServerProcess anonymous = ServerProcess.start(
-                    directory,
-                    "scope",
-                    "list",
-                    "--controller",
-                    ready.getString("controller"),
-                    "--trust",
-                    ready.getString("trust"))) {
+                    directory, "scope", "list", "--controller", ready.controller(), "--trust", ready.field("trust"))) {
                 assertThat(anonymous.awaitExit()).as(anonymous.toString()).isEqualTo(1);
             }
 
@@ -153,7 +149,7 @@ final class SecuredClusterIT {
                         certificate));
             }
             for (ServerProcess server : started) {
-                server.awaitReadyLine();
+                server.awaitReady();
             }
             String clients = ports.subList(6, 9).stream()
                     .map(port -> LOOPBACK + ":" + port)
@@ -231,14 +227,13 @@ final class SecuredClusterIT {
         try {
             started.add(
                     startSecured(security, "zookeeper", "--port", ports.get(0).toString()));
-            started.get(0).awaitReadyLine();
+            started.get(0).awaitReady();
             started.add(startSecured(security, "bookie", "--port", ports.get(1).toString(), "--zookeeper", zooKeeper));
-            started.get(1).awaitReadyLine();
+            started.get(1).awaitReady();
             started.add(startNode(security, zooKeeper, "controller", LOOPBACK));
             started.add(startNode(security, zooKeeper, "store", "localhost"));
-            JsonObject ready = started.get(2).awaitReadyLine();
-            int http = Endpoint.parse(started.get(3).awaitReadyLine().getString("http"))
-                    .port();
+            ReadyLine ready = started.get(2).awaitReady();
+            int http = Endpoint.parse(started.get(3).awaitReady().http()).port();
             assertThat(anonymousStatus(http, security)).isEqualTo(401);
 
             long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
@@ -309,30 +304,30 @@ final class SecuredClusterIT {
         return status;
     }
 
-    private Stream<JsonObject> readAuditEvents(JsonObject ready) throws Exception {
+    private Stream<JsonObject> readAuditEvents(ReadyLine ready) throws Exception {
         try (ServerProcess audit = asAdministrator(ready, "audit", "--output", "json")) {
             assertThat(audit.awaitExit()).as(audit.toString()).isZero();
             return audit.output().lines().map(JsonObject::new);
         }
     }
 
-    private void assertSucceeds(JsonObject ready, String... command) throws Exception {
+    private void assertSucceeds(ReadyLine ready, String... command) throws Exception {
         try (ServerProcess client = asAdministrator(ready, command)) {
             assertThat(client.awaitExit()).as(client.toString()).isZero();
         }
     }
 
-    private ServerProcess asAdministrator(JsonObject ready, String... command) throws Exception {
+    private ServerProcess asAdministrator(ReadyLine ready, String... command) throws Exception {
         List<String> all = new ArrayList<>(Arrays.asList(command));
         all.addAll(List.of(
                 "--controller",
-                ready.getString("controller"),
+                ready.controller(),
                 "--trust",
-                ready.getString("trust"),
+                ready.field("trust"),
                 "--user",
-                ready.getString("user"),
+                ready.field("user"),
                 "--password-file",
-                ready.getString("passwordFile")));
+                ready.field("passwordFile")));
         return ServerProcess.start(directory, all.toArray(new String[0]));
     }
 

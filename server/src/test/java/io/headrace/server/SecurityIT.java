@@ -5,7 +5,8 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.security.GeneratedCertificates;
-import io.vertx.core.json.JsonObject;
+import io.headrace.testkit.process.ReadyLine;
+import io.headrace.testkit.process.ServerProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -42,15 +43,15 @@ final class SecurityIT {
         }
     }
 
-    private Outcome runAs(JsonObject ready, String user, Path password, String... command) throws Exception {
+    private Outcome runAs(ReadyLine ready, String user, Path password, String... command) throws Exception {
         List<String> all = new ArrayList<>(List.of(command));
         all.addAll(List.of(
                 "--controller",
-                ready.getString("controller"),
+                ready.controller(),
                 "--http",
-                ready.getString("http"),
+                ready.http(),
                 "--trust",
-                ready.getString("trust"),
+                ready.field("trust"),
                 "--user",
                 user,
                 "--password-file",
@@ -63,8 +64,8 @@ final class SecurityIT {
     void generatesCredentialsOnFirstStartAndEnforcesAccessControl() throws Exception {
         Path data = directory.resolve("data");
         try (ServerProcess server = ServerProcess.standalone(directory, data, "--security", "on")) {
-            JsonObject ready = server.awaitReadyLine();
-            Path password = Path.of(ready.getString("passwordFile"));
+            ReadyLine ready = server.awaitReady();
+            Path password = Path.of(ready.field("passwordFile"));
             assertThat(runAs(ready, "admin", password, "scope", "create", "plant")
                             .output())
                     .isEqualTo("created scope plant\n");
@@ -162,7 +163,7 @@ final class SecurityIT {
             other.key().toString()
         };
         try (ServerProcess server = ServerProcess.standalone(directory, data, options)) {
-            var unused = server.awaitReadyLine();
+            var unused = server.awaitReady();
             eventually(() -> String.join("\n", server.errorLines())
                     .contains("is valid for other.example.org, but the server advertises 127.0.0.1"));
         }

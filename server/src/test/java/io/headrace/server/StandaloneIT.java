@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.headrace.server.node.PartitionCounts;
-import io.headrace.server.ports.ServerAddresses;
+import io.headrace.testkit.process.ReadyLine;
+import io.headrace.testkit.process.ServerProcess;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -45,7 +46,7 @@ final class StandaloneIT {
     void printsReadyLineServesRequestsAndExitsOnSigterm() throws Exception {
         Path data = temporary.resolve("data");
         try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
-            ServerAddresses addresses = server.awaitReady();
+            ReadyLine addresses = server.awaitReady();
             assertThat(List.of(addresses.controller(), addresses.store(), addresses.http()))
                     .allSatisfy(address -> assertThat(address).matches("127\\.0\\.0\\.1:[1-9][0-9]*"))
                     .doesNotHaveDuplicates();
@@ -71,7 +72,7 @@ final class StandaloneIT {
                     .noneMatch(line -> line.contains("WARN") || line.contains("ERROR"));
         }
         try (ServerProcess restarted = ServerProcess.standalone(temporary, data, "--log-format", "json")) {
-            ServerAddresses addresses = restarted.awaitReady();
+            ReadyLine addresses = restarted.awaitReady();
             assertToleratesGarbageInput(restarted, addresses);
             assertTerminatesUnderLoad(restarted, addresses.store());
             assertThat(restarted.errorLines().stream().map(JsonObject::new))
@@ -290,7 +291,7 @@ final class StandaloneIT {
         }
     }
 
-    private void assertToleratesGarbageInput(ServerProcess server, ServerAddresses addresses) throws Exception {
+    private void assertToleratesGarbageInput(ServerProcess server, ReadyLine addresses) throws Exception {
         Random random = new Random(42);
         for (String address : List.of(addresses.controller(), addresses.store(), addresses.http())) {
             for (int size : new int[] {1, 7, 8, 100, 100_000}) {
@@ -326,7 +327,7 @@ final class StandaloneIT {
     }
 
     /** Asserts that the command succeeds with the given output and nothing on standard error. */
-    private void assertPrints(String output, ServerAddresses addresses, String... command) throws Exception {
+    private void assertPrints(String output, ReadyLine addresses, String... command) throws Exception {
         List<String> arguments = new ArrayList<>(Arrays.asList(command));
         arguments.addAll(List.of("--controller", addresses.controller()));
         try (ServerProcess client = ServerProcess.start(temporary, arguments.toArray(new String[0]))) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.grpc.Status;
+import io.headrace.testkit.oidc.OpenIdProvider;
 import io.pravega.common.security.JwtUtils;
 import io.pravega.shared.security.auth.AccessOperation;
 import java.io.IOException;

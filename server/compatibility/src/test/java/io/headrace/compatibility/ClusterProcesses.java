@@ -2,6 +2,7 @@
 package io.headrace.compatibility;
 
 import io.headrace.testkit.net.TestPorts;
+import io.headrace.testkit.process.ServerProcess;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,16 +18,14 @@ final class ClusterProcesses implements Server {
     private static final List<String> PORTS = List.of("--controller-port", "--store-port", "--http-port", "--bus-port");
 
     private final String name;
-    private final Path launcher;
     private final Path logs;
     private final Path data;
     private final List<Integer> ports;
-    private final List<ChildProcess> storage = new ArrayList<>();
-    private final List<ChildProcess> nodes = new ArrayList<>();
+    private final List<ServerProcess> storage = new ArrayList<>();
+    private final List<ServerProcess> nodes = new ArrayList<>();
 
-    private ClusterProcesses(String name, Path launcher, Path logs) {
+    private ClusterProcesses(String name, Path logs) {
         this.name = name;
-        this.launcher = launcher;
         this.logs = logs;
         this.data = ServerDirectories.createTemporary(name);
         this.ports =
@@ -34,16 +33,15 @@ final class ClusterProcesses implements Server {
     }
 
     /** Starts the cluster and waits until it is ready. */
-    static ClusterProcesses start(String name, Path home, Path logs) {
-        Path launcher = home.resolve("headrace").toAbsolutePath().normalize();
-        ClusterProcesses cluster = new ClusterProcesses(name, launcher, logs);
+    static ClusterProcesses start(String name, Path logs) {
+        ClusterProcesses cluster = new ClusterProcesses(name, logs);
         try {
             cluster.startStorage("zookeeper", 0);
             cluster.startStorage("bookie", 1, "--zookeeper", cluster.zooKeeper());
             for (int i = 0; i < NODES; i++) {
                 cluster.nodes.add(cluster.launchNode(i));
             }
-            cluster.nodes.forEach(ChildProcess::awaitReady);
+            cluster.nodes.forEach(ServerProcess::awaitReady);
             return cluster;
         } catch (RuntimeException e) {
             cluster.close();
@@ -63,12 +61,12 @@ final class ClusterProcesses implements Server {
                 "--port",
                 ports.get(port).toString()));
         arguments.addAll(List.of(extraArguments));
-        ChildProcess process = launch(role, arguments);
+        ServerProcess process = launch(role, arguments);
         storage.add(process);
         process.awaitReady();
     }
 
-    private ChildProcess launchNode(int number) {
+    private ServerProcess launchNode(int number) {
         List<String> arguments = new ArrayList<>(List.of(
                 "server",
                 "--data",
@@ -92,11 +90,8 @@ final class ClusterProcesses implements Server {
         return ports.get(2 + node * PORTS.size() + index);
     }
 
-    private ChildProcess launch(String role, List<String> arguments) {
-        List<String> command = new ArrayList<>(List.of(launcher.toString()));
-        command.addAll(arguments);
-        return ChildProcess.start(
-                command, data, logs.resolve(name + "-" + role + ".log"), line -> line.startsWith("READY "));
+    private ServerProcess launch(String role, List<String> arguments) {
+        return ServerProcess.start(ServerProcess.command(arguments), logs, name + "-" + role);
     }
 
     /** Sends SIGKILL to a node and waits for it to exit. */
@@ -106,7 +101,7 @@ final class ClusterProcesses implements Server {
 
     /** Restarts a killed node and waits until it is ready. */
     void restart(int node) {
-        ChildProcess process = launchNode(node);
+        ServerProcess process = launchNode(node);
         nodes.set(node, process);
         process.awaitReady();
     }
@@ -119,7 +114,7 @@ final class ClusterProcesses implements Server {
 
     @Override
     public boolean isAlive() {
-        return nodes.stream().allMatch(ChildProcess::isAlive);
+        return nodes.stream().allMatch(ServerProcess::isAlive);
     }
 
     @Override
@@ -134,13 +129,13 @@ final class ClusterProcesses implements Server {
         for (int i = 0; i < NODES; i++) {
             nodes.set(i, launchNode(i));
         }
-        nodes.forEach(ChildProcess::awaitReady);
+        nodes.forEach(ServerProcess::awaitReady);
     }
 
     @Override
     public void close() {
-        nodes.forEach(ChildProcess::kill);
-        storage.forEach(ChildProcess::kill);
+        nodes.forEach(ServerProcess::kill);
+        storage.forEach(ServerProcess::kill);
         ServerDirectories.remove(data);
     }
 

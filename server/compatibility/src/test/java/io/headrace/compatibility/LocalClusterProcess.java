@@ -2,6 +2,7 @@
 package io.headrace.compatibility;
 
 import io.headrace.testkit.net.TestPorts;
+import io.headrace.testkit.process.ServerProcess;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,16 +15,17 @@ final class LocalClusterProcess implements Server {
     private static final int NODES = 3;
 
     private final Path data;
-    private final Path log;
+    private final String name;
+    private final Path logs;
     private final List<String> command;
     private final int controllerPort = TestPorts.next(NODES);
-    private ChildProcess process;
+    private ServerProcess process;
 
-    private LocalClusterProcess(String name, Path launcher, Path log, List<String> options) {
+    private LocalClusterProcess(String name, Path logs, List<String> options) {
         this.data = ServerDirectories.createTemporary(name);
-        this.log = log;
+        this.name = name;
+        this.logs = logs;
         this.command = new ArrayList<>(List.of(
-                launcher.toString(),
                 "cluster",
                 "start",
                 "--data",
@@ -43,16 +45,12 @@ final class LocalClusterProcess implements Server {
      *
      * @param options command-line options other than the data directory and ports
      */
-    static LocalClusterProcess start(String name, Path home, Path logs, String... options) {
-        return new LocalClusterProcess(
-                name,
-                home.resolve("headrace").toAbsolutePath().normalize(),
-                logs.resolve(name + "-cluster.log"),
-                List.of(options));
+    static LocalClusterProcess start(String name, Path logs, String... options) {
+        return new LocalClusterProcess(name, logs, List.of(options));
     }
 
-    private ChildProcess launch() {
-        ChildProcess launched = ChildProcess.start(command, data, log, line -> line.startsWith("READY "));
+    private ServerProcess launch() {
+        ServerProcess launched = ServerProcess.start(ServerProcess.command(command), logs, name + "-cluster");
         launched.awaitReady();
         return launched;
     }

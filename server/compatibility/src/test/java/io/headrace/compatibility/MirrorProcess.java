@@ -3,25 +3,23 @@ package io.headrace.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.process.ServerProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Runs {@code headrace mirror} for one scope until killed. */
 final class MirrorProcess implements AutoCloseable {
-    private static final Path LOG = Path.of(System.getProperty("compat.logs", "target/servers"), "mirror.log");
 
-    private final ChildProcess process;
+    private final ServerProcess process;
 
     MirrorProcess(Server from, Server to, String scope) {
-        process = ChildProcess.start(
-                command("", from, to, scope), Path.of("").toAbsolutePath(), LOG, line -> line.contains("and follows"));
+        process = ServerProcess.start(new ProcessBuilder(command("", from, to, scope)), Server.logs(), "mirror");
     }
 
     private static List<String> command(String subcommand, Server from, Server to, String scope) {
-        List<String> command = new ArrayList<>(List.of(Server.launcher().toString(), "mirror"));
+        List<String> command = new ArrayList<>(List.of(ServerProcess.launcher().toString(), "mirror"));
         if (!subcommand.isEmpty()) {
             command.addAll(List.of(subcommand.split(" ")));
         }
@@ -32,7 +30,7 @@ final class MirrorProcess implements AutoCloseable {
 
     /** Waits until the initial copy is complete. */
     void awaitInitialCopy() {
-        assertThat(process.awaitReady()).isNotEmpty();
+        process.awaitLine(line -> line.contains("and follows"));
     }
 
     /** Sends SIGKILL to the process. */

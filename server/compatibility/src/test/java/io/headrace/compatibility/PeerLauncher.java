@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import io.headrace.testkit.process.ServerProcess;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,7 +26,7 @@ final class PeerLauncher {
 
     /** Compiles the programs and returns their runtime class path. */
     private static String compile() {
-        List<String> libraries = list(Path.of(System.getProperty("compat.home"), "lib"));
+        List<String> libraries = list(ServerProcess.launcher().resolveSibling("lib"));
         String classPath = CLASSES + File.pathSeparator + String.join(File.pathSeparator, libraries);
         List<String> arguments = new ArrayList<>(List.of("-proc:none", "-cp", classPath, "-d", CLASSES.toString()));
         arguments.addAll(list(SOURCES));

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import io.headrace.testkit.process.ServerProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -28,15 +29,17 @@ final class ReferenceProcess implements Server {
 
     private final Path directory;
     private final Path lib;
-    private final Path log;
+    private final String name;
+    private final Path logs;
     private final int zooKeeperPort;
     private final int controllerPort;
     private final int storePort;
-    private ChildProcess process;
+    private ServerProcess process;
 
-    private ReferenceProcess(String name, Path lib, Path log) {
+    private ReferenceProcess(String name, Path lib, Path logs) {
         this.lib = lib;
-        this.log = log;
+        this.name = name;
+        this.logs = logs;
         this.directory = ServerDirectories.createTemporary("reference-" + name);
         try (ServerSocket a = bindEphemeralPort();
                 ServerSocket b = bindEphemeralPort();
@@ -57,7 +60,7 @@ final class ReferenceProcess implements Server {
             throw new IllegalStateException("no reference server at " + lib
                     + ": run 'mvn -f server/compatibility/reference/pom.xml prepare-package' first");
         }
-        return new ReferenceProcess(name, lib.toAbsolutePath().normalize(), logs.resolve(name + ".log"));
+        return new ReferenceProcess(name, lib.toAbsolutePath().normalize(), logs);
     }
 
     @Override
@@ -91,7 +94,7 @@ final class ReferenceProcess implements Server {
         return false;
     }
 
-    private ChildProcess launch() {
+    private ServerProcess launch() {
         List<String> command = new ArrayList<>(
                 List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx4g"));
         for (String opened : List.of("java.nio", "java.io", "java.lang", "jdk.internal.misc")) {
@@ -108,10 +111,9 @@ final class ReferenceProcess implements Server {
                 "-cp",
                 directory + ":" + lib + "/*",
                 "io.pravega.local.LocalPravegaEmulator"));
-        ChildProcess started =
-                ChildProcess.start(command, directory, log, line -> line.contains("Sandbox is running locally now"));
-        String ready = started.awaitReady();
-        assert !ready.isEmpty();
+        ServerProcess started =
+                ServerProcess.start(new ProcessBuilder(command).directory(directory.toFile()), logs, name);
+        started.awaitLine(line -> line.contains("Sandbox is running locally now"));
         return started;
     }
 

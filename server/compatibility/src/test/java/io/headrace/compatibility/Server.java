@@ -1,7 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** A server process under test. It listens on loopback only. */
@@ -62,7 +65,7 @@ interface Server extends AutoCloseable {
      * @param options command-line options
      */
     static HeadraceProcess startHeadrace(String name, String... options) {
-        return HeadraceProcess.start(name, Path.of(property("compat.home")), logs(), options);
+        return HeadraceProcess.start(name, logs(), options);
     }
 
     /**
@@ -71,7 +74,7 @@ interface Server extends AutoCloseable {
      * @param options command-line options
      */
     static Server startLocalCluster(String name, String... options) {
-        return LocalClusterProcess.start(name, Path.of(property("compat.home")), logs(), options);
+        return LocalClusterProcess.start(name, logs(), options);
     }
 
     /** Starts the in-memory reference server. */
@@ -79,17 +82,9 @@ interface Server extends AutoCloseable {
         return ReferenceProcess.start(name, Path.of(property("compat.reference")), logs());
     }
 
-    /** Returns the path of the {@code headrace} launcher. */
-    static Path launcher() {
-        return Path.of(property("compat.home"))
-                .resolve("headrace")
-                .toAbsolutePath()
-                .normalize();
-    }
-
     /** Starts a cluster whose nodes can be killed individually. */
     static ClusterProcesses startCluster(String name) {
-        return ClusterProcesses.start(name, Path.of(property("compat.home")), logs());
+        return ClusterProcesses.start(name, logs());
     }
 
     /** Returns whether the server under test is a Headrace server or cluster started by the tests. */
@@ -106,8 +101,13 @@ interface Server extends AutoCloseable {
         return System.getProperty("compat.server", "headrace");
     }
 
-    private static Path logs() {
-        return Path.of(System.getProperty("compat.logs", "target/servers"));
+    /** Returns the directory for process output, creating it if necessary. */
+    static Path logs() {
+        try {
+            return Files.createDirectories(Path.of(System.getProperty("compat.logs", "target/servers")));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static String property(String name) {

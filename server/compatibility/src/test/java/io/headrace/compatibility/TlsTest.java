@@ -14,6 +14,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
+import io.headrace.testkit.process.ServerProcess;
 import io.pravega.client.ByteStreamClientFactory;
 import io.pravega.client.ClientConfig;
 import io.pravega.client.admin.StreamManager;
@@ -353,7 +354,7 @@ class TlsTest {
         Path clientCertificate =
                 Files.writeString(directory.resolve("client.pem"), identity.certificatePem() + identity.keyPem());
         Process command = new ProcessBuilder(
-                        Server.launcher().toString(),
+                        ServerProcess.launcher().toString(),
                         "stream",
                         "list",
                         client.scope(),
@@ -384,7 +385,8 @@ class TlsTest {
         assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(60));
         assertThat(server.process().readLog()).contains("it came in plain text, and this port is encrypted");
 
-        Process command = new ProcessBuilder(Server.launcher().toString(), "scope", "list", "--controller", address)
+        Process command = new ProcessBuilder(
+                        ServerProcess.launcher().toString(), "scope", "list", "--controller", address)
                 .redirectErrorStream(true)
                 .start();
         assertThat(new String(command.getInputStream().readAllBytes(), StandardCharsets.UTF_8))

@@ -5,12 +5,12 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.server.DirectoryTrees;
-import io.headrace.server.ServerProcess;
 import io.headrace.server.SmallDisk;
 import io.headrace.server.cluster.FaultType.Context;
 import io.headrace.server.cluster.FaultType.Layer;
 import io.headrace.server.cluster.FaultType.Steps;
 import io.headrace.server.cluster.Workload.Work;
+import io.headrace.testkit.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import io.headrace.testkit.process.ProcessTree;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -64,11 +63,8 @@ final class LineProcess implements AutoCloseable {
         return line.get();
     }
 
-    void signal(String name) throws IOException, InterruptedException {
-        assertThat(new ProcessBuilder("kill", "-" + name, Long.toString(process.pid()))
-                        .start()
-                        .waitFor())
-                .isZero();
+    void signal(String name) {
+        ProcessTree.signal(process, name);
     }
 
     @Override

@@ -10,12 +10,12 @@ import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.ReplicationReport;
 import io.headrace.server.DirectoryTrees;
-import io.headrace.server.ServerProcess;
 import io.headrace.server.SmallDisk;
 import io.headrace.server.cluster.ProxyLink.TrafficType;
 import io.headrace.server.cluster.TestMember.Kind;
 import io.headrace.server.cluster.Workload.Work;
 import io.headrace.testkit.net.TestPorts;
+import io.headrace.testkit.process.ServerProcess;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.ClusterException;
@@ -381,7 +381,7 @@ final class TestCluster implements AutoCloseable {
 
     /** Waits until a process is ready and has joined the cluster. */
     void awaitServing(TestMember member) throws Exception {
-        process(member).awaitReadyLine();
+        process(member).awaitReady();
         switch (member.kind()) {
             case ZOOKEEPER -> eventually(member + " has joined the ensemble", () -> hasJoined(member));
             case BOOKIE -> {}

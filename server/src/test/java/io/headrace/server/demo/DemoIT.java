@@ -3,8 +3,8 @@ package io.headrace.server.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.server.ServerProcess;
 import io.headrace.server.demo.WikipediaEdits.Edit;
+import io.headrace.testkit.process.ServerProcess;
 import io.headrace.verticles.net.Endpoint;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -33,7 +33,7 @@ final class DemoIT {
         List<Edit> repeated = new ArrayList<>(edits);
         repeated.add(edits.get(edits.size() / 2));
         try (ServerProcess server = ServerProcess.standalone(temporary, temporary.resolve("data"))) {
-            Endpoint controller = server.awaitController();
+            Endpoint controller = Endpoint.parse(server.awaitReady().controller());
 
             assertThat(run(controller, edits)).isTrue();
             assertThat(text()).contains("Every edit was read exactly once", "busiest wiki");

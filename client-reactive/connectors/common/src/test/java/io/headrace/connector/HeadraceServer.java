@@ -4,38 +4,41 @@ package io.headrace.connector;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.Credentials;
 import io.headrace.client.HeadraceClient;
-import java.io.BufferedReader;
+import io.headrace.testkit.oidc.OpenIdProvider;
+import io.headrace.testkit.process.ReadyLine;
+import io.headrace.testkit.process.RestartableServer;
+import io.headrace.testkit.process.ServerProcess;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.Map;
 
 /**
  * Runs the packaged server in a child process on free loopback ports. The process is killed when the test JVM exits.
  */
 public final class HeadraceServer implements AutoCloseable {
-    private static final Path LAUNCHER =
-            Path.of(System.getProperty("headrace.distribution")).resolve("headrace");
-    private static final Pattern ADDRESS = Pattern.compile("\"(\\w+)\":\"([^\"]*)\"");
+    /** The OpenID role that has full access to a server from {@link #startSecured}. */
+    public static final String ROLE = "job";
 
-    private final Path directory;
+    /** The process is too short-lived to benefit from C2. */
+    private static final String JAVA_OPTIONS =
+            "-Xms64m -Xmx512m -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true";
+
+    private final RestartableServer server;
     private final List<String> options;
-    private Process process;
-    private String readyLine;
-    private Duration clockOffset = Duration.ZERO;
+    private final Map<String, String> environment =
+            new HashMap<>(Map.of(ServerProcess.JAVA_OPTIONS_VARIABLE, JAVA_OPTIONS));
+    private ReadyLine ready;
 
     private HeadraceServer(Path directory, List<String> options) {
-        this.directory = directory;
+        this.server = new RestartableServer("server", directory.resolve("data"), directory);
         this.options = options;
-        this.process = launch("0", "0", "0");
-        this.readyLine = awaitReady();
+        this.ready = server.start(options, environment);
     }
 
     /**
@@ -48,6 +51,17 @@ public final class HeadraceServer implements AutoCloseable {
         return new HeadraceServer(directory, List.of(options));
     }
 
+    /** Starts a server with {@code --security on} that accepts the provider's tokens and the administrator password. */
+    public static HeadraceServer startSecured(OpenIdProvider provider, Path directory, String... options)
+            throws IOException {
+        Path rules = Files.writeString(directory.resolve("oidc-rules"), "role=" + ROLE + ":prn::*,READ_UPDATE\n");
+        List<String> all = new ArrayList<>(List.of("--security", "on", "--oidc-rules", rules.toString()));
+        all.addAll(List.of("--oidc-issuer", OpenIdProvider.ISSUER, "--oidc-audience", OpenIdProvider.AUDIENCE));
+        all.addAll(List.of("--oidc-keys", provider.jwksUrl()));
+        all.addAll(List.of(options));
+        return new HeadraceServer(directory, all);
+    }
+
     /** Returns the controller URI, which is stable across {@link #restart}. */
     public String controller() {
         String address = readyField("controller");
@@ -56,13 +70,7 @@ public final class HeadraceServer implements AutoCloseable {
 
     /** Returns a field of the server's READY line, such as {@code trust}, {@code user} or {@code passwordFile}. */
     public String readyField(String name) {
-        Matcher matcher = ADDRESS.matcher(readyLine);
-        while (matcher.find()) {
-            if (matcher.group(1).equals(name)) {
-                return matcher.group(2);
-            }
-        }
-        throw new IllegalStateException("field " + name + " not found in: " + readyLine);
+        return ready.field(name);
     }
 
     /** Connects as the administrator to a server started with {@code --security on}. */
@@ -75,22 +83,17 @@ public final class HeadraceServer implements AutoCloseable {
 
     /** Returns the server log. */
     public String readLog() {
-        try {
-            return Files.readString(logFile());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return server.readLog();
     }
 
     /** Sends SIGKILL and waits for the process to exit. */
     public void kill() {
-        process.destroyForcibly().onExit().join();
+        server.process().kill();
     }
 
     /** Restarts the server after {@link #kill}, with the same data and ports. */
     public void restart() {
-        process = launch(port("controller"), port("store"), port("http"));
-        readyLine = awaitReady();
+        ready = server.start(options, environment);
     }
 
     /**
@@ -99,64 +102,16 @@ public final class HeadraceServer implements AutoCloseable {
      */
     public void restartWithClockOffset(Duration offset) {
         kill();
-        clockOffset = offset;
+        // Fake only the wall clock: JVM timers need the real monotonic clock.
+        environment.put("LD_PRELOAD", "/usr/$LIB/faketime/libfaketimeMT.so.1");
+        environment.put("FAKETIME", "+" + offset.toSeconds());
+        environment.put("FAKETIME_DONT_FAKE_MONOTONIC", "1");
+        environment.put("FAKETIME_FORCE_MONOTONIC_FIX", "0");
         restart();
     }
 
     @Override
     public void close() {
         kill();
-    }
-
-    private Path logFile() {
-        return directory.resolve("server.log");
-    }
-
-    private String port(String listener) {
-        String address = readyField(listener);
-        return address.substring(address.lastIndexOf(':') + 1);
-    }
-
-    private Process launch(String controller, String store, String http) {
-        List<String> command = new ArrayList<>(List.of(LAUNCHER.toString(), "standalone"));
-        command.addAll(List.of("--data", directory.resolve("data").toString()));
-        command.addAll(List.of("--controller-port", controller, "--store-port", store, "--http-port", http));
-        command.addAll(options);
-        ProcessBuilder builder = new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.appendTo(logFile().toFile()));
-        // The process is too short-lived to benefit from C2.
-        builder.environment()
-                .put("HEADRACE_JAVA_OPTS", "-Xms64m -Xmx512m -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true");
-        if (!clockOffset.isZero()) {
-            // Fake only the wall clock: JVM timers need the real monotonic clock.
-            builder.environment().put("LD_PRELOAD", "/usr/$LIB/faketime/libfaketimeMT.so.1");
-            builder.environment().put("FAKETIME", "+" + clockOffset.toSeconds());
-            builder.environment().put("FAKETIME_DONT_FAKE_MONOTONIC", "1");
-            builder.environment().put("FAKETIME_FORCE_MONOTONIC_FIX", "0");
-        }
-        try {
-            Process started = builder.start();
-            Runtime.getRuntime().addShutdownHook(new Thread(started::destroyForcibly));
-            return started;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private String awaitReady() {
-        BufferedReader output = process.inputReader();
-        try {
-            String line = output.readLine();
-            while (line != null && !line.startsWith("READY ")) {
-                line = output.readLine();
-            }
-            if (line != null) {
-                return line;
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        String logText = readLog().lines().collect(Collectors.joining("\n"));
-        throw new IllegalStateException("server exited before becoming ready:\n" + logText);
     }
 }

@@ -2,17 +2,14 @@
 package io.headrace.flink;
 
 import io.headrace.testkit.net.TestPorts;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import io.headrace.testkit.process.ServerProcess;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
 /** A Headrace cluster with ZooKeeper, one bookie and two nodes, each in a separate process. One node can be killed. */
 final class TwoNodeProcessCluster implements AutoCloseable {
-    private static final Path LAUNCHER =
-            Path.of(System.getProperty("headrace.distribution")).resolve("headrace");
+    private static final String JAVA_OPTIONS = "-Xms64m -Xmx384m -XX:TieredStopAtLevel=1";
     private static final List<String> PORT_OPTIONS =
             List.of("--controller-port", "--store-port", "--http-port", "--bus-port");
 
@@ -22,8 +19,8 @@ final class TwoNodeProcessCluster implements AutoCloseable {
     private final Path directory;
     private final String zooKeeper;
     private final List<List<String>> ports = new ArrayList<>();
-    private final List<Process> processes = new ArrayList<>();
-    private final List<Process> nodes = new ArrayList<>();
+    private final List<ServerProcess> processes = new ArrayList<>();
+    private final List<ServerProcess> nodes = new ArrayList<>();
     private int killed;
 
     private TwoNodeProcessCluster(Path directory) {
@@ -32,7 +29,7 @@ final class TwoNodeProcessCluster implements AutoCloseable {
     }
 
     /** Starts the cluster and waits until the partitions are balanced. */
-    static TwoNodeProcessCluster start(Path directory) throws IOException, InterruptedException {
+    static TwoNodeProcessCluster start(Path directory) throws InterruptedException {
         TwoNodeProcessCluster cluster = new TwoNodeProcessCluster(directory);
         cluster.launch("zookeeper", "zookeeper", "--port", cluster.zooKeeper.substring("127.0.0.1:".length()));
         cluster.launch("bookie", "bookie", "--port", freePort(), "--zookeeper", cluster.zooKeeper);
@@ -48,7 +45,7 @@ final class TwoNodeProcessCluster implements AutoCloseable {
         return String.valueOf(TestPorts.next());
     }
 
-    private Process launchNode(int node) throws IOException {
+    private ServerProcess launchNode(int node) {
         List<String> arguments = new ArrayList<>(List.of("server", "--node", "n" + node, "--zookeeper", zooKeeper));
         arguments.addAll(List.of("--bookies", "1/1/1", "--session-timeout", SESSION_TIMEOUT));
         arguments.addAll(List.of("--tier2", directory.resolve("tier2").toUri().toString()));
@@ -58,40 +55,24 @@ final class TwoNodeProcessCluster implements AutoCloseable {
         return launch("n" + node, arguments.toArray(new String[0]));
     }
 
-    /** Starts a process and waits until it is ready. Its data directory and log file use the given name. */
-    private Process launch(String name, String... arguments) throws IOException {
+    /** Starts a process and waits until it is ready. Its data directory uses the given name. */
+    private ServerProcess launch(String name, String... arguments) {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--data", directory.resolve(name).toString()));
-        Process process = run(name, all);
-        Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
+        ServerProcess process = ServerProcess.start(JAVA_OPTIONS, directory, all.toArray(new String[0]));
         processes.add(process);
-        BufferedReader output = process.inputReader();
-        for (String line = output.readLine(); line != null; line = output.readLine()) {
-            if (line.startsWith("READY ")) {
-                return process;
+        process.awaitReady();
+        return process;
+    }
+
+    private String runClusterCommand(String name) throws InterruptedException {
+        try (ServerProcess process =
+                ServerProcess.start(JAVA_OPTIONS, directory, "cluster", name, "--zookeeper", zooKeeper)) {
+            if (process.awaitExit() != 0) {
+                throw new IllegalStateException("headrace cluster " + name + " failed:\n" + process);
             }
+            return process.output();
         }
-        throw new IllegalStateException(name + " did not start; see " + directory.resolve(name + ".log"));
-    }
-
-    private Process run(String name, List<String> arguments) throws IOException {
-        List<String> command = new ArrayList<>(List.of(LAUNCHER.toString()));
-        command.addAll(arguments);
-        ProcessBuilder builder = new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.appendTo(
-                        directory.resolve(name + ".log").toFile()));
-        builder.environment()
-                .put("HEADRACE_JAVA_OPTS", "-Xms64m -Xmx384m -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true");
-        return builder.start();
-    }
-
-    private String runClusterCommand(String name) throws IOException, InterruptedException {
-        Process process = run(name, List.of("cluster", name, "--zookeeper", zooKeeper));
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        if (process.waitFor() != 0) {
-            throw new IllegalStateException("headrace cluster " + name + " failed: " + output);
-        }
-        return output;
     }
 
     /** Returns the controller addresses. */
@@ -101,23 +82,23 @@ final class TwoNodeProcessCluster implements AutoCloseable {
     }
 
     /** Kills the node that owns only segments partitions. */
-    void killSegmentsNode() throws IOException, InterruptedException {
+    void killSegmentsNode() throws InterruptedException {
         boolean isFirst = runClusterCommand("status")
                 .lines()
                 .filter(line -> line.startsWith("n0 "))
                 .noneMatch(line -> line.contains("streams-"));
         killed = isFirst ? 0 : 1;
-        nodes.get(killed).destroyForcibly().onExit().join();
+        nodes.get(killed).kill();
     }
 
-    void restart() throws IOException {
+    void restart() {
         nodes.set(killed, launchNode(killed));
     }
 
     @Override
     public void close() {
-        for (Process process : processes) {
-            process.destroyForcibly().onExit().join();
+        for (ServerProcess process : processes) {
+            process.kill();
         }
     }
 }

@@ -10,9 +10,9 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.connector.ConnectorLogCapture;
 import io.headrace.connector.HeadraceServer;
-import io.headrace.connector.OpenIdProvider;
-import io.headrace.connector.ProcessTree;
 import io.headrace.connector.SecretScanner;
+import io.headrace.testkit.oidc.OpenIdProvider;
+import io.headrace.testkit.process.ProcessTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,12 +32,12 @@ final class SecurityIT extends SparkTest {
 
     @Test
     void authenticatesOverTlsWithoutLeakingSecrets(@TempDir Path directory) throws Exception {
-        try (OpenIdProvider provider = new OpenIdProvider();
-                HeadraceServer server = provider.startServer(directory);
+        try (OpenIdProvider provider = new OpenIdProvider("key");
+                HeadraceServer server = HeadraceServer.startSecured(provider, directory);
                 ConnectorLogCapture logged = new ConnectorLogCapture()) {
             String password = Files.readAllLines(Path.of(server.readyField("passwordFile")))
                     .get(0);
-            String token = provider.token();
+            String token = provider.token("job", HeadraceServer.ROLE);
             String[] secrets = SecretScanner.searchTerms(server.readyField("user"), password, token);
             Map<String, String> passwordOptions = Map.of(
                     "controller", server.controller(),

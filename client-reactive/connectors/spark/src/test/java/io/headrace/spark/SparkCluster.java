@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
-import io.headrace.connector.ProcessTree;
 import io.headrace.testkit.net.TestPorts;
+import io.headrace.testkit.process.ProcessTree;
 import io.reactivex.rxjava3.core.Flowable;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
-import io.headrace.server.ServerProcess;
+import io.headrace.testkit.process.ServerProcess;
 import java.net.URI;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -32,7 +32,7 @@ final class ClusterConsoleIT {
                 "0",
                 "--http-port",
                 "0")) {
-            String http = cluster.awaitReadyLine().getString("http").split(",", 2)[0];
+            String http = cluster.awaitReady().http().split(",", 2)[0];
             try (ConsoleDriver page = ConsoleDriver.open(temporary, URI.create("http://" + http))) {
                 page.awaitText("3 of 3 ready");
                 page.click("Servers");

@@ -15,9 +15,9 @@ import io.headrace.client.StreamName;
 import io.headrace.client.Transaction;
 import io.headrace.connector.ConnectorLogCapture;
 import io.headrace.connector.HeadraceServer;
-import io.headrace.connector.OpenIdProvider;
 import io.headrace.connector.SecretScanner;
 import io.headrace.flink.FlinkJobUtils;
+import io.headrace.testkit.oidc.OpenIdProvider;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,13 +56,13 @@ final class TablesIT {
     /** Created manually because Flink's extension prevents other extensions from resolving parameters. */
     private final Path directory = Files.createTempDirectory("headrace");
 
-    private final OpenIdProvider provider = new OpenIdProvider();
+    private final OpenIdProvider provider = new OpenIdProvider("key");
     private final HeadraceServer server;
     private final HeadraceClient client;
     private final String password;
 
     TablesIT() throws IOException, GeneralSecurityException {
-        server = provider.startServer(directory, "--watermark-period", "1s");
+        server = HeadraceServer.startSecured(provider, directory, "--watermark-period", "1s");
         password = Files.readString(Path.of(server.readyField("passwordFile"))).strip();
         client = server.connectAsAdministrator();
         var unused = client.administration().createScope("shop").blockingGet();
@@ -97,7 +97,7 @@ final class TablesIT {
     void keepsSecretsOutOfPlansCheckpointsSavepointsAndLogs(String secret) throws Exception {
         StreamName from = createStream(secret + "-from");
         StreamName to = createStream(secret + "-to");
-        String token = provider.token();
+        String token = provider.token("job", HeadraceServer.ROLE);
         String[] secrets = SecretScanner.searchTerms(server.readyField("user"), password, token);
         String login = secret.equals("token")
                 ? "'token-file' = '" + Files.writeString(directory.resolve("token"), token + "\n") + "'"

@@ -4,7 +4,7 @@ package io.headrace.spark.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.connector.HeadraceServer;
-import io.headrace.connector.ProcessTree;
+import io.headrace.testkit.process.ProcessTree;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

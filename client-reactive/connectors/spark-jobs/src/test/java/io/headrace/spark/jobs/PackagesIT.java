@@ -4,7 +4,7 @@ package io.headrace.spark.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.connector.HeadraceServer;
-import io.headrace.connector.ProcessTree;
+import io.headrace.testkit.process.ProcessTree;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,7 +51,7 @@ public final class PackagesIT {
                 .orElseThrow();
         String version = jar.getFileName().toString().replace(NAME + "-", "").replace(".jar", "");
         Path repository = directory.resolve("repository");
-        install(repository, "headrace-parent", version, CONNECTORS.resolveSibling("pom.xml"));
+        install(repository, "headrace-parent", version, CONNECTORS.resolve("../../pom.xml"));
         install(repository, "headrace-connectors", version, CONNECTORS.resolve("pom.xml"));
         install(repository, NAME, version, CONNECTORS.resolve("spark/target/dependency-reduced-pom.xml"));
         install(repository, NAME, version, jar);

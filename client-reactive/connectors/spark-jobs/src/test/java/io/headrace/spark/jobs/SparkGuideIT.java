@@ -4,7 +4,7 @@ package io.headrace.spark.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.connector.HeadraceServer;
-import io.headrace.connector.ProcessTree;
+import io.headrace.testkit.process.ProcessTree;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,7 +65,9 @@ final class SparkGuideIT {
      */
     private void setUpWorkingDirectory() throws IOException {
         Files.createSymbolicLink(directory.resolve("headrace"), DISTRIBUTION.resolve("headrace"));
-        Files.createSymbolicLink(directory.resolve("examples"), ROOT.resolve("examples"));
+        Path examples =
+                Files.createDirectory(directory.resolve("client-reactive")).resolve("examples");
+        Files.createSymbolicLink(examples, ROOT.resolve("client-reactive/examples"));
         Path jars = Files.createDirectories(directory.resolve("spark/jars"));
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             Path jar = Path.of(entry);

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.compatibility;
+package io.headrace.testkit.oidc;
 
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
@@ -23,15 +23,15 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /** An in-process OpenID provider that issues access tokens and publishes its public key. */
-final class OpenIdProvider implements AutoCloseable {
-    static final String ISSUER = "https://id.test/realms/plant";
-    static final String AUDIENCE = "plant";
+public final class OpenIdProvider implements AutoCloseable {
+    public static final String ISSUER = "https://id.test/realms/plant";
+    public static final String AUDIENCE = "plant";
 
     private final String keyId;
     private final KeyPair keys;
     private final HttpServer http;
 
-    OpenIdProvider(String keyId) {
+    public OpenIdProvider(String keyId) {
         this.keyId = keyId;
         try {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
@@ -81,12 +81,17 @@ final class OpenIdProvider implements AutoCloseable {
     }
 
     /** Returns the JWKS URL. */
-    String jwksUrl() {
+    public String jwksUrl() {
         return "http://127.0.0.1:" + http.getAddress().getPort() + "/keys";
     }
 
+    /** Returns a token for a user with the given role, valid for one hour. */
+    public String token(String name, String role) {
+        return sign(claims(name, role, Duration.ofHours(1)));
+    }
+
     /** Returns valid claims for a user. */
-    static Map<String, Object> claims(String name, String role, Duration ttl) {
+    public static Map<String, Object> claims(String name, String role, Duration ttl) {
         Map<String, Object> claims = new LinkedHashMap<>();
         claims.put("iss", ISSUER);
         claims.put("aud", AUDIENCE);
@@ -98,7 +103,7 @@ final class OpenIdProvider implements AutoCloseable {
     }
 
     /** Returns a token signed by this provider. */
-    String sign(Map<String, Object> claims) {
+    public String sign(Map<String, Object> claims) {
         String text = header("RS256") + "." + body(claims);
         try {
             Signature signature = Signature.getInstance("SHA256withRSA");
@@ -111,12 +116,12 @@ final class OpenIdProvider implements AutoCloseable {
     }
 
     /** Returns an unsigned token with algorithm {@code none}. */
-    String unsigned(Map<String, Object> claims) {
+    public String unsigned(Map<String, Object> claims) {
         return header("none") + "." + body(claims) + ".";
     }
 
     /** Returns a token signed with the public key as an HMAC secret (algorithm confusion). */
-    String signedWithPublicKey(Map<String, Object> claims) {
+    public String signedWithPublicKey(Map<String, Object> claims) {
         String text = header("HS256") + "." + body(claims);
         try {
             Mac mac = Mac.getInstance("HmacSHA256");
