@@ -37,6 +37,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** Tests the client's limits on network traffic, memory, threads and connections. */
+@FreshServer
 final class FlowControlTest extends ClientTest {
     private static final int EVENT_BYTES = 1000;
     private static final int STORED_BYTES = EVENT_BYTES + 8;

@@ -25,6 +25,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+@FreshServer
 final class SegmentReaderTest extends ClientTest {
     private SegmentReader<String> reader;
 
