@@ -1,10 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.tiering;
+package io.headrace.tiering.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.ChunkStorages;
+import io.headrace.tiering.StorageException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
