@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import io.headrace.testkit.tier.TestTier;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -20,9 +21,9 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
 
 /**
- * Writes the conformance report at the end of a test run: to {@code REPORT.md} after a full run, or to {@code target}
- * after a partial run. Standalone and cluster runs each replace their own section. A case passes only if all its tests
- * pass.
+ * Writes the conformance report at the end of a test run: to {@code target/REPORT.md} after a full run of the long
+ * tier, otherwise to {@code target/REPORT-partial.md}. Standalone and cluster runs each replace their own section. A case
+ * passes only if all its tests pass.
  */
 public final class ReportListener implements TestExecutionListener {
     /** Case outcomes, from best to worst. */
@@ -74,7 +75,7 @@ public final class ReportListener implements TestExecutionListener {
         }
         Path report = Path.of(target);
         try {
-            if (System.getProperty("test") != null || !Server.isHeadrace()) {
+            if (System.getProperty("test") != null || !Server.isHeadrace() || TestTier.current() != TestTier.LONG) {
                 Path partial = Path.of("target", "REPORT-partial.md");
                 Files.createDirectories(partial.toAbsolutePath().getParent());
                 Files.writeString(partial, render());
