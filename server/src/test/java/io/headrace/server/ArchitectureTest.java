@@ -140,6 +140,16 @@ final class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAnyPackage("software.amazon..");
 
+    /** The cluster manager SPI is exempt, because it is a documented extension point. */
+    @ArchTest
+    static final ArchRule VERTX_INTERNALS_STAY_BEHIND_THEIR_ADAPTERS = noClasses()
+            .that()
+            .resideOutsideOfPackages(
+                    "io.headrace.client.internal.vertx", "io.headrace.verticles.vertx", "io.headrace.server.vertx")
+            .should()
+            .dependOnClassesThat(resideInAnyPackage("io.vertx..impl..", "io.vertx..internal..", "io.vertx..spi..")
+                    .and(not(resideInAnyPackage("io.vertx.core.spi.cluster"))));
+
     /** The public client API exposes only client, JDK and RxJava types. */
     @ArchTest
     static final ArchRule CLIENT_API_EXPOSES_NO_TRANSPORT_TYPES = noCodeUnits()

@@ -4,6 +4,7 @@ package io.headrace.server.ports;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
+import io.headrace.server.vertx.PreboundTransport;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;

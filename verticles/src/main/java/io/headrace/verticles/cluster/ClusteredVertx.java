@@ -2,11 +2,11 @@
 package io.headrace.verticles.cluster;
 
 import io.headrace.verticles.net.Endpoint;
+import io.headrace.verticles.vertx.VertxInternals;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.eventbus.EventBusOptions;
-import io.vertx.core.eventbus.impl.clustered.ClusteredEventBus;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.KeyCertOptions;
@@ -15,7 +15,6 @@ import io.vertx.core.net.NetServer;
 import io.vertx.core.net.PemTrustOptions;
 import io.vertx.core.net.ServerSSLOptions;
 import io.vertx.core.net.TrustOptions;
-import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
@@ -124,8 +123,8 @@ public final class ClusteredVertx {
      * that it creates.
      */
     private static Future<Void> installCertificate(Vertx vertx, TlsConfig tls) {
-        NetServer server = readEventBusField(vertx, "server", NetServer.class);
-        NetClient client = readEventBusField(vertx, "client", NetClient.class);
+        NetServer server = VertxInternals.eventBusServer(vertx);
+        NetClient client = VertxInternals.eventBusClient(vertx);
         return Future.all(
                         server.updateSSLOptions(new ServerSSLOptions()
                                 .setKeyCertOptions(tls.keyCertOptions())
@@ -137,15 +136,5 @@ public final class ClusteredVertx {
                                 // Nodes connect by address, and the address may not be in the certificate.
                                 .setHostnameVerificationAlgorithm("")))
                 .mapEmpty();
-    }
-
-    private static <T> T readEventBusField(Vertx vertx, String name, Class<T> type) {
-        try {
-            Field field = ClusteredEventBus.class.getDeclaredField(name);
-            field.setAccessible(true);
-            return type.cast(field.get(vertx.eventBus()));
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("unsupported Vert.x version: cannot access ClusteredEventBus." + name, e);
-        }
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
+import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionDecoder;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
@@ -9,7 +10,6 @@ import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.http.HttpConnection;
-import io.vertx.core.net.impl.ConnectionBase;
 
 /**
  * Rewrites the {@code :authority} header for clients that are configured with several controllers. These clients send
@@ -24,8 +24,7 @@ final class AuthorityHeaderRewriter {
      * connections, which have no {@code :authority} header.
      */
     static boolean keepFirstEntry(HttpConnection connection) {
-        Http2ConnectionHandler http2 =
-                ((ConnectionBase) connection).channel().pipeline().get(Http2ConnectionHandler.class);
+        Http2ConnectionHandler http2 = Channels.of(connection).pipeline().get(Http2ConnectionHandler.class);
         if (http2 != null) {
             Http2ConnectionDecoder decoder = http2.decoder();
             decoder.frameListener(new RewritingListener(decoder.frameListener()));

@@ -2,10 +2,10 @@
 package io.headrace.verticles.control;
 
 import io.headrace.codecs.flow.ByteBudget;
-import io.headrace.verticles.net.Channels;
 import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.LogLimiter;
 import io.headrace.verticles.net.UnsentBytesLimiter;
+import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.vertx.core.Future;

@@ -2,11 +2,11 @@
 package io.headrace.verticles.control;
 
 import io.headrace.codecs.control.ServerResponse;
-import io.headrace.verticles.net.Channels;
 import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.LogLimiter;
 import io.headrace.verticles.net.PlainTextHandler;
 import io.headrace.verticles.net.RejectingPlainTextHandler;
+import io.headrace.verticles.vertx.Channels;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;

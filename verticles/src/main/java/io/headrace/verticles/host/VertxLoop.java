@@ -2,9 +2,9 @@
 package io.headrace.verticles.host;
 
 import io.headrace.engine.partition.Loop;
+import io.headrace.verticles.vertx.VertxInternals;
 import io.netty.channel.EventLoop;
 import io.vertx.core.Context;
-import io.vertx.core.internal.ContextInternal;
 
 /** A {@link Loop} on a Vert.x event-loop context. */
 public final class VertxLoop implements Loop {
@@ -22,7 +22,7 @@ public final class VertxLoop implements Loop {
         }
         this.context = context;
         // The public API exposes only the current context, but several contexts may share one event loop thread.
-        this.eventLoop = ((ContextInternal) context).nettyEventLoop();
+        this.eventLoop = VertxInternals.eventLoop(context);
     }
 
     @Override

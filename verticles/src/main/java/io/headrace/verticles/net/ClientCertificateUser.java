@@ -2,6 +2,7 @@
 package io.headrace.verticles.net;
 
 import io.headrace.security.AccessService;
+import io.headrace.verticles.vertx.Channels;
 import io.netty.util.Attribute;
 import io.netty.util.AttributeKey;
 import io.vertx.core.http.HttpConnection;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.net;
 
+import io.headrace.verticles.vertx.SniffingSslEngineOptions;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ClientAuth;
@@ -72,7 +73,7 @@ public final class ListenerTls {
                     .setKeyCertOptions(current.keyCertOptions())
                     .setClientAuth(current.clientAuth())
                     .setTrustOptions(current.trustOptions())
-                    .setSslEngineOptions(new SniffingSslEngineOptions(plainText));
+                    .setSslEngineOptions(new SniffingSslEngineOptions(plainText::accept));
         }
         return options;
     }

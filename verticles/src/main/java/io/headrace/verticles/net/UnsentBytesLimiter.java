@@ -2,6 +2,7 @@
 package io.headrace.verticles.net;
 
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import io.vertx.core.Future;

@@ -2,6 +2,7 @@
 package io.headrace.verticles.wire;
 
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.verticles.vertx.Sockets;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;

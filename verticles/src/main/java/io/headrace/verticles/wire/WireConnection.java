@@ -13,6 +13,7 @@ import io.headrace.codecs.wire.WireFormatException;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.verticles.host.HostedPartition;
+import io.headrace.verticles.vertx.Sockets;
 import io.headrace.verticles.wire.WireReplyQueue.QueuedReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;

@@ -3,13 +3,14 @@ package io.headrace.client.internal.loop;
 
 import io.headrace.client.ClosedException;
 import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.vertx.EventLoopContexts;
 import io.headrace.codecs.flow.Backoff;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.plugins.RxJavaPlugins;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.internal.ContextInternal;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -29,7 +30,7 @@ public final class ClientLoop {
 
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(3);
 
-    private final ContextInternal context;
+    private final Context context;
 
     /** Tasks to run when the loop closes, in registration order. */
     private final Set<Runnable> closeHooks = new LinkedHashSet<>();
@@ -42,7 +43,7 @@ public final class ClientLoop {
 
     private volatile boolean isClosed;
 
-    ClientLoop(ContextInternal context) {
+    ClientLoop(Context context) {
         this.context = context;
     }
 
@@ -146,7 +147,7 @@ public final class ClientLoop {
     }
 
     public boolean inLoop() {
-        return context.nettyEventLoop().inEventLoop();
+        return EventLoopContexts.inEventLoop(context);
     }
 
     /** Throws if the caller is not on this loop, which indicates a bug in this module. */
@@ -160,7 +161,7 @@ public final class ClientLoop {
     /** Schedules {@code task} to run on this loop after {@code delay}. The minimum delay is one millisecond. */
     public Cancellable schedule(Duration delay, Runnable task) {
         checkInLoop();
-        long id = context.setTimer(Math.max(1, delay.toMillis()), fired -> task.run());
+        long id = EventLoopContexts.setTimer(context, Math.max(1, delay.toMillis()), task);
         return () -> context.owner().cancelTimer(id);
     }
 

@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.loop;
 
+import io.headrace.client.internal.vertx.EventLoopContexts;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
-import io.vertx.core.internal.VertxInternal;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -32,11 +32,9 @@ public final class ClientLoopGroup {
                 .setUseDaemonThread(true)
                 .setFileSystemOptions(
                         new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
-        // The public Vert.x API creates contexts only asynchronously, and only for verticles.
-        VertxInternal internal = (VertxInternal) vertx;
         return new ClientLoopGroup(
                 vertx,
-                Stream.generate(() -> new ClientLoop(internal.createEventLoopContext()))
+                Stream.generate(() -> new ClientLoop(EventLoopContexts.create(vertx)))
                         .limit(count)
                         .toList());
     }

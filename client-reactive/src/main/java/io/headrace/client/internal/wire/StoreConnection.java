@@ -4,6 +4,7 @@ package io.headrace.client.internal.wire;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.vertx.SocketChannels;
 import io.headrace.codecs.wire.Reply;
 import io.headrace.codecs.wire.Request;
 import io.headrace.codecs.wire.WireCommand;

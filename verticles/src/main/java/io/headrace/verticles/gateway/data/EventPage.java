@@ -5,7 +5,7 @@ import io.headrace.client.DamagedDataException;
 import io.headrace.client.EventReader;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.data.format.EventJson;
-import io.headrace.verticles.net.Channels;
+import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;

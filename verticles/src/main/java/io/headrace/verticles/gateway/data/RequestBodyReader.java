@@ -3,7 +3,7 @@ package io.headrace.verticles.gateway.data;
 
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.verticles.gateway.ProblemException;
-import io.headrace.verticles.net.Channels;
+import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.ChannelConfig;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -1,8 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.verticles.net;
+package io.headrace.verticles.vertx;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
@@ -15,21 +16,27 @@ import io.vertx.core.net.SSLEngineOptions;
 import io.vertx.core.spi.tls.DefaultSslContextFactory;
 import io.vertx.core.spi.tls.SslContextFactory;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
 /**
  * SSL engine options that inspect the first byte of each connection and pass non-TLS connections to a
- * {@link PlainTextHandler}. Vert.x would close them silently. Uses BoringSSL if available, because it needs less CPU time than
+ * handler. Vert.x would close them silently. Uses BoringSSL if available, because it needs less CPU time than
  * the JDK provider.
  */
-final class SniffingSslEngineOptions extends SSLEngineOptions {
+public final class SniffingSslEngineOptions extends SSLEngineOptions {
     /** The first byte of every TLS connection. */
     private static final byte HANDSHAKE = 0x16;
 
-    private final PlainTextHandler plainText;
+    private final BiConsumer<Channel, ByteBuf> plainText;
 
-    SniffingSslEngineOptions(PlainTextHandler plainText) {
+    /**
+     * Creates the options.
+     *
+     * @param plainText takes ownership of a plaintext connection, and may inspect but not consume its first bytes
+     */
+    public SniffingSslEngineOptions(BiConsumer<Channel, ByteBuf> plainText) {
         this.plainText = plainText;
     }
 

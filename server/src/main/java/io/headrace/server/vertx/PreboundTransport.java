@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.server.ports;
+package io.headrace.server.vertx;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
@@ -12,12 +12,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The default Vert.x transport with caller-supplied server channels. */
-final class PreboundTransport implements Transport, io.vertx.core.spi.transport.Transport {
+public final class PreboundTransport implements Transport, io.vertx.core.spi.transport.Transport {
     private final io.vertx.core.spi.transport.Transport delegate = NIO.implementation();
     private final Supplier<ChannelFactory<? extends ServerChannel>> channelFactories;
 
-    /** @param channelFactories called for each server that Vert.x opens, on that server's thread */
-    PreboundTransport(Supplier<ChannelFactory<? extends ServerChannel>> channelFactories) {
+    /**
+     * Creates the transport.
+     *
+     * @param channelFactories called for each server that Vert.x opens, on that server's thread
+     */
+    public PreboundTransport(Supplier<ChannelFactory<? extends ServerChannel>> channelFactories) {
         this.channelFactories = channelFactories;
     }
 

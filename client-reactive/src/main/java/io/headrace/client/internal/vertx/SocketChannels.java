@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client.internal.wire;
+package io.headrace.client.internal.vertx;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 /**
  * Provides access to the Netty channel underlying a Vert.x socket. No other client class accesses the channel directly.
  */
-final class SocketChannels {
+public final class SocketChannels {
     /**
      * The maximum size of a socket read. With Netty's default of up to sixteen 64 KiB reads per loop iteration,
      * catch-up reads are 10% slower.
@@ -32,7 +32,7 @@ final class SocketChannels {
      * owned by the socket and is valid only until the receiver returns. Must be called on the socket's context, which
      * also runs the receiver.
      */
-    static void onBytes(NetSocket socket, Consumer<ByteBuf> receiver) {
+    public static void onBytes(NetSocket socket, Consumer<ByteBuf> receiver) {
         ContextInternal loop = ContextInternal.current();
         ChannelHandlerContext context = context(socket);
         context.channel()
@@ -53,33 +53,33 @@ final class SocketChannels {
     }
 
     /** Returns the pooled allocator for writes, whose buffers are passed to the OS without an extra copy. */
-    static ByteBufAllocator allocator(NetSocket socket) {
+    public static ByteBufAllocator allocator(NetSocket socket) {
         return context(socket).alloc();
     }
 
     /** Queues bytes for the next {@link #flush}. The buffer is released even if the write fails. */
-    static void write(NetSocket socket, ByteBuf bytes) {
+    public static void write(NetSocket socket, ByteBuf bytes) {
         ChannelHandlerContext context = context(socket);
         var unused = context.write(bytes, context.voidPromise());
     }
 
-    static void flush(NetSocket socket) {
+    public static void flush(NetSocket socket) {
         context(socket).flush();
     }
 
     /** Returns whether the socket's write queue has capacity. */
-    static boolean isWritable(NetSocket socket) {
+    public static boolean isWritable(NetSocket socket) {
         return context(socket).channel().isWritable();
     }
 
     /** Returns the number of written bytes not yet accepted by the OS. */
-    static long unsentBytes(NetSocket socket) {
+    public static long unsentBytes(NetSocket socket) {
         ChannelOutboundBuffer writes = context(socket).channel().unsafe().outboundBuffer();
         return writes == null ? 0 : writes.totalPendingWriteBytes() - writes.currentProgress();
     }
 
     /** Runs {@code task} each time the socket becomes writable again. */
-    static void onWritable(NetSocket socket, Runnable task) {
+    public static void onWritable(NetSocket socket, Runnable task) {
         ChannelHandlerContext context = context(socket);
         context.pipeline().addBefore(context.name(), null, new ChannelInboundHandlerAdapter() {
             @Override
@@ -97,7 +97,7 @@ final class SocketChannels {
     }
 
     /** Closes the socket immediately, without waiting for pending writes. */
-    static void abort(NetSocket socket) {
+    public static void abort(NetSocket socket) {
         var unused = context(socket).close();
     }
 }

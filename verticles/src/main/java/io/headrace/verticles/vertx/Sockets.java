@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.verticles.wire;
+package io.headrace.verticles.vertx;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelOutboundBuffer;
@@ -9,11 +9,11 @@ import io.vertx.core.net.NetSocket;
 import java.util.function.Consumer;
 
 /** Utilities for the Netty channel underlying a Vert.x socket. */
-final class Sockets {
+public final class Sockets {
     private Sockets() {}
 
     /** Sets a read handler that takes ownership of the socket's pooled buffers. */
-    static void onRead(NetSocket socket, Consumer<ByteBuf> handler) {
+    public static void onRead(NetSocket socket, Consumer<ByteBuf> handler) {
         // Avoid handler(Buffer), because Vert.x would copy every buffer to the heap.
         ((NetSocketInternal) socket).messageHandler(read -> handler.accept((ByteBuf) read));
     }
@@ -22,13 +22,13 @@ final class Sockets {
      * Writes a buffer and takes ownership of it. The buffer is guaranteed to be released only if the socket is open and
      * no other write is in progress, because Vert.x leaks its queued buffers when a connection fails.
      */
-    static Future<Void> write(NetSocket socket, ByteBuf bytes) {
+    public static Future<Void> write(NetSocket socket, ByteBuf bytes) {
         // Avoid write(Buffer), because a Vert.x buffer never releases the wrapped ByteBuf.
         return ((NetSocketInternal) socket).writeMessage(bytes);
     }
 
     /** Returns the number of bytes of the current write that the operating system has accepted. */
-    static long progress(NetSocket socket) {
+    public static long progress(NetSocket socket) {
         ChannelOutboundBuffer writes = ((NetSocketInternal) socket)
                 .channelHandlerContext()
                 .channel()
@@ -38,7 +38,7 @@ final class Sockets {
     }
 
     /** Closes the socket immediately, without waiting for pending writes. */
-    static void abort(NetSocket socket) {
+    public static void abort(NetSocket socket) {
         var unused = ((NetSocketInternal) socket).channelHandlerContext().close();
     }
 }

@@ -1,0 +1,12 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+
+/**
+ * Adapters for the Vert.x internals and SPIs that this module needs. These APIs can change in any Vert.x release, so
+ * review this package on each upgrade.
+ *
+ * <p>Operations on a socket run on that socket's event loop.
+ */
+@NullMarked
+package io.headrace.client.internal.vertx;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,41 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.vertx;
+
+import io.netty.channel.EventLoop;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.eventbus.impl.clustered.ClusteredEventBus;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.net.NetClient;
+import io.vertx.core.net.NetServer;
+import java.lang.reflect.Field;
+
+/** Exposes components of a Vert.x instance that have no public accessor. Thread-safe. */
+public final class VertxInternals {
+    private VertxInternals() {}
+
+    /** Returns the event loop that runs a context. */
+    public static EventLoop eventLoop(Context context) {
+        return ((ContextInternal) context).nettyEventLoop();
+    }
+
+    /** Returns the server that accepts event bus connections on a clustered instance. */
+    public static NetServer eventBusServer(Vertx vertx) {
+        return readEventBusField(vertx, "server", NetServer.class);
+    }
+
+    /** Returns the client that opens event bus connections from a clustered instance. */
+    public static NetClient eventBusClient(Vertx vertx) {
+        return readEventBusField(vertx, "client", NetClient.class);
+    }
+
+    private static <T> T readEventBusField(Vertx vertx, String name, Class<T> type) {
+        try {
+            Field field = ClusteredEventBus.class.getDeclaredField(name);
+            field.setAccessible(true);
+            return type.cast(field.get(vertx.eventBus()));
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("unsupported Vert.x version: cannot access ClusteredEventBus." + name, e);
+        }
+    }
+}
