@@ -141,9 +141,10 @@ public final class ControllerRpcClient {
                 return; // the client was closed
             }
             int controllerIndex = current;
-            long timeoutNanos = Math.max(1, attemptTimeoutNanos());
+            long timeoutNanos = Math.max(TimeUnit.MILLISECONDS.toNanos(1), attemptTimeoutNanos());
             Promise<A> attempt = Promise.promise();
-            // Unlike the gRPC deadline, this timer also covers connection setup.
+            // Unlike the gRPC deadline, this timer also covers connection setup. It must fire first, because
+            // Vert.x reports an exceeded deadline as CANCELLED.
             ClientLoop.Cancellable timer = loop.schedule(
                     Duration.ofNanos(timeoutNanos),
                     () -> attempt.tryFail("no response within " + timeoutNanos / 1_000_000 + " ms"));
@@ -157,6 +158,7 @@ public final class ControllerRpcClient {
                         attempt.future().onComplete(ignored -> pingTimer.cancel());
                         return request.send(message).onSuccess(response -> responsive.add(request.connection()));
                     })
+                    // Unlike collect() and pipeTo(), last() fails on an error status in the trailers.
                     .compose(response -> response.last()
                             .recover(cause -> Future.failedFuture(ControllerStatusException.of(cause, response))))
                     .onComplete(attempt::tryComplete, attempt::tryFail);

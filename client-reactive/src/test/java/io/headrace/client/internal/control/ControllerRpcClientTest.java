@@ -3,13 +3,18 @@ package io.headrace.client.internal.control;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.RejectedException;
 import io.headrace.client.UnavailableException;
+import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.grpc.common.GrpcStatus;
 import java.net.URI;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -24,18 +29,51 @@ final class ControllerRpcClientTest {
     /** The call fails before its deadline, because the condition may persist until a user deletes resources. */
     @Test
     void reportsResourceExhaustionWithReason() {
-        HttpServer controller = vertx.createHttpServer()
-                .requestHandler(ControllerRpcClientTest::reject)
-                .listen(0, "127.0.0.1")
-                .toCompletionStage()
-                .toCompletableFuture()
-                .join();
-        try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://127.0.0.1:" + controller.actualPort()))) {
+        try (HeadraceClient client = HeadraceClient.connect(listen(ControllerRpcClientTest::reject))) {
             assertThatThrownBy(
                             () -> client.administration().createScope("scope").blockingGet())
                     .isInstanceOf(UnavailableException.class)
                     .hasMessage("createScope: controller returned RESOURCE_EXHAUSTED: full");
         }
+    }
+
+    /** In Vert.x, {@code collect} and {@code pipeTo} would succeed on this response. */
+    @Test
+    void failsIfErrorStatusFollowsMessage() {
+        // A frame with an empty message, which decodes as SUCCESS.
+        Buffer success = Buffer.buffer(new byte[5]);
+        URI controller = listen(request -> request.response()
+                .putHeader("content-type", "application/grpc")
+                .putHeader("grpc-encoding", "identity")
+                .putTrailer("grpc-status", GrpcStatus.PERMISSION_DENIED.toString())
+                .putTrailer("grpc-message", "denied")
+                .end(success));
+        try (HeadraceClient client = HeadraceClient.connect(controller)) {
+            assertThatThrownBy(
+                            () -> client.administration().createScope("scope").blockingGet())
+                    .isInstanceOf(RejectedException.class)
+                    .hasMessage("createScope: controller returned PERMISSION_DENIED: denied");
+        }
+    }
+
+    /** Vert.x would report the exceeded deadline as {@code CANCELLED}. */
+    @Test
+    void reportsExceededDeadlineAsTimeout() {
+        ClientOptions options = ClientOptions.of(listen(request -> {})).withDeadline(Duration.ofSeconds(1));
+        try (HeadraceClient client = HeadraceClient.connect(options)) {
+            assertThatThrownBy(
+                            () -> client.administration().createScope("scope").blockingGet())
+                    .isInstanceOf(UnavailableException.class)
+                    .hasMessageContaining("no response within");
+        }
+    }
+
+    private URI listen(Handler<HttpServerRequest> handler) {
+        HttpServer controller = vertx.createHttpServer()
+                .requestHandler(handler)
+                .listen(0, "127.0.0.1")
+                .await();
+        return URI.create("tcp://127.0.0.1:" + controller.actualPort());
     }
 
     private static void reject(HttpServerRequest request) {

@@ -2,11 +2,12 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.DamagedDataException;
-import io.headrace.client.EventReader;
+import io.headrace.client.Event;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.data.format.EventJson;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
+import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -33,7 +34,7 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
         this.remaining = limit;
     }
 
-    void start(EventReader<byte[]> reader, LargeEventFetcher largeEvents) {
+    void start(Flowable<Event<byte[]>> source, LargeEventFetcher largeEvents) {
         if (request.response().closed()) {
             return;
         }
@@ -42,7 +43,7 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
         // Runs when the response ends or the peer disconnects.
         request.addEndHandler(ended -> flow.cancel());
         flow.permit(remaining);
-        flow.start(reader.events());
+        flow.start(source);
     }
 
     @Override

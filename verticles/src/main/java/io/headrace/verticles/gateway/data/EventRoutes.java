@@ -124,7 +124,7 @@ final class EventRoutes {
                             .from(start);
                     return RxFutureAdapter.toFuture(
                                     loop, client.administration().tail(stream))
-                            .onSuccess(tail -> page.start(reader.until(tail), largeEvents));
+                            .onSuccess(tail -> page.start(reader.until(tail).events(), largeEvents));
                 })
                 .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
     }

@@ -13,6 +13,7 @@ import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
 import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
+import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
@@ -42,7 +43,7 @@ final class ServerSentEventSink implements EventFlow.Sink<String> {
     private final RoutingContext request;
     private final HttpServerResponse response;
 
-    private ServerSentEventSink(RoutingContext request) {
+    ServerSentEventSink(RoutingContext request) {
         this.request = request;
         this.response = request.response();
     }
@@ -64,10 +65,11 @@ final class ServerSentEventSink implements EventFlow.Sink<String> {
         EventReader<byte[]> reader = client.reader(stream, Serializers.bytes()).with(EventFlow.DEFAULT_READER_OPTIONS);
         RxFutureAdapter.toFuture(request.vertx().getOrCreateContext(), ReadPositionFormat.resolve(client, stream, from))
                 .onFailure(failure -> request.fail(HttpErrorMapper.map(failure)))
-                .onSuccess(start -> new ServerSentEventSink(request).start(reader, start, largeEvents, pingMillis));
+                .onSuccess(start -> new ServerSentEventSink(request)
+                        .start(reader.from(start).events(), start, largeEvents, pingMillis));
     }
 
-    private void start(EventReader<byte[]> reader, ReadFrom start, LargeEventFetcher largeEvents, long pingMillis) {
+    void start(Flowable<Event<byte[]>> events, ReadFrom start, LargeEventFetcher largeEvents, long pingMillis) {
         if (response.closed()) {
             return;
         }
@@ -91,7 +93,7 @@ final class ServerSentEventSink implements EventFlow.Sink<String> {
         });
         var unused = send(greeting(start));
         flow.permit(Long.MAX_VALUE);
-        flow.start(reader.from(start).events());
+        flow.start(events);
     }
 
     /**
