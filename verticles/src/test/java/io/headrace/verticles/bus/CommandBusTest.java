@@ -11,19 +11,21 @@ import io.headrace.verticles.host.PartitionRouter;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.Message;
+import io.vertx.junit5.VertxExtension;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests commands that cannot be delivered immediately. Cluster tests cover normal delivery. */
 @Timeout(60)
+@ExtendWith(VertxExtension.class)
 final class CommandBusTest {
     private static final SegmentCommand COMMAND = new SegmentCommand.Seal("s/a/0.#epoch.0");
     private static final SegmentReply REPLY = new SegmentReply.Sealed("s/a/0.#epoch.0");
@@ -32,12 +34,12 @@ final class CommandBusTest {
 
     private static final RetryOptions LONG = new RetryOptions(40_000, 40_000, 0);
 
-    private final Vertx vertx = Vertx.vertx();
     private volatile @Nullable String owner = "b";
+    private Vertx vertx;
 
-    @AfterEach
-    void close() throws Exception {
-        vertx.close().toCompletionStage().toCompletableFuture().get(30, TimeUnit.SECONDS);
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        this.vertx = vertx;
     }
 
     private CommandBus<SegmentCommand, SegmentReply> bus(RetryOptions retryOptions) {

@@ -29,7 +29,9 @@ import io.headrace.security.Level;
 import io.headrace.security.StoreToken.Verdict;
 import io.headrace.verticles.access.TestAccess;
 import io.headrace.verticles.control.TestController.CallResult;
+import io.vertx.core.Vertx;
 import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.junit5.VertxExtension;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -45,8 +47,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
+@ExtendWith(VertxExtension.class)
 final class ControlAccessTest {
     private static final List<MethodDescriptor> PROCEDURES =
             ScopeInfo.getDescriptor().getFile().getServices().get(0).getMethods();
@@ -58,9 +62,9 @@ final class ControlAccessTest {
     private TestController controller;
 
     @BeforeEach
-    void open() {
+    void open(Vertx vertx) {
         access = new TestAccess(directory);
-        controller = new TestController(access.control);
+        controller = new TestController(vertx, access.control);
     }
 
     @AfterEach

@@ -11,6 +11,7 @@ import io.headrace.codecs.control.StreamConfig;
 import io.headrace.codecs.control.StreamCut;
 import io.headrace.codecs.control.StreamInfo;
 import io.headrace.codecs.control.UpdateStreamStatus;
+import io.vertx.core.Vertx;
 import java.util.Map;
 
 /** Request builders and helpers shared by the controller tests. */
@@ -53,8 +54,8 @@ final class ControlFixtures {
     }
 
     /** Starts a controller and creates stream {@code s/a} with the given number of segments. */
-    static TestController withStream(int segments) {
-        TestController controller = new TestController();
+    static TestController withStream(Vertx vertx, int segments) {
+        TestController controller = new TestController(vertx);
         createScope(controller, SCOPE);
         createStream(controller, fixed(STREAM, segments));
         return controller;

@@ -16,7 +16,9 @@ import io.headrace.codecs.control.Controller;
 import io.headrace.codecs.control.CreateScopeStatus;
 import io.headrace.codecs.control.ScopeInfo;
 import io.headrace.codecs.control.StreamConfig;
+import io.vertx.core.Vertx;
 import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.junit5.VertxExtension;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -26,9 +28,12 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the transport and the behavior common to all procedures. Individual procedures have separate tests. */
+@ExtendWith(VertxExtension.class)
 final class ControlVerticleTest {
     private static final List<MethodDescriptor> PROCEDURES =
             Controller.getDescriptor().findServiceByName("ControllerService").getMethods();
@@ -57,7 +62,14 @@ final class ControlVerticleTest {
     private static final long[] NUMBERS = {0, 1, -1, 2, 3, 10_000, Integer.MAX_VALUE, Long.MAX_VALUE, Long.MIN_VALUE};
     private static final double[] FRACTIONS = {0, 0.5, 1, -1, 2, Double.NaN, Double.NEGATIVE_INFINITY};
 
-    private final TestController controller = withStream(2);
+    private TestController controller;
+    private Vertx vertx;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        this.vertx = vertx;
+        controller = withStream(vertx, 2);
+    }
 
     @AfterEach
     void close() {
@@ -126,7 +138,7 @@ final class ControlVerticleTest {
 
     @Test
     void returnsResourceExhaustedAtHeapLimit() {
-        try (TestController full = new TestController(new ControlOptions("127.0.0.1", 0, 1), 1)) {
+        try (TestController full = new TestController(vertx, new ControlOptions("127.0.0.1", 0, 1), 1)) {
             full.assertRejected(
                     GrpcStatus.RESOURCE_EXHAUSTED, "createScope", SCOPE, CreateScopeStatus.getDefaultInstance());
         }

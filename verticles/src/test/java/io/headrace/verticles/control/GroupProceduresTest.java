@@ -17,13 +17,18 @@ import io.headrace.codecs.control.SubscriberStreamCut;
 import io.headrace.codecs.control.SubscribersResponse;
 import io.headrace.codecs.control.UpdateReaderGroupResponse;
 import io.headrace.codecs.control.UpdateSubscriberStatus;
+import io.vertx.core.Vertx;
 import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.junit5.VertxExtension;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
+@ExtendWith(VertxExtension.class)
 final class GroupProceduresTest {
     private static final String ID = new UUID(1, 2).toString();
     private static final String OTHER_ID = new UUID(3, 4).toString();
@@ -38,7 +43,12 @@ final class GroupProceduresTest {
             .addEndingStreamCuts(cut(STREAM, Map.of()))
             .build();
 
-    private final TestController controller = withStream(2);
+    private TestController controller;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        controller = withStream(vertx, 2);
+    }
 
     @AfterEach
     void close() {

@@ -16,7 +16,9 @@ import ch.qos.logback.core.read.ListAppender;
 import io.headrace.codecs.control.CreateScopeStatus;
 import io.headrace.codecs.control.ScopeInfo;
 import io.headrace.codecs.control.SegmentRanges;
+import io.vertx.core.Vertx;
 import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.junit5.VertxExtension;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -34,16 +36,21 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.slf4j.LoggerFactory;
 
 /** Verifies that a misbehaving peer is logged and disconnected without affecting other connections. */
 @Timeout(120)
+@ExtendWith(VertxExtension.class)
 final class HostilePeersTest {
-    private final TestController controller = withStream(2);
+    private TestController controller;
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    private Vertx vertx;
 
     @BeforeEach
-    void captureLog() {
+    void captureLog(Vertx vertx) {
+        this.vertx = vertx;
+        controller = withStream(vertx, 2);
         log.start();
         ((Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)).addAppender(log);
     }
@@ -188,7 +195,7 @@ final class HostilePeersTest {
             Http2TestFrames.frame(out, Http2TestFrames.HEADERS, 4, call, Http2TestFrames.headers("a"));
             Http2TestFrames.frame(out, 0, 0, call, prefix);
         }
-        try (TestController small = new TestController(new ControlOptions("127.0.0.1", 0, 2, 5, 300, 30_000))) {
+        try (TestController small = new TestController(vertx, new ControlOptions("127.0.0.1", 0, 2, 5, 300, 30_000))) {
             assertThat(sendUntilClosed(small, out.toByteArray())).hasSizeLessThan(1_000);
         }
         awaitWarnings(1, "in-flight calls");
@@ -229,7 +236,7 @@ final class HostilePeersTest {
     @Test
     void deliversAllResponsesToSlowPeer() throws IOException {
         int count = 100;
-        try (TestController large = withStream(500);
+        try (TestController large = withStream(vertx, 500);
                 Socket socket = connect(large)) {
             socket.getOutputStream().write(manyCalls(count));
             Http2TestFrames.Frame frame = Http2TestFrames.nextFrame(socket);
@@ -253,7 +260,7 @@ final class HostilePeersTest {
 
     @Test
     void evictsStalledPeerUnderMemoryPressure() throws IOException {
-        try (TestController small = new TestController(new ControlOptions("127.0.0.1", 0, 2, 5, 300, 40_000))) {
+        try (TestController small = new TestController(vertx, new ControlOptions("127.0.0.1", 0, 2, 5, 300, 40_000))) {
             createScope(small, SCOPE);
             createStream(small, fixed(STREAM, 500));
             try (Socket socket = connect(small)) {
@@ -331,7 +338,8 @@ final class HostilePeersTest {
 
     @Test
     void closesIdleConnections() throws IOException {
-        try (TestController shortTimeout = new TestController(new ControlOptions("127.0.0.1", 0, 2, 1, 1, 1 << 20))) {
+        try (TestController shortTimeout =
+                new TestController(vertx, new ControlOptions("127.0.0.1", 0, 2, 1, 1, 1 << 20))) {
             for (byte[] prefix : List.of(new byte[0], Http2TestFrames.preface(), Http2TestFrames.request("a"))) {
                 try (Socket socket = connect(shortTimeout)) {
                     socket.getOutputStream().write(prefix);
@@ -344,7 +352,8 @@ final class HostilePeersTest {
 
     @Test
     void extendsIdleTimeoutAfterFirstRequest() throws IOException {
-        try (TestController shortTimeout = new TestController(new ControlOptions("127.0.0.1", 0, 2, 5, 300, 1 << 20));
+        try (TestController shortTimeout =
+                        new TestController(vertx, new ControlOptions("127.0.0.1", 0, 2, 5, 300, 1 << 20));
                 Socket client = connect(shortTimeout)) {
             client.getOutputStream().write(Http2TestFrames.request("a"));
             assertThat(Http2TestFrames.firstFrameOfStream(client, 1)).isEqualTo(Http2TestFrames.HEADERS);

@@ -22,14 +22,24 @@ import io.headrace.codecs.control.StreamsInScopeRequest;
 import io.headrace.codecs.control.StreamsInScopeResponse;
 import io.headrace.codecs.control.StreamsInScopeWithTagRequest;
 import io.headrace.codecs.control.Tags;
+import io.vertx.core.Vertx;
 import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.junit5.VertxExtension;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
+@ExtendWith(VertxExtension.class)
 final class ScopeProceduresTest {
-    private final TestController controller = new TestController();
+    private TestController controller;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        controller = new TestController(vertx);
+    }
 
     @AfterEach
     void close() {

@@ -32,15 +32,25 @@ import io.headrace.codecs.control.Tags;
 import io.headrace.codecs.control.TimestampFromWriter;
 import io.headrace.codecs.control.TimestampResponse;
 import io.headrace.codecs.control.UpdateStreamStatus;
+import io.vertx.core.Vertx;
 import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.junit5.VertxExtension;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
+@ExtendWith(VertxExtension.class)
 final class StreamProceduresTest {
-    private final TestController controller = withStream(2);
+    private TestController controller;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        controller = withStream(vertx, 2);
+    }
 
     @AfterEach
     void close() {

@@ -14,11 +14,16 @@ import io.headrace.codecs.control.KeyValueTableConfig;
 import io.headrace.codecs.control.KeyValueTableConfigResponse;
 import io.headrace.codecs.control.KeyValueTableInfo;
 import io.headrace.codecs.control.SegmentRanges;
+import io.vertx.core.Vertx;
 import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.junit5.VertxExtension;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
+@ExtendWith(VertxExtension.class)
 final class TableProceduresTest {
     private static final KeyValueTableConfig TABLE = KeyValueTableConfig.newBuilder()
             .setScope("s")
@@ -28,7 +33,12 @@ final class TableProceduresTest {
             .setSecondaryKeyLength(2)
             .build();
 
-    private final TestController controller = withStream(1);
+    private TestController controller;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        controller = withStream(vertx, 1);
+    }
 
     @AfterEach
     void close() {

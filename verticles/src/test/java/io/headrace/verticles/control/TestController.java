@@ -30,7 +30,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.VertxOptions;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.grpc.client.GrpcClient;
 import io.vertx.grpc.client.GrpcClientRequest;
@@ -58,36 +57,42 @@ public final class TestController implements AutoCloseable {
 
     static final int CONNECTIONS = 20;
 
-    private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2));
+    private final Vertx vertx;
+    private final String deployment;
     private final LogStore logs = new InMemoryLogStore();
-    private final PartitionHost host = await(PartitionHost.start(vertx, 2, HostOptions.DEFAULT, (name, cause) -> {}));
-    private final GrpcClient client = GrpcClient.client(vertx);
+    private final PartitionHost host;
+    private final GrpcClient client;
     private final PartitionRouter<StreamCommand, StreamReply> streams =
             PartitionRouter.ofScopes(PartitionRouter.evenTable(STREAMS));
-    private final Context context = vertx.getOrCreateContext();
+    private final Context context;
     final int port;
 
-    public TestController() {
-        this(new ControlOptions("127.0.0.1", 0, CONNECTIONS));
+    public TestController(Vertx vertx) {
+        this(vertx, new ControlOptions("127.0.0.1", 0, CONNECTIONS));
     }
 
-    TestController(ControlOptions options) {
-        this(options, StreamsOptions.of(0, STREAMS).heapBytes());
+    TestController(Vertx vertx, ControlOptions options) {
+        this(vertx, options, StreamsOptions.of(0, STREAMS).heapBytes());
     }
 
-    TestController(AccessService access) {
+    TestController(Vertx vertx, AccessService access) {
         this(
+                vertx,
                 new ControlOptions("127.0.0.1", 0, CONNECTIONS),
                 StreamsOptions.of(0, STREAMS).heapBytes(),
                 access);
     }
 
     /** @param heapBytes the heap limit for the state of each {@code streams} partition */
-    TestController(ControlOptions options, long heapBytes) {
-        this(options, heapBytes, AccessService.OPEN);
+    TestController(Vertx vertx, ControlOptions options, long heapBytes) {
+        this(vertx, options, heapBytes, AccessService.OPEN);
     }
 
-    private TestController(ControlOptions options, long heapBytes, AccessService access) {
+    private TestController(Vertx vertx, ControlOptions options, long heapBytes, AccessService access) {
+        this.vertx = vertx;
+        host = await(PartitionHost.start(vertx, 2, HostOptions.DEFAULT, (name, cause) -> {}));
+        client = GrpcClient.client(vertx);
+        context = vertx.getOrCreateContext();
         PartitionRouter<SegmentCommand, SegmentReply> segments =
                 PartitionRouter.ofSegments(PartitionRouter.evenTable(1));
         segments.setLocal(
@@ -123,7 +128,7 @@ public final class TestController implements AutoCloseable {
         }
         ControlVerticle verticle = new ControlVerticle(
                 options, streams, EndpointDirectory.of(new Endpoint("here.test", 0), STORE), access, ListenerTls.OFF);
-        await(vertx.deployVerticle(verticle));
+        deployment = await(vertx.deployVerticle(verticle));
         port = verticle.port();
     }
 
@@ -224,7 +229,7 @@ public final class TestController implements AutoCloseable {
     public void close() {
         await(client.close());
         await(host.close());
-        await(vertx.close());
+        await(vertx.undeploy(deployment));
     }
 
     private static <T> T await(Future<T> future) {

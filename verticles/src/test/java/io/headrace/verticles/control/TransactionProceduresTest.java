@@ -20,17 +20,27 @@ import io.headrace.codecs.control.TxnRequest;
 import io.headrace.codecs.control.TxnResponse;
 import io.headrace.codecs.control.TxnState;
 import io.headrace.codecs.control.TxnStatus;
+import io.vertx.core.Vertx;
 import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.junit5.VertxExtension;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
+@ExtendWith(VertxExtension.class)
 final class TransactionProceduresTest {
     private static final TxnId UNKNOWN =
             TxnId.newBuilder().setHighBits(-1).setLowBits(99).build();
 
-    private final TestController controller = withStream(2);
+    private TestController controller;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        controller = withStream(vertx, 2);
+    }
 
     @AfterEach
     void close() {

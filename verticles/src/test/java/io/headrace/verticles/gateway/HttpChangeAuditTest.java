@@ -9,6 +9,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
 import io.vertx.ext.web.Router;
+import io.vertx.junit5.VertxExtension;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -16,18 +17,26 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that the audit trail records the outcome of a change even if the client never receives it. */
 @Timeout(60)
+@ExtendWith(VertxExtension.class)
 final class HttpChangeAuditTest {
-    private final Vertx vertx = Vertx.vertx();
     private final Promise<Void> change = Promise.promise();
     private final CountDownLatch started = new CountDownLatch(1);
     private final CountDownLatch disconnected = new CountDownLatch(1);
+    private Vertx vertx;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        this.vertx = vertx;
+    }
 
     private int listen(TestAccess access) throws Exception {
         Promise<HttpServer> listening = Promise.promise();
@@ -65,8 +74,6 @@ final class HttpChangeAuditTest {
             }
             assertThat(access.changedResources()).isEqualTo(status == 204 ? List.of("prn::/scope:s") : List.of());
             assertThat(access.inDoubtResources()).isEqualTo(status == 503 ? List.of("prn::/scope:s") : List.of());
-        } finally {
-            var unused = vertx.close().await(60, TimeUnit.SECONDS);
         }
     }
 }

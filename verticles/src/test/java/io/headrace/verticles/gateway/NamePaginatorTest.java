@@ -15,6 +15,7 @@ import io.headrace.verticles.control.TestController;
 import io.headrace.verticles.gateway.NamePaginator.Page;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.junit5.VertxExtension;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -24,22 +25,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Uses a page size of three. Each stream has a mark stream, whose name starts with an underscore. */
+@ExtendWith(VertxExtension.class)
 final class NamePaginatorTest {
     private static final int PAGE_SIZE = 3;
     private static final String SCOPE = "scope";
 
-    private final Vertx vertx = Vertx.vertx();
-    private final TestController controller = new TestController();
-    private final GatewayCommandSender partitions = new GatewayCommandSender(vertx, controller.streams());
-    private final NamePaginator paginator = new NamePaginator(partitions, PAGE_SIZE);
+    private TestController controller;
+    private GatewayCommandSender partitions;
+    private NamePaginator paginator;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        controller = new TestController(vertx);
+        partitions = new GatewayCommandSender(vertx, controller.streams());
+        paginator = new NamePaginator(partitions, PAGE_SIZE);
+    }
 
     @AfterEach
     void close() throws Exception {
         controller.close();
-        var unused = vertx.close().await(60, TimeUnit.SECONDS);
     }
 
     private static <T> T get(Future<T> future) {

@@ -16,6 +16,7 @@ import io.vertx.core.http.HttpServer;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import io.vertx.junit5.VertxExtension;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -32,14 +33,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
+@ExtendWith(VertxExtension.class)
 final class ResponseDeadlineTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
-    private final Vertx vertx = Vertx.vertx();
     private final BlockingQueue<RoutingContext> pending = new LinkedBlockingQueue<>();
     private final BlockingQueue<CompletableFuture<Principal>> logins = new LinkedBlockingQueue<>();
 
@@ -69,9 +70,11 @@ final class ResponseDeadlineTest {
 
     private volatile String problem = "";
     private int port;
+    private Vertx vertx;
 
     @BeforeEach
-    void listen() throws Exception {
+    void listen(Vertx vertx) throws Exception {
+        this.vertx = vertx;
         Promise<HttpServer> listening = Promise.promise();
         vertx.getOrCreateContext().runOnContext(nothing -> {
             Router router = Router.router(vertx);
@@ -91,11 +94,6 @@ final class ResponseDeadlineTest {
                     .onComplete(listening);
         });
         port = listening.future().await(60, TimeUnit.SECONDS).actualPort();
-    }
-
-    @AfterEach
-    void tearDown() throws Exception {
-        var unused = vertx.close().await(60, TimeUnit.SECONDS);
     }
 
     private HttpResponse<String> send(String method, String path, String... headers) throws Exception {

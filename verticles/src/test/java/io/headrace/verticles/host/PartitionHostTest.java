@@ -12,6 +12,7 @@ import io.headrace.testkit.log.EchoMachine;
 import io.headrace.testkit.log.InMemoryLogStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.junit5.VertxExtension;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -22,24 +23,32 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(60)
+@ExtendWith(VertxExtension.class)
 final class PartitionHostTest {
     private static final HostOptions OPTIONS = new HostOptions(5, 1, 20, 3, 1000);
 
-    private final Vertx vertx = Vertx.vertx();
     private final InMemoryLogStore logs = new InMemoryLogStore();
     private final List<String> fenced = new CopyOnWriteArrayList<>();
     private final List<EchoMachine> machines = new CopyOnWriteArrayList<>();
     private final Set<String> threads = ConcurrentHashMap.newKeySet();
-    private final PartitionHost host = await(PartitionHost.start(vertx, 2, OPTIONS, (name, cause) -> fenced.add(name)));
+    private PartitionHost host;
+    private Vertx vertx;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        this.vertx = vertx;
+        host = await(PartitionHost.start(vertx, 2, OPTIONS, (name, cause) -> fenced.add(name)));
+    }
 
     @AfterEach
     void close() {
         await(host.close());
-        await(vertx.close());
     }
 
     private static <T> T await(Future<T> future) {

@@ -13,6 +13,8 @@ import io.headrace.codecs.wire.SegmentRequest.MergeSegmentsBatch;
 import io.headrace.codecs.wire.SegmentRequest.ReadSegment;
 import io.headrace.codecs.wire.WireCommand;
 import io.netty.buffer.PooledByteBufAllocator;
+import io.vertx.core.Vertx;
+import io.vertx.junit5.VertxExtension;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.Collections;
@@ -21,11 +23,14 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Verifies that slow peers and partitions pause the socket, keep memory bounded, and cause no data loss or leaks. */
 @Timeout(120)
+@ExtendWith(VertxExtension.class)
 final class FlowControlTest {
     private static final long ID = 0x1_0000_0000L;
     private static final String SEGMENT = "s/a/0.#epoch.0";
@@ -33,7 +38,14 @@ final class FlowControlTest {
     private static final int BLOCK = 64 << 10;
     private static final int MIB = 1 << 20;
 
-    private TestStore store = new TestStore(options(MIB, 1024, 1024, MIB), 64L * MIB);
+    private TestStore store;
+    private Vertx vertx;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        this.vertx = vertx;
+        store = new TestStore(vertx, options(MIB, 1024, 1024, MIB), 64L * MIB);
+    }
 
     private static WireOptions options(int requestBytes, int requests, int waitingReads, int unsentBytes) {
         return new WireOptions(
@@ -42,7 +54,7 @@ final class FlowControlTest {
 
     private void restart(WireOptions options, long requestBytes) {
         store.close();
-        store = new TestStore(options, requestBytes);
+        store = new TestStore(vertx, options, requestBytes);
     }
 
     @AfterEach

@@ -19,6 +19,8 @@ import io.headrace.codecs.wire.WireCommand.KeepAlive;
 import io.headrace.codecs.wire.WireCommand.Padding;
 import io.headrace.codecs.wire.WireCommand.PartialEvent;
 import io.netty.buffer.Unpooled;
+import io.vertx.core.Vertx;
+import io.vertx.junit5.VertxExtension;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -27,16 +29,22 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.slf4j.LoggerFactory;
 
 /** Verifies that invalid input logs one message and closes only the offending connection. */
+@ExtendWith(VertxExtension.class)
 final class HostileInputTest {
-    private final TestStore store = new TestStore();
-    private final WireClient healthyClient = store.connect();
+    private TestStore store;
+    private WireClient healthyClient;
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    private Vertx vertx;
 
     @BeforeEach
-    void captureLog() {
+    void captureLog(Vertx vertx) {
+        this.vertx = vertx;
+        store = new TestStore(vertx);
+        healthyClient = store.connect();
         log.start();
         ((Logger) LoggerFactory.getLogger(WireNode.class)).addAppender(log);
     }
@@ -197,7 +205,7 @@ final class HostileInputTest {
 
     @Test
     void rejectsConnectionsOverLimit() {
-        try (TestStore small = new TestStore(TestStore.OPTIONS.withMaxConnections(2), 64 << 20)) {
+        try (TestStore small = new TestStore(vertx, TestStore.OPTIONS.withMaxConnections(2), 64 << 20)) {
             WireClient first = small.connect();
             WireClient second = small.connect();
             first.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);

@@ -22,6 +22,8 @@ import io.headrace.codecs.wire.TableRequest.TableKey;
 import io.headrace.codecs.wire.TableRequest.UpdateTableEntries;
 import io.headrace.codecs.wire.WireCommand.KeepAlive;
 import io.netty.buffer.Unpooled;
+import io.vertx.core.Vertx;
+import io.vertx.junit5.VertxExtension;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -33,10 +35,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.slf4j.LoggerFactory;
 
 /** Verifies that incomplete commands use bounded memory and do not affect other peers. */
 @Timeout(120)
+@ExtendWith(VertxExtension.class)
 final class PartialFramesTest {
     private static final long NEVER = 1_000_000;
     private static final int MIB = 1 << 20;
@@ -44,15 +48,18 @@ final class PartialFramesTest {
     private static final int HEADER_BYTES = 8;
 
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
-    private TestStore store = new TestStore();
+    private TestStore store;
+    private Vertx vertx;
 
     private void restart(WireLimits limits) {
         store.close();
-        store = new TestStore(TestStore.OPTIONS.withLimits(limits), 64L * MIB);
+        store = new TestStore(vertx, TestStore.OPTIONS.withLimits(limits), 64L * MIB);
     }
 
     @BeforeEach
-    void captureLog() {
+    void captureLog(Vertx vertx) {
+        this.vertx = vertx;
+        store = new TestStore(vertx);
         log.start();
         ((Logger) LoggerFactory.getLogger(WireNode.class)).addAppender(log);
     }

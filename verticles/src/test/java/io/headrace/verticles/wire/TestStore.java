@@ -21,7 +21,6 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.VertxOptions;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -45,20 +44,22 @@ final class TestStore implements AutoCloseable {
     /** Counts the ticks of the first Vert.x timer, which has ID 0. */
     final LongAdder ticks = new LongAdder();
 
-    private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(3));
+    private final Vertx vertx;
+    private final long timer;
     private final String deployment;
 
-    TestStore() {
-        this(OPTIONS, 64 << 20);
+    TestStore(Vertx vertx) {
+        this(vertx, OPTIONS, 64 << 20);
     }
 
-    TestStore(WireOptions options, long requestBytes) {
-        this(options, requestBytes, AccessService.OPEN);
+    TestStore(Vertx vertx, WireOptions options, long requestBytes) {
+        this(vertx, options, requestBytes, AccessService.OPEN);
     }
 
-    TestStore(WireOptions options, long requestBytes, AccessService access) {
+    TestStore(Vertx vertx, WireOptions options, long requestBytes, AccessService access) {
+        this.vertx = vertx;
         NettyLeakRecorder.install();
-        vertx.setPeriodic(10, timer -> ticks.increment());
+        timer = vertx.setPeriodic(10, id -> ticks.increment());
         host = await(PartitionHost.start(vertx, 2, HostOptions.DEFAULT, (name, cause) -> {}));
         PartitionFactory<SegmentCommand, SegmentReply> factory = (name, loop, listener) -> new Partition<>(
                 name,
@@ -123,7 +124,10 @@ final class TestStore implements AutoCloseable {
     @Override
     public void close() {
         await(host.close());
-        await(vertx.close());
+        if (vertx.deploymentIDs().contains(deployment)) {
+            stopListener();
+        }
+        vertx.cancelTimer(timer);
         NettyLeakRecorder.assertNoLeaks();
     }
 

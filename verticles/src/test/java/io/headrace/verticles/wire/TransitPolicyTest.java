@@ -16,6 +16,8 @@ import io.headrace.codecs.wire.WireCommand;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.verticles.host.HostedPartition;
+import io.vertx.core.Vertx;
+import io.vertx.junit5.VertxExtension;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.UUID;
@@ -23,8 +25,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests writer setups and reads for a partition that has no owner. */
+@ExtendWith(VertxExtension.class)
 final class TransitPolicyTest {
     private static final long ID = 0x1_0000_0000L;
     private static final String SEGMENT = "s/a/0.#epoch.0";
@@ -33,15 +37,18 @@ final class TransitPolicyTest {
     private static final ReadSegment READ = new ReadSegment(SEGMENT, 0, 1, "", ID);
     private static final WrongHost WRONG_HOST = new WrongHost(ID, SEGMENT);
 
-    private final TestStore store = new TestStore();
-    private final WireClient client = store.connect();
-    private final int index = store.partitions.indexOf(SEGMENT);
-    private final HostedPartition<SegmentCommand, SegmentReply> partition =
-            Objects.requireNonNull(store.partitions.getLocal(index));
+    private TestStore store;
+    private WireClient client;
+    private int index;
+    private HostedPartition<SegmentCommand, SegmentReply> partition;
     private final AtomicBoolean hasRemoteOwner = new AtomicBoolean();
 
     @BeforeEach
-    void putPartitionInTransit() {
+    void putPartitionInTransit(Vertx vertx) {
+        store = new TestStore(vertx);
+        client = store.connect();
+        index = store.partitions.indexOf(SEGMENT);
+        partition = Objects.requireNonNull(store.partitions.getLocal(index));
         client.createSegment(SEGMENT);
         store.node.setTransitPolicy(new TransitPolicy(any -> !hasRemoteOwner.get(), Duration.ofDays(1)));
         store.partitions.setLocal(index, null);

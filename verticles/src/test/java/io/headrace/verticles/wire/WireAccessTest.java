@@ -20,6 +20,8 @@ import io.headrace.security.AuditEvent;
 import io.headrace.security.Level;
 import io.headrace.verticles.access.TestAccess;
 import io.netty.buffer.Unpooled;
+import io.vertx.core.Vertx;
+import io.vertx.junit5.VertxExtension;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -29,8 +31,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
+@ExtendWith(VertxExtension.class)
 final class WireAccessTest {
     private static final String SEGMENT = "s/t/0.#epoch.0";
     private static final byte[] EVENT = "event".getBytes(StandardCharsets.UTF_8);
@@ -43,9 +47,9 @@ final class WireAccessTest {
     private WireClient client;
 
     @BeforeEach
-    void open() {
+    void open(Vertx vertx) {
         access = new TestAccess(directory);
-        store = new TestStore(WireOptions.DEFAULT.withAddress("127.0.0.1", 0), 64 << 20, access.control);
+        store = new TestStore(vertx, WireOptions.DEFAULT.withAddress("127.0.0.1", 0), 64 << 20, access.control);
         client = store.connect();
     }
 

@@ -25,23 +25,34 @@ import io.headrace.verticles.host.HostedPartition;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.vertx.core.Vertx;
+import io.vertx.junit5.VertxExtension;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests append acknowledgements, conditional appends and append errors. */
+@ExtendWith(VertxExtension.class)
 final class WireAppendsTest {
     private static final long ID = 0x1_0000_0000L;
     private static final String SEGMENT = "s/a/0.#epoch.0";
     private static final UUID WRITER = new UUID(1, 2);
     private static final byte[] DATA = {1, 2, 3, 4};
 
-    private final TestStore store = new TestStore();
-    private final WireClient client = store.connect();
+    private TestStore store;
+    private WireClient client;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        store = new TestStore(vertx);
+        client = store.connect();
+    }
 
     @AfterEach
     void close() {

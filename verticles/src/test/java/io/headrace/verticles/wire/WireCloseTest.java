@@ -5,12 +5,22 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 
 import io.headrace.codecs.wire.WireCommand.Hello;
 import io.headrace.codecs.wire.WireCommand.KeepAlive;
+import io.vertx.core.Vertx;
+import io.vertx.junit5.VertxExtension;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Verifies that closing a connection does not affect the rest of the process. */
+@ExtendWith(VertxExtension.class)
 final class WireCloseTest {
-    private final TestStore store = new TestStore();
+    private TestStore store;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        store = new TestStore(vertx);
+    }
 
     @AfterEach
     void close() {

@@ -14,16 +14,20 @@ import io.headrace.codecs.wire.SegmentRequest.GetStreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest.ReadSegment;
 import io.headrace.security.Level;
 import io.headrace.verticles.access.TestAccess;
+import io.vertx.core.Vertx;
+import io.vertx.junit5.VertxExtension;
 import java.nio.file.Path;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests segment store quotas. The rates are so low that a throttled request would outlast the test timeout. */
 @Timeout(60)
+@ExtendWith(VertxExtension.class)
 final class WireQuotaTest {
     private static final String SEGMENT = "s/t/0.#epoch.0";
     private static final byte[] EVENT = new byte[100_000];
@@ -36,9 +40,9 @@ final class WireQuotaTest {
     private String token;
 
     @BeforeEach
-    void open() {
+    void open(Vertx vertx) {
         access = new TestAccess(directory);
-        store = new TestStore(WireOptions.DEFAULT.withAddress("127.0.0.1", 0), 64 << 20, access.control);
+        store = new TestStore(vertx, WireOptions.DEFAULT.withAddress("127.0.0.1", 0), 64 << 20, access.control);
         store.create(SEGMENT);
         access.add("anna", "prn::/scope:s/stream:t,READ_UPDATE");
         token = access.token("anna", "s", "t", Level.READ_UPDATE);

@@ -40,25 +40,31 @@ import io.headrace.codecs.wire.SegmentRequest.UpdateSegmentPolicy;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.codecs.wire.WireCommand.Hello;
 import io.headrace.codecs.wire.WireCommand.KeepAlive;
+import io.vertx.core.Vertx;
+import io.vertx.junit5.VertxExtension;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the success and failure replies for each segment request. */
+@ExtendWith(VertxExtension.class)
 final class WireRequestsTest {
     private static final long ID = 0x1_0000_0007L;
     private static final String SEGMENT = "s/a/0.#epoch.0";
     private static final String MISSING = "s/a/7.#epoch.0";
     private static final UUID WRITER = new UUID(1, 2);
 
-    private final TestStore store = new TestStore();
-    private final WireClient client = store.connect();
+    private TestStore store;
+    private WireClient client;
 
     @BeforeEach
-    void create() {
+    void create(Vertx vertx) {
+        store = new TestStore(vertx);
+        client = store.connect();
         client.createSegment(SEGMENT);
     }
 

@@ -11,8 +11,10 @@ import io.headrace.codecs.wire.SegmentRequest.GetStreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest.ReadSegment;
 import io.headrace.codecs.wire.WireCommand;
 import io.netty.buffer.ByteBufUtil;
+import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.vertx.junit5.VertxExtension;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -24,12 +26,20 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Replays byte streams from the Pravega client with varying TCP fragmentation. */
+@ExtendWith(VertxExtension.class)
 final class WireStreamTest {
-    private final TestStore store = new TestStore();
+    private TestStore store;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        store = new TestStore(vertx);
+    }
 
     @AfterEach
     void close() {

@@ -46,6 +46,8 @@ import io.headrace.codecs.wire.TableRequest.UpdateTableEntries;
 import io.headrace.codecs.wire.WireCommand;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.vertx.core.Vertx;
+import io.vertx.junit5.VertxExtension;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -56,9 +58,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the success and failure replies and the memory accounting for each table request. */
 @Timeout(120)
+@ExtendWith(VertxExtension.class)
 final class WireTablesTest {
     private static final long ID = 0x1_0000_0007L;
     private static final String FIXED = "s/t_kvtable/0.#epoch.0";
@@ -69,11 +73,19 @@ final class WireTablesTest {
     private static final ByteBuf NONE = Unpooled.EMPTY_BUFFER;
     private static final int MIB = 1 << 20;
 
-    private TestStore store = new TestStore();
-    private WireClient client = store.connect();
+    private TestStore store;
+    private WireClient client;
+    private Vertx vertx;
 
     @BeforeEach
-    void create() {
+    void setUp(Vertx vertx) {
+        this.vertx = vertx;
+        store = new TestStore(vertx);
+        create();
+    }
+
+    private void create() {
+        client = store.connect();
         client.assertReply(new CreateTableSegment(ID, FIXED, "", false, 3, 0), new SegmentCreated(ID, FIXED));
         client.assertReply(new CreateTableSegment(ID, HASHED, "", true, 0, 0), new SegmentCreated(ID, HASHED));
     }
@@ -327,7 +339,9 @@ final class WireTablesTest {
         client.close();
         store.close();
         store = new TestStore(
-                new WireOptions("127.0.0.1", 0, 9090, 100, bytes, 1024, 1024, bytes, WireLimits.DEFAULT), 64L * MIB);
+                vertx,
+                new WireOptions("127.0.0.1", 0, 9090, 100, bytes, 1024, 1024, bytes, WireLimits.DEFAULT),
+                64L * MIB);
         client = store.connect();
         create();
     }

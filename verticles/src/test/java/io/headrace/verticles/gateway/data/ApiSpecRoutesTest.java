@@ -20,6 +20,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
+import io.vertx.junit5.VertxExtension;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,12 +28,13 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Verifies that the API specifications match the implementation and that their examples are valid. */
+@ExtendWith(VertxExtension.class)
 final class ApiSpecRoutesTest {
     private static final Set<String> METHODS = Set.of("get", "put", "post", "delete");
 
@@ -40,8 +42,7 @@ final class ApiSpecRoutesTest {
     private final JsonObject asyncApi = new JsonObject(StaticFiles.readText("asyncapi.json"));
 
     @Test
-    void describesExactlyTheRegisteredRoutes() throws Exception {
-        Vertx vertx = Vertx.vertx();
+    void describesExactlyTheRegisteredRoutes(Vertx vertx) throws Exception {
         try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://127.0.0.1:1"))) {
             Router router = Router.router(vertx);
             HttpAuthHandler login = HttpAuthHandler.mount(router, vertx, AccessService.OPEN);
@@ -70,8 +71,6 @@ final class ApiSpecRoutesTest {
                                 .collect(Collectors.toSet()));
             }
             assertThat(described).isEqualTo(served);
-        } finally {
-            var unused = vertx.close().await(60, TimeUnit.SECONDS);
         }
     }
 

@@ -17,6 +17,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.junit5.VertxExtension;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,24 +25,30 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(120)
+@ExtendWith(VertxExtension.class)
 final class EventFlowTest {
-    private final Vertx vertx = Vertx.vertx();
-    private final Context context = vertx.getOrCreateContext();
+    private Context context;
 
     /** Connects lazily, so it never connects in these tests. */
     private final HeadraceClient client = HeadraceClient.connect(URI.create("tcp://127.0.0.1:1"));
 
-    private final LargeEventFetcher largeEvents =
-            new LargeEventFetcher(client, context, new UnsentBytesLimiter(new ByteBudget(1)));
+    private LargeEventFetcher largeEvents;
+
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        context = vertx.getOrCreateContext();
+        largeEvents = new LargeEventFetcher(client, context, new UnsentBytesLimiter(new ByteBudget(1)));
+    }
 
     @AfterEach
     void tearDown() throws Exception {
         client.close();
-        var unused = vertx.close().await(60, TimeUnit.SECONDS);
     }
 
     /** A sink that becomes full after a given number of events. */

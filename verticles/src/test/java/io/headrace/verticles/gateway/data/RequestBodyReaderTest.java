@@ -20,6 +20,7 @@ import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetSocket;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import io.vertx.junit5.VertxExtension;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -30,21 +31,26 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the timeouts, size limits and backpressure for request bodies. */
 @Timeout(120)
+@ExtendWith(VertxExtension.class)
 final class RequestBodyReaderTest {
     private static final int MAX_BYTES = 1_000;
 
-    private final Vertx vertx = Vertx.vertx();
-    private final NetClient client = vertx.createNetClient();
+    private NetClient client;
     private int port;
 
     /** Completes when a body reaches the handler that never finishes. */
     private final Promise<Void> held = Promise.promise();
 
+    private Vertx vertx;
+
     @BeforeEach
-    void listen() throws Exception {
+    void listen(Vertx vertx) throws Exception {
+        this.vertx = vertx;
+        client = vertx.createNetClient();
         NettyLeakRecorder.install();
         Promise<HttpServer> listening = Promise.promise();
         vertx.getOrCreateContext().runOnContext(nothing -> {
@@ -90,6 +96,7 @@ final class RequestBodyReaderTest {
 
     @AfterEach
     void tearDown() throws Exception {
+        // Close Vert.x early, so that the leak check covers its buffers.
         var unused = vertx.close().await(60, TimeUnit.SECONDS);
         NettyLeakRecorder.assertNoLeaks();
     }

@@ -22,6 +22,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
+import io.vertx.junit5.VertxExtension;
 import java.net.URI;
 import java.util.HashMap;
 import java.util.List;
@@ -32,30 +33,36 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the limits on unacknowledged events and the errors sent when a membership ends. */
 @Timeout(120)
+@ExtendWith(VertxExtension.class)
 final class SocketMembershipTest {
     private static final int SEGMENTS = 1_000;
 
-    private final Vertx vertx = Vertx.vertx();
-    private final Context context = vertx.getOrCreateContext();
+    private Context context;
 
     /** Connects lazily, so it never connects in these tests. */
     private final HeadraceClient client = HeadraceClient.connect(URI.create("tcp://127.0.0.1:1"));
 
-    private final LargeEventFetcher largeEvents =
-            new LargeEventFetcher(client, context, new UnsentBytesLimiter(new ByteBudget(1)));
+    private LargeEventFetcher largeEvents;
     private final RecordingPeer peer = new RecordingPeer();
     /** The positions that the member has acknowledged. */
     private final BlockingQueue<Position> acknowledged = new LinkedBlockingQueue<>();
 
+    @BeforeEach
+    void setUp(Vertx vertx) {
+        context = vertx.getOrCreateContext();
+        largeEvents = new LargeEventFetcher(client, context, new UnsentBytesLimiter(new ByteBudget(1)));
+    }
+
     @AfterEach
     void tearDown() throws Exception {
         client.close();
-        var unused = vertx.close().await(60, TimeUnit.SECONDS);
     }
 
     /** Records all messages and never applies backpressure. */

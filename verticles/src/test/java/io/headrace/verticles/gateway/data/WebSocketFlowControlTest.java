@@ -16,6 +16,7 @@ import io.vertx.core.http.WebSocketClient;
 import io.vertx.core.http.WebSocketClientOptions;
 import io.vertx.core.http.WebSocketFrame;
 import io.vertx.ext.web.Router;
+import io.vertx.junit5.VertxExtension;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -35,11 +36,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests WebSocket ping timeouts and inbound backpressure. */
 @Timeout(120)
+@ExtendWith(VertxExtension.class)
 final class WebSocketFlowControlTest {
     private static final String HANDSHAKE = """
             GET /v1/socket HTTP/1.1\r
@@ -54,13 +57,8 @@ final class WebSocketFlowControlTest {
     /** Small socket buffers limit the data in transit. */
     private static final int BUFFER_BYTES = 64 << 10;
 
-    private final Vertx vertx = Vertx.vertx();
-
     /** Sends each message as a single frame. */
-    private final WebSocketClient sender = vertx.createWebSocketClient(new WebSocketClientOptions()
-            .setSendBufferSize(BUFFER_BYTES)
-            .setReceiveBufferSize(BUFFER_BYTES)
-            .setMaxFrameSize(2 << 20));
+    private WebSocketClient sender;
 
     /** Connects lazily to an unreachable address. */
     private final HeadraceClient client = HeadraceClient.connect(URI.create("tcp://127.0.0.1:1"));
@@ -77,14 +75,21 @@ final class WebSocketFlowControlTest {
             .put("text", "x".repeat(1_000_000))
             .encode();
 
-    private final Context context = vertx.getOrCreateContext();
+    private Context context;
 
     private record RunningGateway(DataApi api, int port) {}
 
     private RunningGateway gateway;
+    private Vertx vertx;
 
     @BeforeEach
-    void listen() throws Exception {
+    void listen(Vertx vertx) throws Exception {
+        this.vertx = vertx;
+        sender = vertx.createWebSocketClient(new WebSocketClientOptions()
+                .setSendBufferSize(BUFFER_BYTES)
+                .setReceiveBufferSize(BUFFER_BYTES)
+                .setMaxFrameSize(2 << 20));
+        context = vertx.getOrCreateContext();
         gateway = listen(OPTIONS);
     }
 
@@ -117,7 +122,6 @@ final class WebSocketFlowControlTest {
     @AfterEach
     void tearDown() throws Exception {
         client.close();
-        var unused = vertx.close().await(60, TimeUnit.SECONDS);
     }
 
     @Test
