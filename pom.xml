@@ -52,6 +52,8 @@
     <test.jvms>3</test.jvms>
     <!-- Most test JVMs are too short-lived to benefit from C2, which would compete for CPU. -->
     <test.compilers>-XX:TieredStopAtLevel=1</test.compilers>
+    <!-- Set by the "jdk24" profile. -->
+    <test.access />
     <!-- The test tier and its JUnit tag expression; see docs/CONTRIBUTING.md. -->
     <test.tier>DEFAULT</test.tier>
     <test.tags>(!long | smoke) &amp; !soak</test.tags>
@@ -470,6 +472,16 @@
   </dependencies>
 
   <profiles>
+    <!-- Grants tests the same native and Unsafe access as the launcher grants the server. -->
+    <profile>
+      <id>jdk24</id>
+      <activation>
+        <jdk>[24,)</jdk>
+      </activation>
+      <properties>
+        <test.access>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.access>
+      </properties>
+    </profile>
     <profile>
       <id>long</id>
       <properties>
@@ -770,7 +782,7 @@
           <forkCount>${test.jvms}</forkCount>
           <groups>${test.tags}</groups>
           <!-- Track every buffer for leaks. The paranoid level also records accesses, but takes 50% longer. -->
-          <argLine>@{test.agent} -Xmx1g -XX:MaxDirectMemorySize=1g ${test.compilers} -Dio.netty.leakDetection.level=simple -Dio.netty.leakDetection.samplingInterval=1 -Dio.netty.allocator.type=pooled -Djava.net.preferIPv4Stack=true</argLine>
+          <argLine>@{test.agent} -Xmx1g -XX:MaxDirectMemorySize=1g ${test.compilers} ${test.access} -Dio.netty.leakDetection.level=simple -Dio.netty.leakDetection.samplingInterval=1 -Dio.netty.allocator.type=pooled -Djava.net.preferIPv4Stack=true</argLine>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <headrace.tier>${test.tier}</headrace.tier>

@@ -254,7 +254,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <!-- Cluster tests use synthetic host names; see server.cluster.TestClusterNetwork. -->
-          <argLine>${test.compilers} -Djdk.net.hosts.file=${project.basedir}/src/test/resources/hosts -Dvertx.disableDnsResolver=true</argLine>
+          <argLine>${test.compilers} ${test.access} -Djdk.net.hosts.file=${project.basedir}/src/test/resources/hosts -Dvertx.disableDnsResolver=true</argLine>
           <systemPropertyVariables>
             <headrace.distribution>${distribution}</headrace.distribution>
             <headrace.compilers>${test.compilers}</headrace.compilers>

@@ -140,7 +140,7 @@
                  the unrelocated classes; tests of the jar reference it explicitly. -->
             <workingDirectory>${project.basedir}</workingDirectory>
             <classesDirectory>${project.build.outputDirectory}</classesDirectory>
-            <argLine>-Xmx2g ${test.compilers} -Djava.net.preferIPv4Stack=true</argLine>
+            <argLine>-Xmx2g ${test.compilers} ${test.access} -Djava.net.preferIPv4Stack=true</argLine>
             <systemPropertyVariables>
               <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
               <headrace.distribution>${maven.multiModuleProjectDirectory}/server/target/headrace</headrace.distribution>

@@ -166,7 +166,7 @@
           <!-- The Pravega client can spin forever on close. This timeout is far above the suite's run time on a slow machine. -->
           <forkedProcessTimeoutInSeconds>3000</forkedProcessTimeoutInSeconds>
           <!-- The client sizes its thread pools by CPU count and starves during checkpoints with only two CPUs. -->
-          <argLine>-Xmx${compat.heap} ${test.compilers} -XX:ActiveProcessorCount=8 -XX:MaxDirectMemorySize=1g -Djava.net.preferIPv4Stack=true</argLine>
+          <argLine>-Xmx${compat.heap} ${test.compilers} ${test.access} -XX:ActiveProcessorCount=8 -XX:MaxDirectMemorySize=1g -Djava.net.preferIPv4Stack=true</argLine>
           <environmentVariables>
             <HEADRACE_JAVA_OPTS>${test.compilers}</HEADRACE_JAVA_OPTS>
           </environmentVariables>

@@ -38,7 +38,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <argLine>${test.compilers}</argLine>
+          <argLine>${test.compilers} ${test.access}</argLine>
           <systemPropertyVariables>
             <headrace.distribution>${maven.multiModuleProjectDirectory}/server/target/headrace</headrace.distribution>
             <headrace.compilers>${test.compilers}</headrace.compilers>

@@ -118,13 +118,13 @@ final class HostileInputTest {
 
     @Test
     void rejectsTruncatedPayload() {
-        assertRejected(hex("0000000b 00000004 00000000"), "does not fit");
+        assertRejected(hex("0000000b 00000004 00000000"), "cannot read a field");
     }
 
     @Test
     void rejectsElementCountExceedingPayload() {
         // MergeSegmentsBatch with 2^31 - 1 sources
-        assertRejected(hex("0000005a 0000000e 0000000000000001 0000 7fffffff"), "list of 2147483647");
+        assertRejected(hex("0000005a 0000000e 0000000000000001 0000 7fffffff"), "invalid list size: 2147483647");
     }
 
     @Test
