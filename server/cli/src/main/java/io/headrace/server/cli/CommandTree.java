@@ -22,12 +22,12 @@ final class CommandTree {
     static CommandLine build(Console console, List<Class<?>> commands, String... arguments) {
         CommandLine root = new CommandLine(new RootCommand(console));
         Optional<Class<?>> requested = find(commands, arguments);
-        if (requested.isEmpty()) {
-            commands.forEach(command -> root.addSubcommand(summarize(command)));
-        } else if (requested.get() == CompletionCommand.class) {
-            commands.forEach(command -> root.addSubcommand(inspect(command, "")));
-        } else {
-            root.addSubcommand(inspect(requested.get(), arguments.length > 1 ? arguments[1] : ""));
+        if (requested.isPresent() && requested.get() != CompletionCommand.class) {
+            return root.addSubcommand(inspect(requested.get(), arguments.length > 1 ? arguments[1] : ""));
+        }
+        // Avoid lambdas over picocli types, which would exclude those types from the class data sharing archive.
+        for (Class<?> command : commands) {
+            root.addSubcommand(requested.isPresent() ? inspect(command, "") : summarize(command));
         }
         return root;
     }
@@ -55,7 +55,9 @@ final class CommandTree {
             List<Method> requested = all.stream()
                     .filter(method -> name(method).equals(subcommand))
                     .toList();
-            (requested.isEmpty() ? all : requested).forEach(parser::addSubcommand);
+            for (Method method : requested.isEmpty() ? all : requested) {
+                parser.addSubcommand(method);
+            }
         }
         return parser;
     }
