@@ -34,6 +34,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -49,6 +50,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 @Tag("long")
 final class SecuredClusterIT {
+    /** Logged by BookKeeper and ZooKeeper on the first start, for port probes, and when a node is killed. */
+    private static final Pattern EXPECTED_LIBRARY_ERRORS = Pattern.compile(String.join(
+            "|",
+            "Journal: Problems reading from file",
+            "ZKRegistrationManager: Ledger root path already exists",
+            "NettyServerCnxnFactory: Unsuccessful handshake",
+            "BookieRequestHandler: Unhandled exception.*(NativeIoException|SocketException)"));
+
     private static final String LOOPBACK = "127.0.0.1";
 
     private final Vertx vertx = Vertx.vertx();
@@ -112,8 +121,10 @@ final class SecuredClusterIT {
                 assertThat(data.resolve(log + ".log"))
                         .content()
                         .doesNotContain(Files.readString(data.resolve("security/admin-password"))
-                                .strip())
-                        .doesNotContain("ERROR");
+                                .strip());
+                assertThat(Files.readAllLines(data.resolve(log + ".log")))
+                        .filteredOn(line -> line.contains("ERROR"))
+                        .allMatch(EXPECTED_LIBRARY_ERRORS.asPredicate());
             }
             cluster.terminate();
             cluster.awaitExit();
