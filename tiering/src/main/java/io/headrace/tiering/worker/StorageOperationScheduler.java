@@ -90,19 +90,14 @@ final class StorageOperationScheduler implements AutoCloseable {
         return null;
     }
 
-    private void dispatch() {
-        List<StorageOperation<?>> started = new ArrayList<>();
-        synchronized (this) {
-            while (!waiting.isEmpty() && fits(waiting.element())) {
-                StorageOperation<?> next = waiting.remove();
-                bytesWaiting -= next.weight().memoryBytes();
-                running.add(next);
-                bytesInFlight += next.weight().memoryBytes();
-                started.add(next);
-            }
-        }
-        for (StorageOperation<?> operation : started) {
-            workers.execute(() -> run(operation));
+    /** Holds the lock throughout, so that {@link #close} cannot shut down the workers before they accept an operation. */
+    private synchronized void dispatch() {
+        while (!waiting.isEmpty() && fits(waiting.element())) {
+            StorageOperation<?> next = waiting.remove();
+            bytesWaiting -= next.weight().memoryBytes();
+            running.add(next);
+            bytesInFlight += next.weight().memoryBytes();
+            workers.execute(() -> run(next));
         }
     }
 
