@@ -54,7 +54,7 @@ final class GatewayCommandSender {
 
     /** Lists the scopes of a partition that sort after the given name. */
     Future<StreamReply.NamePage> listScopes(int partition, String after, int limit) {
-        if (partition >= streams.count()) {
+        if (partition < 0 || partition >= streams.count()) {
             throw ProblemException.badRequest("continuationToken was not issued by this server");
         }
         Promise<StreamReply> promise = Promise.promise();

@@ -79,7 +79,7 @@ final class NamePaginator {
         int slash = after.indexOf('/');
         int partition;
         try {
-            partition = Integer.parseUnsignedInt(after.substring(0, Math.max(0, slash)));
+            partition = Integer.parseInt(after.substring(0, Math.max(0, slash)));
         } catch (NumberFormatException e) {
             throw ProblemException.badRequest("\"" + after + "\" is not a valid continuationToken");
         }

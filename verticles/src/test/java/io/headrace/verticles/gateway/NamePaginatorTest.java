@@ -144,7 +144,7 @@ final class NamePaginatorTest {
             createScope("scope" + i);
             assertThat(readAllPages(paginator::scopes)).containsExactlyInAnyOrderElementsOf(names);
         }
-        for (String wrong : List.of("x", "9/", "-1/", "/")) {
+        for (String wrong : List.of("x", "9/", "-1/", "4294967295/", "/")) {
             assertThatThrownBy(() -> get(paginator.scopes(wrong))).hasMessageContaining("continuationToken");
         }
     }
