@@ -9,10 +9,10 @@ import java.security.GeneralSecurityException;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.apache.zookeeper.util.PemReader;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 final class FileKeyManager extends X509ExtendedKeyManager {
     private static final Logger LOG = LoggerFactory.getLogger(FileKeyManager.class);
-    private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
     /**
      * One version of the file's content.
@@ -37,6 +37,7 @@ final class FileKeyManager extends X509ExtendedKeyManager {
     private record KeyEntry(String alias, PrivateKey key, List<X509Certificate> chain) {}
 
     private final File file;
+    private final long checkIntervalNanos;
     private long modified;
     private long lastCheckNanos = System.nanoTime();
     private KeyEntry current;
@@ -44,6 +45,11 @@ final class FileKeyManager extends X509ExtendedKeyManager {
 
     /** @throws IOException if the file does not contain a certificate and its private key */
     FileKeyManager(Path path) throws IOException {
+        this(path, CHECK_INTERVAL);
+    }
+
+    FileKeyManager(Path path, Duration checkInterval) throws IOException {
+        this.checkIntervalNanos = checkInterval.toNanos();
         this.file = path.toFile();
         this.modified = file.lastModified();
         this.current = read();
@@ -65,7 +71,7 @@ final class FileKeyManager extends X509ExtendedKeyManager {
 
     private synchronized KeyEntry currentEntry() {
         long now = System.nanoTime();
-        if (now - lastCheckNanos >= CHECK_INTERVAL_NANOS) {
+        if (now - lastCheckNanos >= checkIntervalNanos) {
             lastCheckNanos = now;
             long lastModified = file.lastModified();
             if (lastModified != modified) {

@@ -10,7 +10,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.List;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.junit.jupiter.api.Test;
@@ -50,12 +52,16 @@ class FileKeyManagerTest {
     @Test
     void keepsCertificateWhenFileIsCorrupt() throws Exception {
         Path file = createCertificate("one.pem");
-        X509ExtendedKeyManager keys = new FileKeyManager(file);
+        X509ExtendedKeyManager keys = new FileKeyManager(file, Duration.ZERO);
         X509Certificate first = presentedCertificate(keys);
         Files.writeString(file, "nothing");
+        Files.setLastModifiedTime(file, FileTime.fromMillis(1_000));
         assertThatThrownBy(() -> new FileKeyManager(file))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("one.pem");
         assertThat(presentedCertificate(keys)).isEqualTo(first);
+
+        Files.move(createCertificate("two.pem"), file, StandardCopyOption.REPLACE_EXISTING);
+        assertThat(presentedCertificate(keys)).isNotEqualTo(first);
     }
 }
