@@ -83,6 +83,21 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
     }
 
     @Override
+    public void checkRowsLoaded(int type, ByteBuf body) {
+        machine.checkRowsLoaded(type, body);
+    }
+
+    @Override
+    public void trim() {
+        machine.trim();
+    }
+
+    @Override
+    public double heapUsage() {
+        return machine.heapUsage();
+    }
+
+    @Override
     public boolean writeRows() {
         return machine.writeRows();
     }
