@@ -174,7 +174,10 @@ public final class ReaderGroup {
         return loopResources.loop().single(control::unreadBytes);
     }
 
-    /** Resets the group with a new configuration. All readers fail with {@link ClosedException} and must rejoin. */
+    /**
+     * Resets the group with a new configuration. All readers fail with {@link ClosedException} and must rejoin. Fails
+     * with {@link ConflictException} if ten consecutive attempts conflict with other changes to the group.
+     */
     public Completable reset(ReaderGroupConfiguration settings) {
         return loopResources.loop().completable(() -> control.reset(state -> settings));
     }

@@ -416,6 +416,28 @@ final class ReaderGroupTest extends GroupTestBase {
     }
 
     @Test
+    void failsResetAfterRepeatedConflicts() {
+        ReaderGroupConfiguration settings = fastConfig(stream("a", 1));
+        createGroup("g", settings);
+        createGroup("other", settings);
+        RevisionedStream<byte[]> other =
+                client.revisionedStream(new StreamName(scope, Names.readerGroupStream("other")), Serializers.bytes());
+        // With another group's ID in the state, the controller rejects every update.
+        client.revisionedStream(new StreamName(scope, Names.readerGroupStream("g")), Serializers.bytes())
+                .write(other.oldest()
+                        .flatMapPublisher(other::read)
+                        .blockingFirst()
+                        .value())
+                .blockingAwait();
+
+        groups.group("g")
+                .reset(settings)
+                .test()
+                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .assertError(ConflictException.class);
+    }
+
+    @Test
     void emitsOnlyOnDemand() {
         StreamName stream = stream("a", 1);
         write(stream, 0, 100);

@@ -18,9 +18,11 @@ import io.headrace.client.internal.group.GroupRecord.CreateCheckpoint;
 import io.headrace.client.internal.group.GroupRecord.SetUpdating;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.revision.SharedState;
+import io.headrace.codecs.flow.Backoff;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.core.SingleEmitter;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +35,7 @@ import java.util.function.Function;
 /** Administers a reader group without joining it. Confined to the event loop. */
 public final class ReaderGroupAdmin {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+    private static final int MAX_RESET_ATTEMPTS = 10;
 
     private final LoopResources resources;
     private final String scope;
@@ -172,6 +175,11 @@ public final class ReaderGroupAdmin {
 
     /** Resets the group to a configuration derived from its current state. All readers go offline. */
     public Future<Void> reset(Function<? super GroupState, ReaderGroupConfiguration> settings) {
+        return reset(settings, ClientLoop.newBackoff(), 1);
+    }
+
+    private Future<Void> reset(
+            Function<? super GroupState, ReaderGroupConfiguration> settings, Backoff backoff, int attempt) {
         return shared.fetch().compose(state -> {
             GroupConfig target = new GroupConfig(
                     settings.apply(state), state.config().id(), state.config().generation());
@@ -183,10 +191,18 @@ public final class ReaderGroupAdmin {
                                     .compose(marked -> calls.update(scope, group, target))
                                     .compose(generation -> applyReset(
                                             initial, new GroupConfig(target.settings(), target.id(), generation))))
-                    .recover(cause -> cause instanceof ConflictException
-                            ? completeReset().compose(adopted -> reset(settings))
+                    .recover(cause -> cause instanceof ConflictException && attempt < MAX_RESET_ATTEMPTS
+                            ? delay(backoff)
+                                    .compose(elapsed -> completeReset())
+                                    .compose(adopted -> reset(settings, backoff, attempt + 1))
                             : Future.failedFuture(cause));
         });
+    }
+
+    private Future<Void> delay(Backoff backoff) {
+        Promise<Void> elapsed = Promise.promise();
+        var unused = resources.loop().schedule(backoff.nextWithJitter(), elapsed::complete);
+        return elapsed.future();
     }
 
     private Future<Void> applyReset(InitialSegments initial, GroupConfig config) {
