@@ -18,8 +18,7 @@
  *       its own connection.
  *   <li><b>Replies</b> are queued unencoded until the peer has read the previous ones. Reads return less data as the
  *       unsent backlog grows. Stalled peers are disconnected while the node-wide backlog is high.
- *   <li><b>Pending reads</b> are limited by count per connection. Closed readers do not cancel their reads, so the
- *       oldest read receives an empty reply when there are too many.
+ *   <li><b>Pending reads</b> are limited by count per connection. A connection that exceeds the limit is closed.
  *   <li><b>Connections</b> are limited per listener; further ones are rejected.
  * </ul>
  *

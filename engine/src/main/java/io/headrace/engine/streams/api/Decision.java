@@ -61,7 +61,7 @@ public sealed interface Decision {
         WITHIN_LIMITS("the load is within the scaling thresholds"),
         LOW_TOO_BRIEFLY("the load is low, but has not been measured over the longest window yet"),
         AT_MINIMUM("the stream is at its policy's minimum segment count"),
-        AT_MAXIMUM("the stream has reached the maximum segment count or run out of segment numbers"),
+        AT_MAXIMUM("the stream has reached the maximum segment count"),
         TOO_NARROW("the segment's key range is too narrow to split"),
         COLD_ALREADY("the segment is already marked cold and has no cold neighbour"),
         BUSY("scaling is postponed while the stream is busy or the heap quota is exhausted");
