@@ -14,7 +14,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
+import org.apache.bookkeeper.net.BookieId;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
 final class AutoRecoveryTest {
-    /** Enough to span several ledgers, the last of which stays open. */
+    /** Spans over ten ledgers, so that random placement is unlikely to pass. The last ledger stays open. */
     private static final int FRAMES = 55;
 
     /** Two names for the loopback address simulate two racks. */
@@ -47,24 +49,34 @@ final class AutoRecoveryTest {
         BookieCluster cluster = new BookieCluster(directory);
         try (TestLog logs = new TestLog("test")) {
             LogOptions options = cluster.options(2, 2)
-                    .withRollBytes(10_000)
+                    .withRollBytes(4_000)
                     .withSessionTimeout(8_000)
                     .withCertificate(tls)
                     .withRacks(Map.of(RACK_A, "a", RACK_B, "b"));
             cluster.start(0, RACK_A, secured);
             cluster.start(1, RACK_B, secured);
             try (BookKeeperLogStore store = BookKeeperLogStore.connect(options);
-                    BookKeeperMetadata metadata = BookKeeperMetadata.connect(options)) {
+                    BookKeeperMetadata metadata = BookKeeperMetadata.connect(options);
+                    var replication =
+                            metadata.client().getLedgerManagerFactory().newLedgerUnderreplicationManager()) {
                 store.monitorBookies();
                 PartitionLog idle = logs.open(store);
                 logs.append(idle, FRAMES);
+                // Suspend recovery until it has a candidate in each rack.
+                replication.disableLedgerReplication();
                 cluster.stop(1);
                 assertThat(ReplicationReport.read(metadata).missing()).containsExactly(cluster.id(1));
                 assertThat(ReplicationReport.read(metadata).underReplicated()).containsOnlyKeys("test");
 
                 cluster.start(2, RACK_B, secured);
                 cluster.start(3, RACK_A, secured);
+                replication.enableLedgerReplication();
                 await(() -> ReplicationReport.read(metadata).isHealthy());
+                Set<BookieId> onePerRack = Set.of(BookieId.parse(cluster.id(0)), BookieId.parse(cluster.id(2)));
+                assertThat(metadata.ledgers())
+                        .hasSizeGreaterThan(10)
+                        .flatMap(ledger -> ledger.getAllEnsembles().values())
+                        .allSatisfy(ensemble -> assertThat(Set.copyOf(ensemble)).isEqualTo(onePerRack));
                 await(() -> logs.await(logs.<Boolean>call(callback -> callback.done(idle.failure() != null))));
 
                 cluster.stop(0, 3);

@@ -17,8 +17,7 @@ import io.headrace.engine.streams.api.StreamReply.UpdateReaderGroupStatus;
 import io.headrace.engine.streams.api.StreamReply.UpdateSubscriberStatus;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -35,9 +34,6 @@ final class ReaderGroupActor extends Actor {
     private @Nullable ReaderGroupConfiguration desired;
 
     private boolean deleting;
-
-    /** The group's streams that were usable when the configuration was applied. */
-    private final SortedMap<StreamName, StreamIncarnation> incarnations = new TreeMap<>();
 
     ReaderGroupActor(StreamsEnvironment world, String scope, String group, List<SimulatedStreamHandle> handles) {
         super(world, 100_000);
@@ -93,15 +89,6 @@ final class ReaderGroupActor extends Actor {
     }
 
     private void apply(ReaderGroupConfiguration requested, @Nullable ReaderGroupConfiguration current) {
-        incarnations.clear();
-        for (SimulatedStreamHandle handle : handles) {
-            StreamIncarnation incarnation = handle.active();
-            if (incarnation != null
-                    && requested.isSubscriber()
-                    && requested.startCuts().containsKey(handle.name)) {
-                incarnations.put(handle.name, incarnation);
-            }
-        }
         if (current == null) {
             create(requested);
         } else {
@@ -163,27 +150,29 @@ final class ReaderGroupActor extends Actor {
             expect(reply == DeleteReaderGroupStatus.SUCCESS || reply == DeleteReaderGroupStatus.RG_NOT_FOUND, reply);
             stored = null;
             deleting = false;
-            incarnations.clear();
         });
     }
 
-    /** Reports the head of a random stream as the group's position. */
+    /**
+     * Reports the head of a random stream as the group's position. The subscription must exist even if the stream was
+     * created after the group. The final check cannot verify this, because each recovery renews all subscriptions.
+     */
     private void report(ReaderGroupConfiguration current) {
-        if (incarnations.isEmpty()) {
+        List<SimulatedStreamHandle> subscribed = handles.stream()
+                .filter(handle -> handle.active() != null && current.startCuts().containsKey(handle.name))
+                .toList();
+        if (!current.isSubscriber() || subscribed.isEmpty()) {
             return;
         }
-        StreamName stream = List.copyOf(incarnations.keySet()).get(world.random.nextInt(incarnations.size()));
-        StreamIncarnation incarnation = incarnations.get(stream);
+        SimulatedStreamHandle handle = subscribed.get(world.random.nextInt(subscribed.size()));
+        StreamName stream = handle.name;
+        StreamIncarnation incarnation = Objects.requireNonNull(handle.active());
         request(new StreamCommand.GetHead(stream), head -> {
             if (head instanceof Cut cut) {
                 request(
                         new StreamCommand.UpdateSubscriberCut(
                                 stream, scope + "/" + group, current.id(), current.generation(), cut.cut()),
-                        reply -> expect(
-                                reply == UpdateSubscriberStatus.SUCCESS
-                                        || incarnation == null
-                                        || incarnation.sealRequested,
-                                reply));
+                        reply -> expect(reply == UpdateSubscriberStatus.SUCCESS || incarnation.sealRequested, reply));
             }
         });
     }
