@@ -10,7 +10,6 @@ import io.headrace.mirror.archive.ArchiveSource;
 import io.headrace.mirror.archive.ArchiveTarget;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
-import io.headrace.tiering.claim.GuardedStorage;
 import io.vertx.core.Future;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -46,8 +45,7 @@ public final class MirrorEndpoints implements AutoCloseable {
         try {
             this.source = from instanceof Location.Server server
                     ? new ServerSource(resources(server))
-                    : await(() -> ArchiveSource.open(
-                            GuardedStorage.readOnly(openStorage((Location.Archive) from)), loop()::execute));
+                    : await(() -> ArchiveSource.open(openStorage((Location.Archive) from), loop()::execute));
             this.target = to instanceof Location.Server server
                     ? new ServerTarget(resources(server), mirrorId)
                     : await(() -> ArchiveTarget.open(openStorage((Location.Archive) to), loop()::execute, mirrorId));

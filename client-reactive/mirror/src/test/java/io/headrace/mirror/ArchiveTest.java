@@ -143,6 +143,29 @@ final class ArchiveTest {
                 .containsExactly("of segment 1");
     }
 
+    @Test
+    void keepsChunksOfServerStorageNestedInArchive() {
+        String chunk = "data/segments-0-0123456789abcdef/1";
+        storage.chunks.put(chunk, new byte[1]);
+        resultOf(startBackup("one").complete());
+        assertThat(storage.chunks).containsKey(chunk);
+    }
+
+    @Test
+    void rejectsNewArchiveInServerStorage() {
+        storage.chunks.put("tokens/server/000000000001-a", new byte[0]);
+        assertThat(ArchiveTarget.open(storage, Runnable::run, new UUID(0, 1)).cause())
+                .hasMessageContaining("a server uses this storage");
+    }
+
+    @Test
+    void continuesExistingArchiveInServerStorage() {
+        resultOf(startBackup("one ").complete());
+        storage.chunks.put("tokens/server/000000000001-a", new byte[0]);
+        resultOf(startBackup("two").complete());
+        assertThat(restore()).isEqualTo("one two");
+    }
+
     private MirrorTarget open() {
         return resultOf(ArchiveTarget.open(storage, Runnable::run, new UUID(0, 1)));
     }

@@ -94,7 +94,9 @@ public final class ClusterRebuild {
                         address + " contains no cluster data: mount it, or correct --tier2. Storage used"
                                 + " only by version 0.1.0 does not support rebuilds"));
         ChunkStorage storage = open(address);
-        ClusterMetadata facts = new ClusterLabel(storage).layout().orElseGet(() -> layoutFromSettings(id, address));
+        ClusterMetadata facts = new ClusterLabel(GuardedStorage.readOnly(storage))
+                .layout()
+                .orElseGet(() -> layoutFromSettings(id, address));
         List<String> all = NodePartitions.names(facts);
         if (!all.containsAll(selected)) {
             throw CommandException.badUsage(
@@ -183,7 +185,8 @@ public final class ClusterRebuild {
                     + " pass the cluster's --segments-partitions and --streams-partitions");
         }
         ClusterMetadata facts = ClusterMembership.layout(id, settings);
-        Set<String> stored = RocksCheckpointStore.storedPartitions(open(ClusterStorage.checkpointAddress(address)));
+        Set<String> stored = RocksCheckpointStore.storedPartitions(
+                GuardedStorage.readOnly(open(ClusterStorage.checkpointAddress(address))));
         if (!stored.equals(Set.copyOf(NodePartitions.names(facts)))) {
             throw CommandException.failed("the storage has checkpoints for " + stored
                     + ": correct --segments-partitions and --streams-partitions");

@@ -15,6 +15,8 @@ import java.util.stream.Collectors;
  * @param name a 12-digit generation, a hyphen and a unique suffix, so that tokens sort by age
  */
 public record ClaimToken(String name) implements Comparable<ClaimToken> {
+    static final String ROOT = "tokens/";
+
     private static final int DIGITS = 12;
     private static final Pattern NAME = Pattern.compile("\\d{" + DIGITS + "}-.+");
 
@@ -25,7 +27,7 @@ public record ClaimToken(String name) implements Comparable<ClaimToken> {
 
     /** Returns the directory that holds the tokens shared with a peer. */
     static String directory(String peer) {
-        return "tokens/" + peer + "/";
+        return ROOT + peer + "/";
     }
 
     /** Lists the tokens that a storage shares with a peer, ignoring unrelated files. Blocks. */

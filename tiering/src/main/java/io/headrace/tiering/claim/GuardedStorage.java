@@ -13,7 +13,6 @@ import io.headrace.tiering.StorageTraits;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,21 +21,31 @@ import org.jspecify.annotations.Nullable;
  */
 public class GuardedStorage implements ChunkStorage {
     private final ChunkStorage storage;
-    private final Supplier<Optional<String>> rejection;
+    private final Policy policy;
 
-    /** @param rejection supplies the reason for rejecting modifications, or empty if they are currently allowed */
-    GuardedStorage(ChunkStorage storage, Supplier<Optional<String>> rejection) {
+    enum Change {
+        WRITE,
+        DELETE
+    }
+
+    /** Decides which changes a claim currently allows. */
+    interface Policy {
+        /** Returns the reason for rejecting a change, or empty if it is allowed. */
+        Optional<String> rejection(Change change, String chunk);
+    }
+
+    GuardedStorage(ChunkStorage storage, Policy policy) {
         this.storage = storage;
-        this.rejection = rejection;
+        this.policy = policy;
     }
 
     /** Returns a view that never creates, changes or deletes a chunk. */
     public static ChunkStorage readOnly(ChunkStorage storage) {
-        return new GuardedStorage(storage, () -> Optional.of("the storage was opened read-only"));
+        return new GuardedStorage(storage, (change, chunk) -> Optional.of("the storage was opened read-only"));
     }
 
-    private boolean permitsChange(CallbackExecutor executor, Callback<?> callback) {
-        Optional<String> reason = rejection.get();
+    private boolean permitsChange(Change change, String chunk, CallbackExecutor executor, Callback<?> callback) {
+        Optional<String> reason = policy.rejection(change, chunk);
         reason.ifPresent(text ->
                 executor.execute(() -> callback.failed(new StorageException(StorageException.Kind.REFUSED, text))));
         return reason.isEmpty();
@@ -54,7 +63,7 @@ public class GuardedStorage implements ChunkStorage {
 
     @Override
     public void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> callback) {
-        if (permitsChange(executor, callback)) {
+        if (permitsChange(Change.WRITE, chunk, executor, callback)) {
             storage.put(chunk, bytes, executor, callback);
         } else {
             bytes.release();
@@ -63,7 +72,7 @@ public class GuardedStorage implements ChunkStorage {
 
     @Override
     public void create(String chunk, CallbackExecutor executor, Callback<ChunkWriter> callback) {
-        if (permitsChange(executor, callback)) {
+        if (permitsChange(Change.WRITE, chunk, executor, callback)) {
             storage.create(chunk, executor, callback);
         }
     }
@@ -80,14 +89,14 @@ public class GuardedStorage implements ChunkStorage {
 
     @Override
     public void seal(String chunk, CallbackExecutor executor, Callback<Long> callback) {
-        if (permitsChange(executor, callback)) {
+        if (permitsChange(Change.WRITE, chunk, executor, callback)) {
             storage.seal(chunk, executor, callback);
         }
     }
 
     @Override
     public void delete(String chunk, CallbackExecutor executor, Callback<Done> callback) {
-        if (permitsChange(executor, callback)) {
+        if (permitsChange(Change.DELETE, chunk, executor, callback)) {
             storage.delete(chunk, executor, callback);
         }
     }
@@ -100,7 +109,7 @@ public class GuardedStorage implements ChunkStorage {
 
     @Override
     public void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> callback) {
-        if (permitsChange(executor, callback)) {
+        if (permitsChange(Change.WRITE, target, executor, callback)) {
             storage.merge(target, sources, executor, callback);
         }
     }

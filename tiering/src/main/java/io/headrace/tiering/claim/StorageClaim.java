@@ -90,7 +90,7 @@ public final class StorageClaim implements AutoCloseable {
     public ChunkStorage guard(ChunkStorage guarded) {
         return new GuardedStorage(
                 guarded,
-                () -> conflict.isPresent() || held
+                (change, chunk) -> conflict.isPresent() || held
                         ? conflict
                         : Optional.of("storage ownership has not been verified yet")) {
             @Override
@@ -201,8 +201,11 @@ public final class StorageClaim implements AutoCloseable {
         NavigableSet<ClaimToken> stored = ClaimToken.list(storage, issuer.owner());
         if (!stored.isEmpty() && !issuer.hasIssued(stored.last())) {
             conflict = Optional.of(issuer.describeConflict(stored.last()));
-            throwIfConflict();
+        } else if (stored.isEmpty() && ArchiveClaim.isArchive(storage)) {
+            conflict = Optional.of(
+                    "the storage contains a backup archive: use another directory or prefix. To restore the archive, see headrace mirror --help");
         }
+        throwIfConflict();
         return stored;
     }
 

@@ -7,23 +7,20 @@ import io.headrace.client.RejectedException;
 import io.headrace.client.UnavailableException;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
-import io.headrace.tiering.ChunkInfo;
-import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.Done;
 import io.headrace.tiering.StorageException;
+import io.headrace.tiering.claim.ArchiveClaim;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** Reads and writes an archive's files. Each file is written in a single operation. Confined to the event loop. */
 final class ArchiveFileStore {
-    private static final int LIST_PAGE_SIZE = 1_000;
 
     private final ChunkStorage storage;
     private final CallbackExecutor executor;
@@ -33,7 +30,7 @@ final class ArchiveFileStore {
         this.executor = executor;
     }
 
-    private static <T> Future<T> toFuture(Consumer<Callback<T>> operation) {
+    static <T> Future<T> toFuture(Consumer<Callback<T>> operation) {
         Promise<T> promise = Promise.promise();
         operation.accept(Callback.of(promise::complete, failure -> promise.fail(translateError(failure))));
         return promise.future();
@@ -69,7 +66,7 @@ final class ArchiveFileStore {
         return toFuture(read -> storage.read(name, offset, buffer, executor, read));
     }
 
-    Future<ByteBuf> read(String name) {
+    private Future<ByteBuf> read(String name) {
         return ArchiveFileStore.<Long>toFuture(length -> storage.length(name, executor, length))
                 .compose(length -> read(name, 0, length.intValue()));
     }
@@ -79,15 +76,16 @@ final class ArchiveFileStore {
                 .mapEmpty();
     }
 
-    Future<List<String>> list(String prefix) {
-        return list(prefix, null, new ArrayList<>());
+    /** Reads the current restore point, or returns empty if no backup has completed. */
+    Future<Optional<RestorePoint>> readLatestPoint() {
+        return ArchiveFileStore.<Integer>toFuture(found -> ArchiveClaim.latestPoint(storage, executor, found))
+                .compose(number -> number == 0
+                        ? Future.succeededFuture(Optional.empty())
+                        : read(ArchiveClaim.pointName(number))
+                                .map(bytes -> Optional.of(new RestorePoint(
+                                        number, RestorePointFormat.fromBytes(ByteBufUtil.getBytes(bytes))))));
     }
 
-    private Future<List<String>> list(String prefix, @Nullable String from, List<String> found) {
-        return ArchiveFileStore.<ChunkPage>toFuture(page -> storage.list(prefix, from, LIST_PAGE_SIZE, executor, page))
-                .compose(page -> {
-                    page.chunks().stream().map(ChunkInfo::chunk).forEach(found::add);
-                    return page.next() == null ? Future.succeededFuture(found) : list(prefix, page.next(), found);
-                });
-    }
+    /** A restore point's number and manifest. */
+    record RestorePoint(int number, ArchiveManifest contents) {}
 }

@@ -20,6 +20,7 @@ import io.headrace.mirror.MirrorSource;
 import io.headrace.mirror.SegmentBounds;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.claim.GuardedStorage;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufInputStream;
 import io.netty.buffer.Unpooled;
@@ -50,8 +51,8 @@ public final class ArchiveSource implements MirrorSource {
      * loop.
      */
     public static Future<MirrorSource> open(ChunkStorage storage, CallbackExecutor loop) {
-        ArchiveFileStore files = new ArchiveFileStore(storage, loop);
-        return RestorePointStore.readLatest(files)
+        ArchiveFileStore files = new ArchiveFileStore(GuardedStorage.readOnly(storage), loop);
+        return files.readLatestPoint()
                 .map(newest -> newest.<MirrorSource>map(point -> new ArchiveSource(point.contents(), files))
                         .orElseThrow(() ->
                                 new NotFoundException("archive not found: no backup to this address has completed")));

@@ -23,6 +23,8 @@ import io.headrace.mirror.MirrorTarget;
 import io.headrace.mirror.TablePageReader;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.claim.ArchiveClaim;
+import io.headrace.tiering.claim.GuardedStorage;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufOutputStream;
 import io.netty.buffer.ByteBufUtil;
@@ -43,41 +45,28 @@ import org.jspecify.annotations.Nullable;
  * A mirror target that writes to an archive. Data is written to files immediately, but becomes visible only when
  * {@link #complete} writes the next restore point.
  *
- * <p>If several backups start from the same restore point, the first to write the next one wins and the others fail,
- * because a file name can be created only once. Only the winner deletes files, and only those that existed when it
- * started or that it wrote itself.
+ * <p>All changes go through an {@link ArchiveClaim}, which arbitrates between concurrent backups.
  */
 public final class ArchiveTarget implements MirrorTarget {
-    private static final String DATA_PREFIX = "data/";
-
+    private final ArchiveClaim claim;
     private final ArchiveFileStore files;
     private final ArchiveManifest contents;
     private final MirrorSource source;
 
-    /**
-     * The file name prefix for this run. It must be unique because an earlier process may have left files or may still
-     * be writing.
-     */
-    private final String runPrefix = DATA_PREFIX + UUID.randomUUID() + "/";
-
     /** The files referenced by the latest restore point. Initially also includes files from incomplete backups. */
     private Set<String> retainedFiles;
-
-    /** The number of the latest restore point, or 0 if none exists. */
-    private int point;
 
     /** A restore point whose write has an unknown outcome. It is retried before any other is written. */
     private @Nullable PendingPoint unconfirmedPoint;
 
-    private int lastFile;
     private boolean isChanged;
 
-    private ArchiveTarget(ArchiveFileStore files, ArchiveManifest contents, int point, List<String> existingFiles) {
-        this.files = files;
+    private ArchiveTarget(ArchiveClaim claim, CallbackExecutor loop, ArchiveManifest contents) {
+        this.claim = claim;
+        this.files = new ArchiveFileStore(claim.guarded(), loop);
         this.contents = contents;
         this.source = new ArchiveSource(contents, files);
-        this.retainedFiles = Set.copyOf(existingFiles);
-        this.point = point;
+        this.retainedFiles = claim.inheritedChunks();
     }
 
     /**
@@ -85,17 +74,17 @@ public final class ArchiveTarget implements MirrorTarget {
      * Must be called on the event loop.
      */
     public static Future<MirrorTarget> open(ChunkStorage storage, CallbackExecutor loop, UUID mirror) {
-        ArchiveFileStore files = new ArchiveFileStore(storage, loop);
-        return RestorePointStore.readLatest(files).compose(newest -> {
+        ArchiveFileStore files = new ArchiveFileStore(GuardedStorage.readOnly(storage), loop);
+        return files.readLatestPoint().compose(newest -> {
             ArchiveManifest contents =
-                    newest.map(RestorePointStore.RestorePoint::contents).orElseGet(() -> new ArchiveManifest(mirror));
+                    newest.map(ArchiveFileStore.RestorePoint::contents).orElseGet(() -> new ArchiveManifest(mirror));
             if (!contents.mirror.equals(mirror)) {
                 return Future.failedFuture(new ConflictException("archive belongs to a different source (mirror ID "
                         + contents.mirror + "); use another address or delete the archive"));
             }
-            int point = newest.map(RestorePointStore.RestorePoint::number).orElse(0);
-            return files.list(DATA_PREFIX)
-                    .map(existingFiles -> new ArchiveTarget(files, contents, point, existingFiles));
+            int point = newest.map(ArchiveFileStore.RestorePoint::number).orElse(0);
+            return ArchiveFileStore.<ArchiveClaim>toFuture(opened -> ArchiveClaim.open(storage, point, loop, opened))
+                    .map(claim -> new ArchiveTarget(claim, loop, contents));
         });
     }
 
@@ -184,14 +173,10 @@ public final class ArchiveTarget implements MirrorTarget {
         }
         long to = Math.min(range.to(), from + EventFrames.MAX_EVENT);
         return reader.readAll(from, to).compose(bytes -> {
-            PieceFile piece = new PieceFile(from, to - from, nextFile());
+            PieceFile piece = new PieceFile(from, to - from, claim.newChunkName());
             written.add(piece);
             return files.put(piece.file(), bytes).compose(done -> writeFiles(range, reader, written));
         });
-    }
-
-    private String nextFile() {
-        return runPrefix + ++lastFile;
     }
 
     @Override
@@ -272,7 +257,7 @@ public final class ArchiveTarget implements MirrorTarget {
             ByteBuf bytes = bytes(page);
             byte[] last = ByteBufUtil.getBytes(page.get(page.size() - 1).key().data());
             TableManifest.Page next =
-                    new TableManifest.Page(nextFile(), bytes.readableBytes(), ByteString.copyFrom(last));
+                    new TableManifest.Page(claim.newChunkName(), bytes.readableBytes(), ByteString.copyFrom(last));
             written.add(next);
             return files.put(next.file(), bytes)
                     .compose(done -> TableScan.increment(last)
@@ -319,15 +304,17 @@ public final class ArchiveTarget implements MirrorTarget {
 
     private Future<Void> write(PendingPoint next) {
         unconfirmedPoint = next;
-        return RestorePointStore.write(files, point + 1, next.bytes()).compose(previousPoints -> {
-            unconfirmedPoint = null;
-            Set<String> obsolete = new HashSet<>(retainedFiles);
-            obsolete.removeAll(next.files());
-            obsolete.addAll(previousPoints);
-            retainedFiles = next.files();
-            point++;
-            return BoundedFanOut.forEach(obsolete, files::delete);
-        });
+        return ArchiveFileStore.<Set<String>>toFuture(
+                        committed -> claim.commit(ByteBufUtil.getBytes(next.bytes()), committed))
+                .compose(previousPoints -> {
+                    unconfirmedPoint = null;
+                    Set<String> obsolete = new HashSet<>(retainedFiles);
+                    obsolete.removeAll(next.files());
+                    obsolete.addAll(previousPoints);
+                    retainedFiles = next.files();
+
+                    return BoundedFanOut.forEach(obsolete, files::delete);
+                });
     }
 
     /**
