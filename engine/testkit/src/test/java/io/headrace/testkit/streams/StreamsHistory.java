@@ -316,7 +316,7 @@ final class StreamsHistory {
     private static boolean isFromPreviousIncarnation(StreamCommand command, StreamReply reply) {
         return command instanceof StreamCommand.GetSuccessors
                 && reply instanceof Failed failed
-                && failed.message().contains("never had");
+                && failed.message().contains("does not belong to stream");
     }
 
     private static boolean isMissing(StreamReply reply) {
