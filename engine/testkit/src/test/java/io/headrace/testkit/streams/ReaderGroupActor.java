@@ -25,6 +25,10 @@ import org.jspecify.annotations.Nullable;
 final class ReaderGroupActor extends Actor {
     private final String scope;
     private final String group;
+
+    /** Two actions in this range change the group. A large range lets a configuration outlive its streams. */
+    private final int actionRange;
+
     private final List<SimulatedStreamHandle> handles;
 
     /** The last known configuration, or null if the group does not exist. */
@@ -39,6 +43,7 @@ final class ReaderGroupActor extends Actor {
         super(world, 100_000);
         this.scope = scope;
         this.group = group;
+        this.actionRange = world.random.nextBoolean() ? 6 : 60;
         this.handles = handles;
     }
 
@@ -59,7 +64,7 @@ final class ReaderGroupActor extends Actor {
         } else if (current == null) {
             desired = randomConfiguration(new UUID(world.random.nextLong(), world.random.nextLong()), 0);
         } else {
-            switch (world.random.nextInt(6)) {
+            switch (world.random.nextInt(actionRange)) {
                 case 0 -> desired = randomConfiguration(current.id(), current.generation());
                 case 1 -> deleting = true;
                 default -> report(current);

@@ -26,6 +26,7 @@ final class StreamLifecycleActor extends Actor {
     private final SimulatedStreamHandle handle;
     private final double sealProbability;
     private final boolean allowsTruncation;
+    private boolean alwaysRecreates;
     private Step step = Step.CREATE_SCOPE;
 
     /** @param sealProbability probability that the stream is sealed at any given step */
@@ -35,6 +36,13 @@ final class StreamLifecycleActor extends Actor {
         this.handle = handle;
         this.sealProbability = sealProbability;
         this.allowsTruncation = allowsTruncation;
+    }
+
+    /** Returns an actor that recreates its stream about twice per second. */
+    static StreamLifecycleActor recreating(StreamsEnvironment world, SimulatedStreamHandle handle) {
+        StreamLifecycleActor actor = new StreamLifecycleActor(world, handle, 0.05, false);
+        actor.alwaysRecreates = true;
+        return actor;
     }
 
     @Override
@@ -96,7 +104,7 @@ final class StreamLifecycleActor extends Actor {
                 return;
             }
             expect(reply == UpdateStreamStatus.SUCCESS, reply);
-            step = world.random.nextBoolean() ? Step.DELETE : Step.LIVE;
+            step = alwaysRecreates || world.random.nextBoolean() ? Step.DELETE : Step.LIVE;
         });
     }
 

@@ -55,6 +55,15 @@ final class StreamsSimulation {
             groups.add(group);
             actors.add(group);
         }
+        if (!groups.isEmpty()) {
+            // The other streams are recreated too rarely to test that subscriptions outlive them.
+            for (int partition = 0; partition < world.streams.size(); partition++) {
+                SimulatedStreamHandle handle =
+                        new SimulatedStreamHandle(new StreamName(scope(partition), "recreated"), null);
+                handles.add(handle);
+                actors.add(StreamLifecycleActor.recreating(world, handle));
+            }
+        }
         if (random.nextBoolean()) {
             int partition = random.nextInt(world.streams.size());
             actors.add(new ScopeLifecycleActor(world, scope(partition) + "x", handles.get(0).name));
