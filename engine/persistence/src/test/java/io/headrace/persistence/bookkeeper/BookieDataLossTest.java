@@ -34,7 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests bookies that restart after losing acknowledged data. */
+/**
+ * Tests bookies that restart after losing acknowledged data. A bookie skips its shutdown record if ZooKeeper is slow,
+ * so no test may rely on that record.
+ */
 @Tag("long")
 @Timeout(120)
 final class BookieDataLossTest {
@@ -68,7 +71,7 @@ final class BookieDataLossTest {
     void rejectsRequestsForReplacedBookie() throws Exception {
         cluster.start(1);
         try (BookKeeperLogStore store = BookKeeperLogStore.connect(cluster.options(2, 2))) {
-            logs.append(logs.open(store), FRAMES);
+            appendAndCrash(store);
             replaceAndKeepRegistration();
             cluster.stop(1);
 
@@ -87,7 +90,7 @@ final class BookieDataLossTest {
         backUp();
         cluster.start(1);
         try (BookKeeperLogStore store = BookKeeperLogStore.connect(cluster.options(2, 2))) {
-            logs.append(logs.open(store), FRAMES);
+            appendAndCrash(store);
             cluster.stop(0, 1);
             inject(corruption);
             cluster.start(0);
@@ -113,7 +116,7 @@ final class BookieDataLossTest {
                         () -> new InterceptedBookKeeper(
                                 BookKeeperLogStore.configuration(options), client -> dropAdds(client, lagging)));
                 BookKeeperLogStore store = BookKeeperLogStore.connect(options)) {
-            logs.append(logs.open(writer), FRAMES);
+            appendAndCrash(writer);
             cluster.stop(0, 1);
             cluster.restore(0);
             cluster.start(0);
@@ -128,7 +131,7 @@ final class BookieDataLossTest {
     void failsRecoveryIfOnlyReplicaIsRolledBack() throws Exception {
         backUp();
         try (BookKeeperLogStore store = BookKeeperLogStore.connect(cluster.options(1, 1))) {
-            logs.append(logs.open(store), FRAMES);
+            appendAndCrash(store);
             // The record written at shutdown is skipped if ZooKeeper is slow, so wait for the periodic one.
             await(() -> cluster.record(0).lastEntries().containsValue(FRAMES - 1L));
             cluster.stop(0);
@@ -163,7 +166,7 @@ final class BookieDataLossTest {
     @Test
     void failsToStartIfZooKeeperWouldReuseLedgerIds() throws Exception {
         try (BookKeeperLogStore store = BookKeeperLogStore.connect(cluster.options(1, 1))) {
-            logs.append(logs.open(store), FRAMES);
+            appendAndCrash(store);
         }
         cluster.stop(0);
         ZKUtil.deleteRecursive(cluster.zooKeeper(), "/ledgers/00");
@@ -187,7 +190,7 @@ final class BookieDataLossTest {
         cluster.start(1);
         BookieRecord beforeWrites = cluster.record(0);
         try (BookKeeperLogStore store = BookKeeperLogStore.connect(cluster.options(2, 2))) {
-            logs.append(logs.open(store), FRAMES);
+            appendAndCrash(store);
             cluster.stop(0, 1);
             cluster.restore(0);
             setRecord(beforeWrites);
@@ -205,12 +208,24 @@ final class BookieDataLossTest {
         cluster.start(1);
         BookieRecord beforeWrites = cluster.record(0);
         try (BookKeeperLogStore store = BookKeeperLogStore.connect(cluster.options(2, 2))) {
-            logs.append(logs.open(store), FRAMES);
+            appendAndCrash(store);
             cluster.stop(0, 1);
             setRecord(beforeWrites);
             cluster.wipe(1);
-            cluster.start(0, 1);
+            cluster.start(0);
+            await(() -> !cluster.record(0).unconfirmed().isEmpty());
+            cluster.start(1);
             assertComplete(store);
+        }
+    }
+
+    /**
+     * Appends the frames and stops the writer's loop, which leaves the ledger open. A live writer would close the ledger
+     * a few seconds after being fenced, so the test would exercise recovery only on a fast machine.
+     */
+    private void appendAndCrash(BookKeeperLogStore store) {
+        try (TestLog writer = new TestLog(logs.partition())) {
+            writer.append(writer.open(store), FRAMES);
         }
     }
 
