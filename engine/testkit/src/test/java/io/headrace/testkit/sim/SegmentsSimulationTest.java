@@ -14,7 +14,8 @@ class SegmentsSimulationTest {
     @Test
     void preservesDataInLongTermStorage() {
         Map<String, Integer> operationCounts = new TreeMap<>();
-        SimulationRunner.run(100, seed -> {
+        // Few seeds merge chunks, and the default tier must include one.
+        SimulationRunner.run(200, seed -> {
             SegmentsSimulation run = SegmentsSimulation.tiered(seed);
             run.run();
             if (run.tier != null) {
