@@ -23,6 +23,7 @@
 
   <modules>
     <module>codecs</module>
+    <module>codecs/pem</module>
     <module>verticles/security</module>
     <module>client-reactive</module>
     <module>client-reactive/mirror</module>
@@ -74,6 +75,7 @@
     <rxjava.version>3.1.12</rxjava.version>
     <reactive-streams.version>1.0.4</reactive-streams.version>
     <jackson.version>2.23.0</jackson.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.17</slf4j.version>
@@ -137,6 +139,11 @@
       <dependency>
         <groupId>io.headrace</groupId>
         <artifactId>headrace-codecs</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.headrace</groupId>
+        <artifactId>headrace-pem</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -388,6 +395,11 @@
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>

@@ -22,6 +22,10 @@
       <artifactId>headrace-tiering</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-pem</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.apache.bookkeeper</groupId>
       <artifactId>bookkeeper-server</artifactId>
     </dependency>

@@ -17,6 +17,14 @@
       <artifactId>headrace-codecs</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-pem</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.nimbusds</groupId>
       <artifactId>nimbus-jose-jwt</artifactId>
     </dependency>

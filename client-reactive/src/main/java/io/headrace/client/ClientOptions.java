@@ -17,7 +17,8 @@ import java.util.Optional;
  *     at least 1 ms
  * @param credentials the credentials for servers that require authentication
  * @param trust a PEM file with the CA or server certificates to trust for TLS; if empty, the JVM's trust store is used
- * @param certificate a PEM file with a client certificate and its unencrypted PKCS #8 private key, used to authenticate
+ * @param certificate a PEM file with a client certificate and its unencrypted private key (PKCS #8, PKCS #1 or
+ *     SEC 1), used to authenticate
  *     instead of credentials; requires TLS
  */
 public record ClientOptions(

@@ -24,7 +24,12 @@ public final class HeadraceClient implements AutoCloseable {
 
     private HeadraceClient(ClientOptions options) {
         this.loops = ClientLoopGroup.start(options.loops());
-        this.resources = LoopResources.createAll(loops, options);
+        try {
+            this.resources = LoopResources.createAll(loops, options);
+        } catch (RuntimeException e) {
+            var unused = loops.close();
+            throw e;
+        }
     }
 
     /**

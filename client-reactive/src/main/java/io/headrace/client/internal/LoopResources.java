@@ -18,6 +18,7 @@ import io.vertx.core.net.PemTrustOptions;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.grpc.client.GrpcClient;
 import io.vertx.grpc.client.GrpcClientOptions;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,9 +63,7 @@ public record LoopResources(
         });
         // Segment stores authenticate clients with controller-issued tokens, so only controller calls need the
         // certificate.
-        options.certificate()
-                .ifPresent(file -> controllerOptions.setKeyCertOptions(
-                        new PemKeyCertOptions().addCertPath(file.toString()).addKeyPath(file.toString())));
+        options.certificate().ifPresent(file -> controllerOptions.setKeyCertOptions(loadCertificate(loops, file)));
         GrpcClient grpc = GrpcClient.client(
                 loops.vertx(),
                 new GrpcClientOptions().setScheduleDeadlineAutomatically(true).setMaxMessageSize(MAX_RESPONSE_BYTES),
@@ -75,6 +74,21 @@ public record LoopResources(
         return loops.all().stream()
                 .map(loop -> create(loop, grpc, sockets, options))
                 .toList();
+    }
+
+    /** Validates the file immediately, because Vert.x would report an invalid key as a failure of every connection. */
+    private static PemKeyCertOptions loadCertificate(ClientLoopGroup loops, Path file) {
+        PemKeyCertOptions certificate =
+                new PemKeyCertOptions().addCertPath(file.toString()).addKeyPath(file.toString());
+        try {
+            var unused = certificate.loadKeyStore(loops.vertx());
+            return certificate;
+        } catch (Exception e) {
+            // Omit the cause, whose message could leak the key.
+            throw new IllegalArgumentException(
+                    "cannot load " + file + ": it must be a readable PEM file with a certificate"
+                            + " and an unencrypted PKCS #8, PKCS #1 or SEC 1 private key");
+        }
     }
 
     public static LoopResources create(ClientLoop loop, GrpcClient grpc, NetClient sockets, ClientOptions options) {

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.doctor;
 
+import io.headrace.pem.Pem;
 import io.headrace.security.CertificateNames;
-import io.headrace.security.Pem;
 import io.headrace.server.StartException;
 import io.headrace.server.ports.ListenerConfig;
 import io.headrace.server.settings.IoErrorMessages;

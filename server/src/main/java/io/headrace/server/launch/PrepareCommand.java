@@ -59,7 +59,7 @@ final class PrepareCommand extends ServerCommand {
                     "--user=" + login.getString("user"),
                     "--password-file=" + login.getString("passwordFile"));
         } catch (StartException e) {
-            // Fails if keytool is missing, for example. The archive still speeds up unsecured starts.
+            // The archive still speeds up unsecured starts.
             log().error("Failed to archive the security classes; startup with access control will be slower", e);
         }
         return ExitCode.OK;

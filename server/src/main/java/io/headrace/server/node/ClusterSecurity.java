@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import io.headrace.pem.Pem;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.security.AccessControl;
 import io.headrace.security.GeneratedCertificates;
-import io.headrace.security.Pem;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.IoErrorMessages;
 import io.headrace.server.settings.Settings;

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import io.headrace.pem.Pem;
 import io.headrace.security.GeneratedCertificates;
-import io.headrace.security.Pem;
 import io.headrace.security.WatchedFile;
 import io.headrace.verticles.net.ListenerTls;
 import io.vertx.core.buffer.Buffer;

@@ -4,9 +4,9 @@ package io.headrace.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.pem.Pem;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.security.GeneratedCertificates;
-import io.headrace.security.Pem;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
 import java.nio.file.Files;

@@ -1,32 +1,26 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
+import io.headrace.pem.Pem;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.security.PrivateKey;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
-import javax.naming.ldap.Rdn;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A generated certificate and its CA, for servers that have no certificate configured. Both are generated with
- * {@code keytool}, the only part of the JDK that can create certificates.
+ * A generated certificate and its CA, for servers that have no certificate configured.
  *
  * @param ca the PEM file with the CA certificate that clients must trust
  * @param certificate the PEM file with the server certificate
@@ -39,22 +33,13 @@ public record GeneratedCertificates(Path ca, Path certificate, Path key) {
     /** File name of the certificate of the CA that signs user certificates, in the same directory. */
     public static final String USER_CA_FILE = "users.pem";
 
-    /** Not a secret: like the PEM files, the key store is protected by file permissions. */
-    private static final String PASSWORD = "headrace";
-
-    private static final String CA_ALIAS = "authority";
-    private static final String LEAF_ALIAS = "own";
     private static final String COMMON_NAME = "CN";
-    private static final int CA_VALIDITY_DAYS = 3650;
-    private static final int LEAF_VALIDITY_DAYS = 730;
 
     /** A certificate that expires within this period is renewed at startup. */
     private static final Duration RENEWAL_WINDOW = Duration.ofDays(180);
 
     /** Limits certificate growth on a server whose address changes on every start. */
     private static final int MAX_NAMES = 16;
-
-    private static final long KEYTOOL_TIMEOUT_SECONDS = 60;
 
     /**
      * Returns the certificate files in a directory, generating any that are missing. Reissues the server certificate if
@@ -110,12 +95,10 @@ public record GeneratedCertificates(Path ca, Path certificate, Path key) {
      * @throws IOException if the certificate cannot be generated
      */
     public static void generateForUser(Path directory, String user, Path file) throws IOException {
-        new GeneratedCertificates(directory.resolve(USER_CA_FILE), file, file)
-                .generate(List.of("-dname", COMMON_NAME + "=" + Rdn.escapeValue(user)), true);
+        new GeneratedCertificates(directory.resolve(USER_CA_FILE), file, file).generate(user, List.of(), true);
         if (!user.equals(userOf(Pem.certificates(Files.readAllBytes(file)).get(0)))) {
             Files.delete(file);
-            throw new IOException("cannot encode username \"" + user
-                    + "\" in a certificate; use a UTF-8 locale, such as LC_ALL=C.UTF-8");
+            throw new IOException("cannot encode username \"" + user + "\" in a certificate; choose another name");
         }
     }
 
@@ -135,9 +118,7 @@ public record GeneratedCertificates(Path ca, Path certificate, Path key) {
 
     private GeneratedCertificates ensureValidFor(Collection<String> names, Instant until) throws IOException {
         if (!isValidFor(names, until)) {
-            List<String> alternatives = new ArrayList<>();
-            names.forEach(name -> alternatives.add((CertificateNames.isAddress(name) ? "ip:" : "dns:") + name));
-            generate(List.of("-dname", "CN=Headrace", "-ext", "san=" + String.join(",", alternatives)), false);
+            generate("Headrace", names, false);
         }
         return this;
     }
@@ -170,53 +151,36 @@ public record GeneratedCertificates(Path ca, Path certificate, Path key) {
      *
      * @param isUserCertificate whether the file should be owned by the calling user rather than the service
      */
-    private void generate(List<String> subjectOptions, boolean isUserCertificate) throws IOException {
-        Path store = caKeyStorePath();
+    private void generate(String commonName, Collection<String> hosts, boolean isUserCertificate) throws IOException {
         try {
-            if (!Files.exists(store)) {
-                if (Files.exists(ca)) {
-                    throw new IOException("CA key " + store + " is missing; restore it, or delete " + ca
-                            + " to generate a new CA (peers that trust the current CA will reject the new" + " one)");
-                }
-                generateCa(store);
-            }
-            generateLeaf(store, subjectOptions, isUserCertificate);
+            write(loadOrGenerateCa().issue(commonName, hosts), isUserCertificate);
         } catch (GeneralSecurityException e) {
-            throw new IOException(store + " is corrupt: " + e.getMessage(), e);
+            throw new IOException("cannot issue a certificate with " + caKeyStorePath() + ": " + e.getMessage(), e);
         }
     }
 
-    private void generateCa(Path store) throws IOException, GeneralSecurityException {
-        Path generated = temporaryPath(store);
-        Files.deleteIfExists(generated);
-        runKeytool(
-                generated,
-                CA_ALIAS,
-                CA_VALIDITY_DAYS,
-                List.of("-dname", "CN=Headrace authority", "-ext", "bc:c", "-ext", "ku:c=keyCertSign"));
-        SecretFiles.replace(store, Files.readAllBytes(generated));
-        Files.delete(generated);
-        SecretFiles.replace(ca, Pem.of(load(store).getCertificate(CA_ALIAS)));
+    private CertificateAuthority loadOrGenerateCa() throws IOException, GeneralSecurityException {
+        Path store = caKeyStorePath();
+        if (Files.exists(store)) {
+            return CertificateAuthority.load(store);
+        }
+        if (Files.exists(ca)) {
+            throw new IOException("CA key " + store + " is missing; restore it, or delete " + ca
+                    + " to generate a new CA (peers that trust the current CA will reject the new one)");
+        }
+        CertificateAuthority authority = CertificateAuthority.generate();
+        authority.save(store);
+        SecretFiles.replace(ca, Pem.of(authority.certificate()));
+        return authority;
     }
 
-    private static Path temporaryPath(Path store) {
-        return store.resolveSibling(store.getFileName() + ".new");
-    }
-
-    private void generateLeaf(Path store, List<String> subjectOptions, boolean isUserCertificate)
+    private void write(KeyStore.PrivateKeyEntry generated, boolean isUserCertificate)
             throws IOException, GeneralSecurityException {
-        Path copy = temporaryPath(store);
-        SecretFiles.replace(copy, Files.readAllBytes(store));
-        List<String> options = new ArrayList<>(List.of("-signer", CA_ALIAS));
-        options.addAll(subjectOptions);
-        runKeytool(copy, LEAF_ALIAS, LEAF_VALIDITY_DAYS, options);
-        KeyStore generated = load(copy);
-        Files.delete(copy);
         ByteArrayOutputStream chain = new ByteArrayOutputStream();
-        for (Certificate element : generated.getCertificateChain(LEAF_ALIAS)) {
+        for (Certificate element : generated.getCertificateChain()) {
             chain.write(Pem.of(element));
         }
-        byte[] secret = Pem.of((PrivateKey) generated.getKey(LEAF_ALIAS, PASSWORD.toCharArray()));
+        byte[] secret = Pem.of(generated.getPrivateKey());
         if (key.equals(certificate)) {
             chain.write(secret);
         } else {
@@ -226,62 +190,6 @@ public record GeneratedCertificates(Path ca, Path certificate, Path key) {
             SecretFiles.replaceAsCurrentUser(certificate, chain.toByteArray());
         } else {
             SecretFiles.replace(certificate, chain.toByteArray());
-        }
-    }
-
-    private static KeyStore load(Path store) throws IOException, GeneralSecurityException {
-        KeyStore loaded = KeyStore.getInstance("PKCS12");
-        try (InputStream in = Files.newInputStream(store)) {
-            loaded.load(in, PASSWORD.toCharArray());
-        }
-        return loaded;
-    }
-
-    /**
-     * Generates a key pair and certificate using P-256, which all clients support. Key stretching is minimized because
-     * the key store is protected by file permissions, not by its password.
-     */
-    private static void runKeytool(Path store, String alias, int days, List<String> extraOptions) throws IOException {
-        Path tool = Path.of(System.getProperty("java.home"), "bin", "keytool");
-        if (!Files.isExecutable(tool)) {
-            throw new IOException("cannot generate certificates because " + tool
-                    + " is missing; use a full Java runtime, or provide a certificate with"
-                    + " --tls-certificate and --tls-key");
-        }
-        List<String> command = new ArrayList<>(List.of(
-                tool.toString(),
-                "-J-XX:TieredStopAtLevel=1",
-                "-J-XX:+UseSerialGC",
-                "-J-Dkeystore.pkcs12.keyPbeIterationCount=1",
-                "-J-Dkeystore.pkcs12.certPbeIterationCount=1",
-                "-J-Dkeystore.pkcs12.macIterationCount=1",
-                "-genkeypair",
-                "-alias",
-                alias,
-                "-keyalg",
-                "EC",
-                "-groupname",
-                "secp256r1",
-                "-validity",
-                Integer.toString(days),
-                "-keystore",
-                store.toString(),
-                "-storetype",
-                "PKCS12",
-                "-storepass",
-                PASSWORD));
-        command.addAll(extraOptions);
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        try {
-            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            if (!process.waitFor(KEYTOOL_TIMEOUT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
-                throw new IOException("keytool failed: " + output.strip());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while generating a certificate", e);
-        } finally {
-            process.destroyForcibly();
         }
     }
 }

@@ -4,12 +4,15 @@ package io.headrace.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.pem.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -61,5 +64,37 @@ final class GeneratedCertificatesTest {
         assertThat(Files.getOwner(directory.resolve("anna.pem"))).isEqualTo(root);
         assertThat(Files.getAttribute(directory.resolve(GeneratedCertificates.USER_CA_FILE), "unix:uid"))
                 .isEqualTo(10_001);
+    }
+
+    /** Versions up to 0.2.0 created the CA with these options. */
+    @Test
+    void issuesCertificatesFromKeytoolCa() throws Exception {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+                "-dname",
+                "CN=Headrace authority"));
+        String options = "-genkeypair -alias authority -keyalg EC -groupname secp256r1 -keystore authority.p12"
+                + " -storetype PKCS12 -storepass headrace -ext bc:c -ext ku:c=keyCertSign";
+        command.addAll(List.of(options.split(" ", -1)));
+        assertThat(new ProcessBuilder(command)
+                        .directory(directory.toFile())
+                        .start()
+                        .waitFor())
+                .isZero();
+        byte[] ca = Pem.of(
+                CertificateAuthority.load(directory.resolve("authority.p12")).certificate());
+        Path file = GeneratedCertificates.forMachine(directory, "one.pem", List.of("*.one.test", "::1"))
+                .certificate();
+        X509Certificate leaf = Pem.certificates(Files.readAllBytes(file)).get(0);
+        Pem.trustManager(ca).orElseThrow().checkClientTrusted(new X509Certificate[] {leaf}, "EC");
+        assertThat(CertificateNames.of(leaf).all()).containsExactly("*.one.test", "0:0:0:0:0:0:0:1");
+    }
+
+    @Test
+    void rejectsInvalidHosts() {
+        for (String host : List.of("a b", "a,b", "1.2.3.400", "")) {
+            assertThatThrownBy(() -> GeneratedCertificates.loadOrGenerate(directory, List.of(host)))
+                    .hasMessageContaining("is not a valid host name or IP address");
+        }
     }
 }

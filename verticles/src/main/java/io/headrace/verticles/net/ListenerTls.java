@@ -27,7 +27,7 @@ public final class ListenerTls {
      * The key material for the listeners.
      *
      * @param certificate the PEM server certificate, optionally followed by its CA chain
-     * @param key the PEM private key, in PKCS #8 format
+     * @param key the PEM private key, unencrypted
      * @param clientCas the CAs for optional client certificates; empty if client certificates are not requested
      */
     public record KeyMaterial(Buffer certificate, Buffer key, List<X509Certificate> clientCas) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.security.GeneratedCertificates;
-import io.headrace.security.Pem;
+import io.headrace.pem.Pem;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

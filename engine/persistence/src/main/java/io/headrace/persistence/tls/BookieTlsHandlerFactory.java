@@ -19,8 +19,8 @@ import org.apache.bookkeeper.tls.SecurityHandlerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates mutual TLS handlers for connections between bookies and their clients. BookKeeper's built-in factory is
- * equivalent, but requires Bouncy Castle, which is otherwise not needed. BookKeeper instantiates this class by name.
+ * Creates mutual TLS handlers for connections between bookies and their clients. BookKeeper's built-in factory
+ * would bypass {@link FileKeyManager}. BookKeeper instantiates this class by name.
  */
 public final class BookieTlsHandlerFactory implements SecurityHandlerFactory {
     private @Nullable SslContext context;

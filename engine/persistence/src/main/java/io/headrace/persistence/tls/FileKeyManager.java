@@ -1,21 +1,20 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.tls;
 
+import io.headrace.pem.Pem;
 import java.io.File;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
-import org.apache.zookeeper.util.PemReader;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,15 +56,11 @@ final class FileKeyManager extends X509ExtendedKeyManager {
     }
 
     private KeyEntry read() throws IOException {
+        byte[] pem = Files.readAllBytes(file.toPath());
         try {
-            List<X509Certificate> chain = PemReader.readCertificateChain(file);
-            if (chain.isEmpty()) {
-                throw new IOException("no certificate found in " + file);
-            }
-            return new KeyEntry(Long.toString(modified), PemReader.loadPrivateKey(file, Optional.empty()), chain);
-        } catch (GeneralSecurityException e) {
-            // Omit the cause, because its message could contain key material.
-            throw new IOException("invalid certificate or private key in " + file);
+            return new KeyEntry(Long.toString(modified), Pem.privateKey(pem, pem), Pem.certificates(pem));
+        } catch (IOException e) {
+            throw new IOException(file + " cannot be used: " + e.getMessage(), e);
         }
     }
 

@@ -18,7 +18,7 @@ import org.apache.zookeeper.server.NettyServerCnxnFactory;
  * rejected.
  *
  * @param file the PEM file with this process's certificate, any intermediate certificates, and its private key
- *     (unencrypted PKCS #8)
+ *     (unencrypted)
  * @param caFile the PEM file with the cluster's CA certificate
  */
 public record ProcessCertificate(Path file, Path caFile) {
@@ -52,7 +52,6 @@ public record ProcessCertificate(Path file, Path caFile) {
         settings.putAll(storeSettings("ssl.quorum."));
         settings.put("ssl.clientAuth", "need");
         settings.put("ssl.quorum.clientAuth", "need");
-        settings.put("ssl.quorum.context.supplier.class", QuorumSslContextSupplier.class.getName());
         // Quorum members are authenticated by the cluster's CA, like event bus peers. Since 3.9.6, ZooKeeper also
         // matches certificates against peer addresses by default, which fails behind NAT and for pod addresses.
         settings.put("ssl.quorum.hostnameVerification", "false");
@@ -64,10 +63,12 @@ public record ProcessCertificate(Path file, Path caFile) {
 
     private Map<String, String> storeSettings(String prefix) {
         return Map.of(
-                prefix + "keyStore.location",
+                CERTIFICATE_PROPERTY,
                 file.toString(),
-                prefix + "keyStore.type",
-                PEM,
+                CA_PROPERTY,
+                caFile.toString(),
+                prefix + "context.supplier.class",
+                ZooKeeperSslContextSupplier.class.getName(),
                 prefix + "trustStore.location",
                 caFile.toString(),
                 prefix + "trustStore.type",

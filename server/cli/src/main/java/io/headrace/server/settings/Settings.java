@@ -133,7 +133,7 @@ public final class Settings {
                     + " CA, and cluster nodes use cluster-certificate.");
 
     public static final Setting<Optional<Path>> TLS_KEY =
-            Setting.file("tls-key", "PEM file (PKCS #8) with the private key for tls-certificate.");
+            Setting.file("tls-key", "PEM file with the unencrypted private key for tls-certificate.");
 
     public static final Setting<Optional<Path>> TLS_TRUST =
             Setting.file("tls-trust", "PEM file with the CA that signed tls-certificate, used by local clients.");

@@ -3,7 +3,7 @@ package io.headrace.server.cli.session;
 
 import io.headrace.client.ClientOptions;
 import io.headrace.client.Credentials;
-import io.headrace.security.Pem;
+import io.headrace.pem.Pem;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.settings.EnvVariables;
 import io.headrace.server.settings.IoErrorMessages;

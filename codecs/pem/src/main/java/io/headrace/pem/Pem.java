@@ -1,9 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.security;
+package io.headrace.pem;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyStore;
@@ -16,24 +15,21 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 
-/** Reads and writes PEM-encoded certificates and private keys (RFC 7468). A file may contain both. */
+/**
+ * Reads and writes PEM-encoded certificates and private keys (RFC 7468). A file may contain both. Keys must be
+ * unencrypted, in PKCS #8, PKCS #1 (RSA) or SEC 1 (EC) format.
+ */
 public final class Pem {
     private static final String CERTIFICATE = "CERTIFICATE";
     private static final String PRIVATE_KEY = "PRIVATE KEY";
     private static final String KEY_ALIAS = "own";
 
-    /** Omits the cause, whose message could leak the key. */
-    private static final String INVALID_KEY_PAIR =
-            "certificate or private key is malformed, or they do not match; the key must be unencrypted"
-                    + " PKCS #8 in PEM format";
+    private static final String KEY_MISMATCH = "private key does not match the certificate";
 
     private Pem() {}
 
@@ -47,7 +43,7 @@ public final class Pem {
         try {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");
             List<X509Certificate> all = new ArrayList<>();
-            for (byte[] part : decodeBlocks(CERTIFICATE, file)) {
+            for (byte[] part : PemBlocks.decode(CERTIFICATE, file)) {
                 all.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(part)));
             }
             if (all.isEmpty() && file.length > 0) {
@@ -77,7 +73,7 @@ public final class Pem {
     }
 
     /** Creates a trust manager for the CAs in a file, or returns empty if there are none. */
-    static Optional<X509TrustManager> trustManager(byte[] file) throws IOException {
+    public static Optional<X509TrustManager> trustManager(byte[] file) throws IOException {
         try {
             TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
             factory.init(trustStore(file));
@@ -96,11 +92,10 @@ public final class Pem {
         List<X509Certificate> chain = certificates(file);
         try {
             KeyStore store = emptyKeyStore();
-            store.setKeyEntry(
-                    KEY_ALIAS, parsePrivateKey(file, chain.get(0)), new char[0], chain.toArray(new Certificate[0]));
+            store.setKeyEntry(KEY_ALIAS, privateKey(file, file), new char[0], chain.toArray(new Certificate[0]));
             return store;
-        } catch (GeneralSecurityException | IllegalArgumentException | IndexOutOfBoundsException e) {
-            throw new IOException(INVALID_KEY_PAIR);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("cannot create a key store from the certificate chain: " + e.getMessage(), e);
         }
     }
 
@@ -116,58 +111,51 @@ public final class Pem {
      * @throws IOException if they do not match, or either is malformed
      */
     public static void verifyKeyPair(byte[] certificate, byte[] key) throws IOException {
-        X509Certificate first = certificates(certificate).get(0);
+        var unused = privateKey(certificate, key);
+    }
+
+    /**
+     * Parses the first private key in {@code key}, which must match the first certificate in {@code certificate}.
+     *
+     * @throws IOException if either is missing or malformed, the key is encrypted, or they do not match
+     */
+    public static PrivateKey privateKey(byte[] certificate, byte[] key) throws IOException {
+        PublicKey publicKey = certificates(certificate).stream()
+                .findFirst()
+                .orElseThrow(() -> new IOException("no PEM certificate found"))
+                .getPublicKey();
         try {
-            PublicKey publicKey = first.getPublicKey();
+            PrivateKey privateKey = KeyFactory.getInstance(publicKey.getAlgorithm())
+                    .generatePrivate(new PKCS8EncodedKeySpec(PemBlocks.decodePrivateKey(key)));
             Signature signature = Signature.getInstance(
                     switch (publicKey.getAlgorithm()) {
                         case "RSA" -> "SHA256withRSA";
                         case "EC" -> "SHA256withECDSA";
                         default -> publicKey.getAlgorithm();
                     });
-            signature.initSign(parsePrivateKey(key, first));
+            signature.initSign(privateKey);
             signature.update(certificate);
             byte[] signed = signature.sign();
             signature.initVerify(publicKey);
             signature.update(certificate);
             if (!signature.verify(signed)) {
-                throw new IOException("private key does not match the certificate");
+                throw new IOException(KEY_MISMATCH);
             }
-        } catch (GeneralSecurityException | IllegalArgumentException | IndexOutOfBoundsException e) {
-            throw new IOException(INVALID_KEY_PAIR);
+            return privateKey;
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            // Omit the cause, whose message could leak the key.
+            throw new IOException(
+                    KEY_MISMATCH + ", or its " + publicKey.getAlgorithm() + " parameters are unsupported");
         }
     }
 
-    private static PrivateKey parsePrivateKey(byte[] file, X509Certificate certificate)
-            throws GeneralSecurityException {
-        return KeyFactory.getInstance(certificate.getPublicKey().getAlgorithm())
-                .generatePrivate(
-                        new PKCS8EncodedKeySpec(decodeBlocks(PRIVATE_KEY, file).get(0)));
-    }
-
-    /** Decodes all PEM blocks with the given label. */
-    private static List<byte[]> decodeBlocks(String label, byte[] file) {
-        Matcher matcher = Pattern.compile("-----BEGIN " + label + "-----([^-]*)-----END " + label + "-----")
-                .matcher(new String(file, StandardCharsets.US_ASCII));
-        List<byte[]> parts = new ArrayList<>();
-        while (matcher.find()) {
-            parts.add(Base64.getMimeDecoder().decode(matcher.group(1)));
-        }
-        return parts;
-    }
-
-    static byte[] of(Certificate certificate) throws GeneralSecurityException {
-        return encode(CERTIFICATE, certificate.getEncoded());
+    /** Encodes a certificate. */
+    public static byte[] of(Certificate certificate) throws IOException, GeneralSecurityException {
+        return PemBlocks.encode(CERTIFICATE, certificate.getEncoded());
     }
 
     /** Encodes a private key as PKCS #8. */
-    static byte[] of(PrivateKey key) {
-        return encode(PRIVATE_KEY, key.getEncoded());
-    }
-
-    private static byte[] encode(String label, byte[] bytes) {
-        String body = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(bytes);
-        return ("-----BEGIN " + label + "-----\n" + body + "\n-----END " + label + "-----\n")
-                .getBytes(StandardCharsets.US_ASCII);
+    public static byte[] of(PrivateKey key) throws IOException {
+        return PemBlocks.encode(PRIVATE_KEY, key.getEncoded());
     }
 }
