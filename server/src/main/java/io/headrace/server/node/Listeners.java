@@ -24,7 +24,9 @@ import io.headrace.verticles.control.EndpointDirectory;
 import io.headrace.verticles.gateway.AdminApi;
 import io.headrace.verticles.gateway.ConsoleRoutes;
 import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.LogoutStore;
 import io.headrace.verticles.gateway.ResponseDeadline;
+import io.headrace.verticles.gateway.TableLogoutStore;
 import io.headrace.verticles.gateway.data.DataApi;
 import io.headrace.verticles.gateway.data.DataOptions;
 import io.headrace.verticles.host.PartitionRouter;
@@ -69,6 +71,7 @@ public final class Listeners {
     private final StartedComponents started;
     private final PreboundPorts ports;
     private final ServerSecurity security;
+    private LogoutStore logouts = LogoutStore.UNAVAILABLE;
 
     /** @param ports the pre-bound ports; the caller enables accepting on all of them except the HTTP port */
     Listeners(
@@ -170,6 +173,7 @@ public final class Listeners {
                     .withTrust(security.caFile().orElseThrow());
         }
         HeadraceClient client = started.add("internal client", HeadraceClient.connect(options), HeadraceClient::close);
+        logouts = new TableLogoutStore(client);
         security.audit()
                 .ifPresent(log -> started.add(
                         "audit",
@@ -219,7 +223,7 @@ public final class Listeners {
                 router.route().handler(counters::count);
                 HostHeaderValidator.mount(router, settings, config);
                 ResponseDeadline.mount(router, () -> report.get().problem());
-                extraRoutes.mount(router, HttpAuthHandler.mount(router, vertx, security.access()));
+                extraRoutes.mount(router, HttpAuthHandler.mount(router, vertx, security.access(), logouts));
                 HistoryRoute.mount(router, vertx, metrics);
                 HealthServer.listen(
                                 vertx,

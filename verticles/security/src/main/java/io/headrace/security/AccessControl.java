@@ -75,6 +75,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
     private final FairWorkerPool updateExecutor = new FairWorkerPool("account updates", 1);
 
     private final StoreTokenManager tokens;
+    private final SessionTokenManager sessions;
     private final @Nullable IdentityProvider provider;
     private final Level requiredReaderLevel;
     private final AuditTrail audit;
@@ -92,6 +93,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
         quotas = WatchedFile.optional(options.accounts().resolveSibling(QUOTAS), QuotaConfig::parse);
         files.add(quotas);
         passwords = new PasswordVerifier(accounts::content);
+        sessions = new SessionTokenManager(keys::content, this::findUser);
         tokens = new StoreTokenManager(
                 keys::content, options.tokenTtl(), options.requiredReaderLevel(), this::resolveBearer);
         if (options.provider().isPresent()) {
@@ -318,6 +320,22 @@ public final class AccessControl implements AccessService, AutoCloseable {
         } catch (InvalidTokenException e) {
             return StoreToken.invalid(e);
         }
+    }
+
+    @Override
+    public SessionToken startSession(Principal user, long nowMillis) {
+        return sessions.issue(user, nowMillis);
+    }
+
+    @Override
+    public Optional<SessionToken> resumeSession(String token, long nowMillis) {
+        return sessions.resume(token, nowMillis);
+    }
+
+    private Optional<Principal> findUser(String id) {
+        Account account =
+                id.startsWith(USER_PREFIX) ? accounts.content().find(id.substring(USER_PREFIX.length())) : null;
+        return Optional.ofNullable(account).map(found -> new User(found.name(), found.version(), accounts));
     }
 
     @Override

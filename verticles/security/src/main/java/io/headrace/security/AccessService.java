@@ -4,6 +4,7 @@ package io.headrace.security;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -99,6 +100,20 @@ public interface AccessService {
 
     /** Parses and verifies a delegation token. A token from another cluster grants no access. */
     StoreToken parseStoreToken(String storeToken);
+
+    /** Starts a browser session for a user who has logged in with a password, at the given time in epoch milliseconds. */
+    default SessionToken startSession(Principal user, long nowMillis) {
+        throw new UnsupportedOperationException("sessions require user accounts");
+    }
+
+    /**
+     * Verifies a session token from any node, and renews it if it is more than a minute old.
+     *
+     * @return empty if the token is invalid or expired, its key or account was removed, or the password has changed
+     */
+    default Optional<SessionToken> resumeSession(String token, long nowMillis) {
+        return Optional.empty();
+    }
 
     /**
      * Returns the current per-listener quota of a principal.

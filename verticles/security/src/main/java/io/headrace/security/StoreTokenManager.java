@@ -139,9 +139,13 @@ final class StoreTokenManager {
     }
 
     private String sign(JWTClaimsSet claims) {
+        return sign(claims, keys.get().newest());
+    }
+
+    static String sign(JWTClaimsSet claims, byte[] key) {
         SignedJWT token = new SignedJWT(HEADER, claims);
         try {
-            token.sign(new MACSigner(keys.get().newest()));
+            token.sign(new MACSigner(key));
         } catch (JOSEException e) {
             throw new IllegalStateException("failed to sign token", e);
         }

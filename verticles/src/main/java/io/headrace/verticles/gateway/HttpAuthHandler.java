@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,18 +58,24 @@ public final class HttpAuthHandler {
 
     private final AccessService access;
     private final QuotaManager quotas;
-    private final BrowserSessionStore sessions = new BrowserSessionStore();
+    private final BrowserSessionManager sessions;
     private final Set<PermissionWatch> watches = new HashSet<>();
     private final LogLimiter log = new LogLimiter(LOG, LOG_LINES_PER_INTERVAL);
 
-    private HttpAuthHandler(AccessService access) {
+    private HttpAuthHandler(AccessService access, BrowserSessionManager sessions) {
+        this.sessions = sessions;
         this.access = access;
         this.quotas = new QuotaManager(access);
     }
 
-    /** Registers the handler. Must be called before other routes are added, on the HTTP server's event loop. */
+    /** Registers a handler without a {@link LogoutStore}, for a router that serves no browser sessions. */
     public static HttpAuthHandler mount(Router router, Vertx vertx, AccessService access) {
-        HttpAuthHandler auth = new HttpAuthHandler(access);
+        return mount(router, vertx, access, LogoutStore.UNAVAILABLE);
+    }
+
+    /** Registers the handler. Must be called before other routes are added, on the HTTP server's event loop. */
+    public static HttpAuthHandler mount(Router router, Vertx vertx, AccessService access, LogoutStore logouts) {
+        HttpAuthHandler auth = new HttpAuthHandler(access, new BrowserSessionManager(vertx, access, logouts));
         if (access != AccessService.OPEN) {
             router.route().handler(auth::handle);
             vertx.setPeriodic(REVOCATION_CHECK_MILLIS, timer -> auth.checkRevocations());
@@ -170,9 +177,8 @@ public final class HttpAuthHandler {
             context.next();
             return;
         }
-        CompletableFuture<Principal> authentication = access.authenticate(
-                        authorization(request), ClientCertificateUser.resolve(request.connection(), access))
-                .toCompletableFuture();
+        CompletableFuture<Principal> authentication =
+                authenticateRequest(request).toCompletableFuture();
         if (authentication.isDone()) {
             authorize(context, rule, authentication);
             return;
@@ -196,9 +202,10 @@ public final class HttpAuthHandler {
         }
         String authorization =
                 "Basic " + Base64.getEncoder().encodeToString((user + ":" + password).getBytes(StandardCharsets.UTF_8));
-        return authenticate(context, authorization).onSuccess(principal -> {
-            sessions.begin(context.request(), authorization);
+        return authenticate(context, authorization).map(principal -> {
+            sessions.begin(context.request(), principal);
             access.audit().add(AuditEvent.login(originOf(context), principal));
+            return principal;
         });
     }
 
@@ -210,9 +217,12 @@ public final class HttpAuthHandler {
         if (access == AccessService.OPEN) {
             return Future.succeededFuture(AccessService.UNRESTRICTED);
         }
-        String authorization = authorization(context.request());
+        String authorization = context.request().getHeader(HttpHeaders.AUTHORIZATION);
+        // A session that cannot be verified counts as none, so that the console shows its login form.
         return authorization == null
-                ? Future.succeededFuture(AccessService.ANONYMOUS)
+                ? sessions.resume(context.request())
+                        .map(user -> user.orElse(AccessService.ANONYMOUS))
+                        .otherwise(AccessService.ANONYMOUS)
                 : authenticate(context, authorization);
     }
 
@@ -238,14 +248,23 @@ public final class HttpAuthHandler {
         return context.response().ended() || context.response().closed();
     }
 
-    private @Nullable String authorization(HttpServerRequest request) {
+    /** Authenticates by Authorization header, session cookie or client certificate, in that order of precedence. */
+    private CompletionStage<Principal> authenticateRequest(HttpServerRequest request) {
         String header = request.getHeader(HttpHeaders.AUTHORIZATION);
-        return header != null ? header : sessions.authorization(request);
+        String certificateUser = ClientCertificateUser.resolve(request.connection(), access);
+        if (header != null) {
+            return access.authenticate(header, certificateUser);
+        }
+        return sessions.resume(request)
+                .toCompletionStage()
+                .thenCompose(user -> user.isPresent()
+                        ? CompletableFuture.completedFuture(user.get())
+                        : access.authenticate(null, certificateUser));
     }
 
     /** Ends the request's session, if any. */
-    void endSession(RoutingContext context) {
-        sessions.end(context.request());
+    Future<Void> endSession(RoutingContext context) {
+        return sessions.end(context.request());
     }
 
     private void authorize(RoutingContext context, HttpAccessRule rule, CompletableFuture<Principal> authentication) {
@@ -309,6 +328,9 @@ public final class HttpAuthHandler {
 
     /** Records a failed login and returns the error to send to the client. */
     private ProblemException handleLoginFailure(RoutingContext context, @Nullable Throwable cause) {
+        if (cause instanceof ProblemException problem) {
+            return problem;
+        }
         if (!(cause instanceof LoginFailedException rejection)) {
             LOG.error("Unexpected error during authentication", cause);
             return new ProblemException(500, "internal error");

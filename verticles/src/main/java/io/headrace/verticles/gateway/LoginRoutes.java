@@ -48,7 +48,6 @@ final class LoginRoutes {
     }
 
     private Future<ApiResponse> logOut(RoutingContext context) {
-        auth.endSession(context);
-        return Future.succeededFuture(ApiResponse.noContent());
+        return auth.endSession(context).map(ApiResponse.noContent());
     }
 }

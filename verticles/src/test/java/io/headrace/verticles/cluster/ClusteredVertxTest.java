@@ -4,9 +4,9 @@ package io.headrace.verticles.cluster;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.pem.Pem;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.security.GeneratedCertificates;
-import io.headrace.pem.Pem;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

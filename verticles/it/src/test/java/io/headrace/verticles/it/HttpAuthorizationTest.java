@@ -83,6 +83,13 @@ final class HttpAuthorizationTest {
 
     @BeforeEach
     void start() throws Exception {
+startServer();
+accounts = new AccountFile(directory.resolve("security/accounts"), 1);
+accounts.add(READER, READER); accounts.grant(READER, STREAM, Level.READ); accounts.add(GUEST, GUEST);
+awaitOk("/v1/openapi.json", GUEST);
+}
+
+private void startServer() throws Exception {
         server = StandaloneServer.start(Settings.resolve(
                 Map.of(
                         "data", directory.toString(),
@@ -99,13 +106,7 @@ final class HttpAuthorizationTest {
         PemTrustOptions trust = new PemTrustOptions().addCertPath(ready.getString("trust"));
         http = vertx.createHttpClient(new HttpClientOptions().setSsl(true).setTrustOptions(trust));
         sockets = vertx.createWebSocketClient(
-                new WebSocketClientOptions().setSsl(true).setTrustOptions(trust));
-        accounts = new AccountFile(directory.resolve("security/accounts"), 1);
-        accounts.add(READER, READER);
-        accounts.grant(READER, STREAM, Level.READ);
-        accounts.add(GUEST, GUEST);
-        awaitOk("/v1/openapi.json", GUEST);
-    }
+                new WebSocketClientOptions().setSsl(true).setTrustOptions(trust)); }
 
     /** Polls because the server reloads accounts only periodically. */
     private void awaitOk(String path, String user) {
@@ -414,4 +415,32 @@ final class HttpAuthorizationTest {
         await(eventsEnded.future());
         assertThat(status(HttpMethod.GET, "/v1/scopes/s/streams/t", READER)).isEqualTo(403);
     }
+
+
+@Test void preservesSessionsAndLogoutsAcrossRestart() throws Exception {
+MultiMap active = logIn();
+MultiMap ended = logIn();
+assertThat(sessionStatus(HttpMethod.GET, "/v1/openapi.json", ended)).isEqualTo(200);
+assertThat(sessionStatus(HttpMethod.DELETE, LOGIN_PATH, ended)).isEqualTo(204);
+assertThat(sessionStatus(HttpMethod.GET, "/v1/openapi.json", ended)).isEqualTo(401);
+server.stop();
+startServer();
+assertThat(sessionStatus(HttpMethod.GET, "/v1/openapi.json", ended)).isEqualTo(401);
+assertThat(sessionStatus(HttpMethod.GET, "/v1/openapi.json", active)).isEqualTo(200);
+assertThat(sessionStatus(HttpMethod.GET, "/metrics", active)).isEqualTo(403);
+}
+
+private MultiMap logIn() {
+JsonObject login = new JsonObject().put("user", GUEST).put("password", GUEST);
+String cookie = await(send(HttpMethod.POST, LOGIN_PATH, headers(ANONYMOUS), login)).getHeader("Set-Cookie");
+assertThat(cookie).contains("Secure", "SameSite=Strict").containsIgnoringCase("HttpOnly");
+return headers(ANONYMOUS).set("Cookie", cookie.substring(0, cookie.indexOf(';')));
+}
+
+/** Retries on timeout. */
+private int sessionStatus(HttpMethod method, String path, MultiMap session) {
+int status;
+do { status = await(send(method, path, session, new JsonObject())).statusCode(); } while (status == 503);
+return status;
+}
 }
