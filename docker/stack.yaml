@@ -3,7 +3,7 @@
 # The hosts must reach each other, and clients must reach them, by the names that docker node ls shows. On a manager, with the
 # image in a registry (IMAGE=registry/headrace:0.2.0), or on all hosts (deploy --resolve-image never):
 #
-# docker run --rm --user "$(id -u)" -v "$PWD:/here" headrace cluster certificate --folder /here/security cluster HOST1 HOST2 HOST3
+# docker run --rm --user "$(id -u)" -v "$PWD:/here" headrace cluster certificate --directory /here/security cluster HOST1 HOST2 HOST3
 # HOST1=a HOST2=b HOST3=c TIER2='s3://bucket/headrace?region=eu-west-1' docker stack deploy -c stack.yaml headrace
 #
 # security/ then contains the cluster certificate, and admin-password and authority.pem for clients (tls://HOST1:9090 and so on). Upgrade

@@ -8,57 +8,57 @@ groups:
           severity: critical
         annotations:
           summary: 'A node is not ready; see /health for the cause'
-      - alert: HeadraceGone
+      - alert: HeadraceNodeDown
         expr: 'up == 0 and on (job, instance) last_over_time(headrace_node_ready[1d])'
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: 'A node is not responding'
-      - alert: HeadracePartitionsFail
-        expr: 'increase(headrace_partition_attempts_total[10m]) > 5'
+      - alert: HeadracePartitionFlapping
+        expr: 'increase(headrace_partition_open_attempts_total[10m]) > 5'
         for: 0m
         labels:
           severity: critical
         annotations:
           summary: 'A partition is being reopened repeatedly; check the node log'
-      - alert: HeadraceStreamsFull
+      - alert: HeadraceMetadataHeapHigh
         expr: 'max by (instance) (headrace_partition_heap_ratio) > 0.7'
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: 'Stream metadata is approaching its heap limit; delete streams or increase the heap size'
-      - alert: HeadraceLogSlow
+      - alert: HeadraceLogLatencyHigh
         expr: 'histogram_quantile(0.99, sum by (le, instance) (rate(headrace_log_append_seconds_bucket[5m]))) > 0.5'
         for: 10m
         labels:
           severity: critical
         annotations:
           summary: 'The p99 log append latency exceeds 500 ms; check the bookie disks'
-      - alert: HeadraceReadersBehind
-        expr: 'headrace_reader_group_behind_seconds > 900'
+      - alert: HeadraceReaderLagHigh
+        expr: 'headrace_reader_group_lag_seconds > 900'
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: 'Reader group lag exceeds 15 minutes; see headrace reader-group describe'
-      - alert: HeadraceDiskShort
+      - alert: HeadraceDiskSpaceLow
         expr: 'headrace_log_disk_free_bytes < 2e9'
         for: 5m
         labels:
           severity: critical
         annotations:
           summary: 'The log disk is nearly full; writers will be blocked if free space keeps falling'
-      - alert: HeadraceWritersWait
-        expr: 'headrace_storage_holds_writers > 0'
+      - alert: HeadraceWritersBlocked
+        expr: 'headrace_storage_writers_blocked > 0'
         for: 0m
         labels:
           severity: critical
         annotations:
           summary: 'Writers are blocked by the long-term storage backlog'
-      - alert: HeadraceCommandsLost
-        expr: 'sum by (instance) (rate(headrace_bus_lost_total[5m])) > 0'
+      - alert: HeadraceCommandsDropped
+        expr: 'sum by (instance) (rate(headrace_bus_dropped_total[5m])) > 0'
         for: 5m
         labels:
           severity: critical
@@ -71,14 +71,14 @@ groups:
           severity: critical
         annotations:
           summary: 'A node cannot reach another node at its advertised address; see headrace cluster status'
-      - alert: HeadraceClockDiffers
-        expr: 'abs(headrace_cluster_clock_ahead_seconds) > 5'
+      - alert: HeadraceClockSkew
+        expr: 'abs(headrace_cluster_clock_offset_seconds) > 5'
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: 'Clock skew detected between a node and ZooKeeper'
-      - alert: HeadraceLoopsLate
+      - alert: HeadraceEventLoopLagHigh
         expr: 'max by (instance) (headrace_loop_lag_seconds) > 1'
         for: 5m
         labels:
@@ -162,7 +162,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Stream data in long-term storage is corrupt or missing: see headrace damage list; restore the chunks from a backup, or run headrace damage skip'
-      - alert: HeadraceStorageFails
+      - alert: HeadraceStorageFailing
         expr: 'headrace_problems{kind="storage_fails"} > 0'
         for: 5m
         labels:

@@ -71,8 +71,8 @@ function checkHistory({ series, lags }, note) {
     note(`Appends are slow: p99 latency is ${seconds(last(series.append_seconds_p99))}.`,
       'The usual cause is other I/O on the log disk.', { command: './headrace doctor' })
   }
-  if (last(series.storage_waiting_seconds) >= LONG_WAITING_SECONDS) {
-    note(`Data has waited ${seconds(last(series.storage_waiting_seconds))} for long-term storage.`, 'The data is durable, but the log keeps growing.', { command: './headrace tier' })
+  if (last(series.storage_backlog_age_seconds) >= LONG_WAITING_SECONDS) {
+    note(`Data has waited ${seconds(last(series.storage_backlog_age_seconds))} for long-term storage.`, 'The data is durable, but the log keeps growing.', { command: './headrace tier' })
   }
 }
 

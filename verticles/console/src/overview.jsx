@@ -56,7 +56,7 @@ function LastHour({ history }) {
       {groups.length > 0
         ? chart('Lag of the slowest groups', bytes, groups.map(group => [group.group, group.unreadBytes]))
         : <section class="chart none"><h2>Reader group lag</h2><p class="quiet">All reader groups are caught up.</p></section>}
-      {chart('Long-term storage backlog', bytes, [['in the log only', series.storage_waiting_bytes]])}
+      {chart('Long-term storage backlog', bytes, [['in the log only', series.storage_backlog_bytes]])}
     </div>
   )
 }

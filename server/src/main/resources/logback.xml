@@ -29,6 +29,8 @@
   <!-- These warn on every start about optional features: a connection limit and a rack resolver script. -->
   <logger name="org.apache.zookeeper.server.ServerCnxnFactory" level="ERROR"/>
   <logger name="org.apache.bookkeeper.client.RackawareEnsemblePlacementPolicyImpl" level="ERROR"/>
+  <!-- Warns about the missing key store, although the SSL context is supplied. -->
+  <logger name="org.apache.zookeeper.server.auth.X509AuthenticationProvider" level="ERROR"/>
   <!-- Warns in a new cluster that the auditor has not run yet. -->
   <logger name="org.apache.bookkeeper.meta.ZkLedgerUnderreplicationManager" level="ERROR"/>
   <!-- Warns about its worker pool on every bookie shutdown. -->

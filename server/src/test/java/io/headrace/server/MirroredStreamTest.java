@@ -84,7 +84,7 @@ final class MirroredStreamTest {
 
     @BeforeEach
     void start() {
-        server = TestServer.with(data, Map.of("retention-period", "1s"));
+        server = TestServer.with(data, Map.of("retention-check-interval", "1s"));
         client = HeadraceClient.connect(server.controller());
         admin = client.administration();
         admin.createScope("s").ignoreElement().blockingAwait();

@@ -134,7 +134,7 @@ final class SecuredClusterIT {
     @Test
     void enforcesMutualTlsAndReloadsCertificateInZooKeeper() throws Exception {
         Path security = directory.resolve("security");
-        assertSucceeds("cluster", "certificate", LOOPBACK, "--folder", security.toString());
+        assertSucceeds("cluster", "certificate", LOOPBACK, "--directory", security.toString());
         String certificate = mountAsSecret(security).toString();
         List<Integer> ports = freePorts(9);
         String servers = IntStream.range(0, 3)
@@ -175,7 +175,7 @@ final class SecuredClusterIT {
             assertRejectsUntrustedClients(ports.get(6), security);
 
             Files.delete(security.resolve(LOOPBACK + ".pem"));
-            assertSucceeds("cluster", "certificate", LOOPBACK, "--folder", security.toString());
+            assertSucceeds("cluster", "certificate", LOOPBACK, "--directory", security.toString());
             Path renewed = mountAsSecret(security);
             awaitCertificate(ports.get(3), renewed);
             awaitCertificate(ports.get(6), renewed);
@@ -231,7 +231,7 @@ final class SecuredClusterIT {
     @Test
     void auditsEventsOnStoreOnlyNode() throws Exception {
         Path security = directory.resolve("security");
-        assertSucceeds("cluster", "certificate", LOOPBACK, "--folder", security.toString());
+        assertSucceeds("cluster", "certificate", LOOPBACK, "--directory", security.toString());
         List<Integer> ports = freePorts(2);
         String zooKeeper = LOOPBACK + ":" + ports.get(0);
         List<ServerProcess> started = new ArrayList<>();

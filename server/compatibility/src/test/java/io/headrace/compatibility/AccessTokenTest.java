@@ -44,7 +44,7 @@ class AccessTokenTest {
         Path rules = Files.writeString(directory.resolve("rules"), "role=operator:prn::*,READ_UPDATE\n");
         server = new SecuredServer(
                 "openid",
-                "--token-life",
+                "--token-ttl",
                 "6s",
                 "--oidc-issuer",
                 OpenIdProvider.ISSUER,

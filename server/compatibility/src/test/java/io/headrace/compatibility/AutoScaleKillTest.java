@@ -31,7 +31,7 @@ class AutoScaleKillTest {
     @Case(value = "AUT-08", durable = true)
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
     void preservesEventsWhenKilledDuringAutoScaling() throws Exception {
-        try (HeadraceProcess server = Server.startHeadrace("auto-scale-kill", "--scaling-pace", "120");
+        try (HeadraceProcess server = Server.startHeadrace("auto-scale-kill", "--scaling-speedup", "120");
                 Client client = new Client(server)) {
             client.createScope();
             StreamConfiguration growing = StreamConfiguration.builder()

@@ -51,10 +51,10 @@ class AutoScaleTest {
 
     @BeforeAll
     static void start() {
-        assumeThat(Server.isHeadrace()).as("requires --scaling-pace").isTrue();
+        assumeThat(Server.isHeadrace()).as("requires --scaling-speedup").isTrue();
         server = Server.isCluster()
-                ? Server.startLocalCluster("auto-scale", "--scaling-pace", PACE)
-                : Server.startHeadrace("auto-scale", "--scaling-pace", PACE);
+                ? Server.startLocalCluster("auto-scale", "--scaling-speedup", PACE)
+                : Server.startHeadrace("auto-scale", "--scaling-speedup", PACE);
     }
 
     @AfterAll

@@ -270,7 +270,8 @@ class PermissionsTest extends SecuredServerTestBase {
 
     @Case({"SEC-05", "SEC-08"})
     void requiresUpdatePermissionForReadersWhenConfigured() throws Exception {
-        try (SecuredServer strict = new SecuredServer("strict", "--readers-need", "read_update", "--token-life", "-1");
+        try (SecuredServer strict =
+                        new SecuredServer("strict", "--reader-permission", "read_update", "--token-ttl", "-1");
                 Client admin = new Client(strict.process(), scope, strict.configFor(SecuredServer.ADMIN))) {
             admin.createStream("t", 1);
             admin.write("t", "a");

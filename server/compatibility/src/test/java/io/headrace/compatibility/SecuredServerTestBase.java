@@ -30,7 +30,7 @@ abstract class SecuredServerTestBase {
     void start() {
         assumeThat(Server.isHeadrace()).isTrue();
         // Use the minimum token TTL so that any test lasting several seconds exercises renewal.
-        server = new SecuredServer(getClass().getSimpleName(), "--token-life", "6s", "--watermark-period", "1s");
+        server = new SecuredServer(getClass().getSimpleName(), "--token-ttl", "6s", "--watermark-period", "1s");
     }
 
     @AfterAll

@@ -52,8 +52,8 @@ interface Server extends AutoCloseable {
      */
     static Server start(String name) {
         return switch (kind()) {
-            case "headrace" -> startHeadrace(name, "--retention-period", PERIOD, "--watermark-period", PERIOD);
-            case CLUSTER -> startLocalCluster(name, "--retention-period", PERIOD, "--watermark-period", PERIOD);
+            case "headrace" -> startHeadrace(name, "--retention-check-interval", PERIOD, "--watermark-period", PERIOD);
+            case CLUSTER -> startLocalCluster(name, "--retention-check-interval", PERIOD, "--watermark-period", PERIOD);
             case "reference" -> startReference(name);
             default -> new ExternalServer(URI.create(kind()));
         };

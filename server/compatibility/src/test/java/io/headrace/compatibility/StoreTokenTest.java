@@ -73,7 +73,7 @@ class StoreTokenTest {
         assumeThat(Server.isHeadrace()).isTrue();
         directory = ServerDirectories.createTemporary("keys");
         signingKeys = Files.writeString(directory.resolve("signing-keys"), "a".repeat(64));
-        server = new SecuredServer("tokens", "--token-life", "6s", "--signing-keys", signingKeys.toString());
+        server = new SecuredServer("tokens", "--token-ttl", "6s", "--signing-keys", signingKeys.toString());
     }
 
     @AfterAll

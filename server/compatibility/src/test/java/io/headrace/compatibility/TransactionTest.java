@@ -256,7 +256,8 @@ class TransactionTest {
         assumeThat(Server.isHeadrace())
                 .as("requires a configurable transaction lifetime")
                 .isTrue();
-        try (HeadraceProcess server = Server.startHeadrace("transaction-life", "--transaction-life", "15s");
+        try (HeadraceProcess server =
+                        Server.startHeadrace("transaction-max-lifetime", "--transaction-max-lifetime", "15s");
                 Client client = new Client(server)) {
             client.createStream("a", 1);
             Transaction<String> transaction = client.transactions("a").beginTxn();

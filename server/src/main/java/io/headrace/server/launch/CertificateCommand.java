@@ -8,6 +8,7 @@ import io.headrace.server.settings.Settings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
@@ -24,10 +25,13 @@ import picocli.CommandLine.Parameters;
                 + " signing keys. Keep all files except authority.pem secret.")
 final class CertificateCommand extends ServerCommand {
     @Option(
-            names = "--folder",
+            names = "--directory",
             paramLabel = "DIR",
             description = "Output directory. Use the same directory for all machines. Default: ./security.")
     private Path directory = Path.of("security");
+
+    @Option(names = "--folder", hidden = true)
+    private @Nullable Path deprecatedDirectory;
 
     @Parameters(
             paramLabel = "HOST",
@@ -37,6 +41,10 @@ final class CertificateCommand extends ServerCommand {
 
     @Override
     int run() {
+        if (deprecatedDirectory != null) {
+            console().note("headrace: --folder is deprecated; use --directory");
+            directory = spec().commandLine().getParseResult().matchedOptionValue("--directory", deprecatedDirectory);
+        }
         Logging.setLevel(Settings.LogLevel.ERROR);
         try {
             Path certificate = ClusterSecurity.prepare(directory, hosts);

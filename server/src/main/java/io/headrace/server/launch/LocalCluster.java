@@ -46,9 +46,9 @@ final class LocalCluster {
             Settings.HTTP_PORT,
             Settings.SECURITY,
             Settings.TIER2,
-            Settings.RETENTION_PERIOD,
+            Settings.RETENTION_CHECK_INTERVAL,
             Settings.WATERMARK_PERIOD,
-            Settings.SCALING_PACE,
+            Settings.SCALING_SPEEDUP,
             Settings.LOG_LEVEL,
             Settings.LOG_FORMAT);
 
@@ -163,12 +163,12 @@ final class LocalCluster {
                 settings.get(Settings.TIER2)
                         .orElse(directory.resolve("tier2").toUri())
                         .toString(),
-                "--retention-period",
-                settings.text(Settings.RETENTION_PERIOD),
+                "--retention-check-interval",
+                settings.text(Settings.RETENTION_CHECK_INTERVAL),
                 "--watermark-period",
                 settings.text(Settings.WATERMARK_PERIOD),
-                "--scaling-pace",
-                settings.text(Settings.SCALING_PACE),
+                "--scaling-speedup",
+                settings.text(Settings.SCALING_SPEEDUP),
                 "--controller-port",
                 port(settings.get(Settings.CONTROLLER_PORT), index),
                 "--store-port",

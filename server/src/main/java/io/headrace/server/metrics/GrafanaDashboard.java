@@ -45,9 +45,11 @@ public final class GrafanaDashboard {
                             new Panel(
                                     "Rejected segment store requests",
                                     "cps",
-                                    new Line(rateBy(Metric.STORE_REFUSALS, "reply"), "{{reply}}")),
+                                    new Line(rateBy(Metric.STORE_REJECTIONS, "reply"), "{{reply}}")),
                             new Panel(
-                                    "Connections closed on error", "cps", new Line(rate(Metric.STORE_CLOSED_BY_ERROR))),
+                                    "Connections closed on error",
+                                    "cps",
+                                    new Line(rate(Metric.STORE_CONNECTION_ERRORS))),
                             new Panel("Controller calls", "cps", new Line(rate(Metric.CONTROLLER_CALLS))),
                             new Panel(
                                     "Failed controller calls",
@@ -61,8 +63,8 @@ public final class GrafanaDashboard {
                             new Panel(
                                     "Reader group lag (time)",
                                     "s",
-                                    new Line(value(Metric.READER_GROUP_BEHIND_SECONDS), "{{group}}")),
-                            new Panel("Mirror lag", "s", new Line(value(Metric.MIRROR_BEHIND_SECONDS), "{{stream}}")),
+                                    new Line(value(Metric.READER_GROUP_LAG_SECONDS), "{{group}}")),
+                            new Panel("Mirror lag", "s", new Line(value(Metric.MIRROR_LAG_SECONDS), "{{stream}}")),
                             new Panel(
                                     "HTTP responses",
                                     "cps",
@@ -90,8 +92,8 @@ public final class GrafanaDashboard {
             new Row(
                     "Long-term storage",
                     List.of(
-                            new Panel("Backlog size", "bytes", new Line(sum(Metric.STORAGE_WAITING_BYTES))),
-                            new Panel("Backlog age", "s", new Line(max(Metric.STORAGE_WAITING_SECONDS))),
+                            new Panel("Backlog size", "bytes", new Line(sum(Metric.STORAGE_BACKLOG_BYTES))),
+                            new Panel("Backlog age", "s", new Line(max(Metric.STORAGE_BACKLOG_AGE_SECONDS))),
                             new Panel("Chunks", "short", new Line(sum(Metric.STORAGE_CHUNKS))),
                             new Panel("Corrupt or missing data", "bytes", new Line(sum(Metric.STORAGE_DAMAGED_BYTES))),
                             new Panel("Scrubber reads", "Bps", new Line(rate(Metric.SCRUB_BYTES))),
@@ -132,12 +134,12 @@ public final class GrafanaDashboard {
                                     "cps",
                                     new Line(rate(Metric.BUS_SENT), "sent " + NODE),
                                     new Line(rate(Metric.BUS_DELAYED), "delayed " + NODE),
-                                    new Line(rate(Metric.BUS_LOST), "lost " + NODE)),
+                                    new Line(rate(Metric.BUS_DROPPED), "dropped " + NODE)),
                             new Panel("Unreachable nodes", "short", new Line(value(Metric.CLUSTER_UNREACHABLE_NODES))),
                             new Panel(
                                     "Clock offset from ZooKeeper",
                                     "s",
-                                    new Line(value(Metric.CLUSTER_CLOCK_AHEAD_SECONDS))))));
+                                    new Line(value(Metric.CLUSTER_CLOCK_OFFSET_SECONDS))))));
 
     private GrafanaDashboard() {}
 

@@ -11,7 +11,7 @@ public enum Metric {
     LOOP_LAG_SECONDS(Type.GAUGE, "Maximum event loop lag over the last few seconds", "loop"),
 
     PARTITION_SERVING(Type.GAUGE, "1 if the partition is serving on this node, 0 while it is recovering", "partition"),
-    PARTITION_ATTEMPTS(Type.COUNTER, "Number of times the partition was opened on this node", "partition"),
+    PARTITION_OPEN_ATTEMPTS(Type.COUNTER, "Number of times the partition was opened on this node", "partition"),
     PARTITION_RECOVERY_SECONDS(Type.GAUGE, "Duration of the most recent partition recovery", "partition"),
     PARTITION_HELD_OUTPUTS(Type.GAUGE, "Replies and other outputs held back until their frame is durable", "partition"),
     PARTITION_CACHE_BYTES(Type.GAUGE, "Memory used to cache recently written and reloaded log frames", "partition"),
@@ -27,7 +27,7 @@ public enum Metric {
     LOG_DISK_FREE_BYTES(Type.GAUGE, "Free space on the log disk, if the log is local"),
 
     STORE_CONNECTIONS(Type.GAUGE, "Open segment store connections"),
-    STORE_CLOSED_BY_ERROR(Type.COUNTER, "Segment store connections closed because of an error"),
+    STORE_CONNECTION_ERRORS(Type.COUNTER, "Segment store connections closed because of an error"),
     STORE_RECEIVED_BYTES(Type.COUNTER, "Bytes received by the segment store"),
     STORE_SENT_BYTES(Type.COUNTER, "Bytes sent by the segment store"),
     STORE_PAUSES(Type.COUNTER, "Number of times a connection was paused for backpressure"),
@@ -36,7 +36,7 @@ public enum Metric {
     STORE_APPENDED_BYTES(Type.COUNTER, "Event bytes received from clients"),
     STORE_READS(Type.COUNTER, "Segment reads served"),
     STORE_READ_BYTES(Type.COUNTER, "Segment bytes sent to clients"),
-    STORE_REFUSALS(Type.COUNTER, "Rejected segment store requests, by reply type", "reply"),
+    STORE_REJECTIONS(Type.COUNTER, "Rejected segment store requests, by reply type", "reply"),
 
     CONTROLLER_CALLS(Type.COUNTER, "Controller calls received"),
     CONTROLLER_FAILURES(Type.COUNTER, "Failed controller calls, by gRPC status", "status"),
@@ -45,11 +45,10 @@ public enum Metric {
     READER_GROUP_UNREAD_BYTES(
             Type.GAUGE, "Unread bytes of a reader group; reported for the first 100 groups per node", "group"),
 
-    READER_GROUP_BEHIND_SECONDS(
-            Type.GAUGE, "Age of the oldest unread event of a reader group; 0 if caught up", "group"),
+    READER_GROUP_LAG_SECONDS(Type.GAUGE, "Age of the oldest unread event of a reader group; 0 if caught up", "group"),
 
-    MIRROR_MISSING_BYTES(Type.GAUGE, "Bytes not yet copied to a mirrored stream, as reported by its mirror", "stream"),
-    MIRROR_BEHIND_SECONDS(Type.GAUGE, "Time since a mirrored stream was last in sync; 0 if in sync", "stream"),
+    MIRROR_LAG_BYTES(Type.GAUGE, "Bytes not yet copied to a mirrored stream, as reported by its mirror", "stream"),
+    MIRROR_LAG_SECONDS(Type.GAUGE, "Time since a mirrored stream was last in sync; 0 if in sync", "stream"),
 
     HTTP_RESPONSES(Type.COUNTER, "HTTP responses, by status class", "class"),
 
@@ -59,8 +58,8 @@ public enum Metric {
     STORAGE_CALL_SECONDS(Type.HISTOGRAM, "Latency of long-term storage calls", "operation"),
     STORAGE_CACHE_HITS(Type.COUNTER, "Long-term storage reads served from the cache", "partition"),
     STORAGE_CACHE_MISSES(Type.COUNTER, "Long-term storage reads that missed the cache", "partition"),
-    STORAGE_WAITING_BYTES(Type.GAUGE, "Bytes in the log not yet written to long-term storage", "partition"),
-    STORAGE_WAITING_SECONDS(Type.GAUGE, "Age of the oldest data not yet written to long-term storage", "partition"),
+    STORAGE_BACKLOG_BYTES(Type.GAUGE, "Bytes in the log not yet written to long-term storage", "partition"),
+    STORAGE_BACKLOG_AGE_SECONDS(Type.GAUGE, "Age of the oldest data not yet written to long-term storage", "partition"),
     STORAGE_CHUNKS(Type.GAUGE, "Chunks in long-term storage", "partition"),
     STORAGE_DAMAGED_BYTES(Type.GAUGE, "Bytes known to be corrupt or missing, including skipped ranges", "partition"),
     SCRUB_BYTES(Type.COUNTER, "Chunk and checkpoint bytes read by the scrubber"),
@@ -70,19 +69,19 @@ public enum Metric {
             Type.GAUGE,
             "1 if long-term storage is failing or does not contain the expected data, otherwise 0",
             "partition"),
-    STORAGE_HOLDS_WRITERS(Type.GAUGE, "1 while writers are blocked by the long-term storage backlog, otherwise 0"),
+    STORAGE_WRITERS_BLOCKED(Type.GAUGE, "1 while writers are blocked by the long-term storage backlog, otherwise 0"),
 
     CLUSTER_NODES(Type.GAUGE, "Live nodes, as seen by this node"),
     CLUSTER_UNREACHABLE_NODES(Type.GAUGE, "Nodes whose event bus is unreachable from this node"),
-    CLUSTER_CLOCK_AHEAD_SECONDS(Type.GAUGE, "Clock offset from ZooKeeper; positive if this node is ahead"),
+    CLUSTER_CLOCK_OFFSET_SECONDS(Type.GAUGE, "Clock offset from ZooKeeper; positive if this node is ahead"),
     BOOKIES(Type.GAUGE, "Bookies by state: writable, read_only, or missing while still holding ledgers", "state"),
     BOOKIE_FREE_BYTES(Type.GAUGE, "Free disk space on a bookie", "bookie"),
     LEDGERS_UNDER_REPLICATED(Type.GAUGE, "Under-replicated ledgers in the cluster"),
     LEDGERS_UNRECOVERABLE(Type.GAUGE, "Ledgers in the cluster without a verified replica on a running bookie"),
     BUS_SENT(Type.COUNTER, "Commands sent to other nodes", "kind"),
     BUS_DELAYED(Type.COUNTER, "Number of times a command was delayed by a partition move or a retry", "kind"),
-    BUS_LOST(Type.COUNTER, "Commands to other nodes that were abandoned", "kind"),
-    BUS_UNDER_WAY_BYTES(Type.GAUGE, "Bytes of in-flight commands to other nodes", "kind");
+    BUS_DROPPED(Type.COUNTER, "Commands to other nodes that were abandoned", "kind"),
+    BUS_IN_FLIGHT_BYTES(Type.GAUGE, "Bytes of in-flight commands to other nodes", "kind");
 
     /** The Prometheus metric type. */
     public enum Type {

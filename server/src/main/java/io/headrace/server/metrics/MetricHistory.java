@@ -35,11 +35,11 @@ public final class MetricHistory {
             Metric.STORE_APPENDED_BYTES,
             Metric.STORE_EVENTS,
             Metric.STORE_READ_BYTES,
-            Metric.STORE_REFUSALS,
+            Metric.STORE_REJECTIONS,
             Metric.CONTROLLER_FAILURES);
 
     private static final List<Metric> GAUGES =
-            List.of(Metric.STORE_CONNECTIONS, Metric.STORAGE_WAITING_BYTES, Metric.LOG_DISK_FREE_BYTES);
+            List.of(Metric.STORE_CONNECTIONS, Metric.STORAGE_BACKLOG_BYTES, Metric.LOG_DISK_FREE_BYTES);
 
     /** The raw totals and reported values at one point in time. */
     private record Point(
@@ -85,7 +85,7 @@ public final class MetricHistory {
         for (Metric metric : GAUGES) {
             reported.put(name(metric), samples.total(metric));
         }
-        reported.put(name(Metric.STORAGE_WAITING_SECONDS), samples.max(Metric.STORAGE_WAITING_SECONDS));
+        reported.put(name(Metric.STORAGE_BACKLOG_AGE_SECONDS), samples.max(Metric.STORAGE_BACKLOG_AGE_SECONDS));
         List<Long> appends = samples.counts(Metric.LOG_APPEND_SECONDS);
         if (previous != null && previous.appends.size() == appends.size()) {
             long[] deltas = new long[appends.size()];
@@ -94,10 +94,10 @@ public final class MetricHistory {
             reported.put("append_seconds_median", quantile(MEDIAN, deltas, bounds));
             reported.put("append_seconds_p99", quantile(P99, deltas, bounds));
         }
-        Map<String, Lag> groups = lags(samples, Metric.READER_GROUP_UNREAD_BYTES, Metric.READER_GROUP_BEHIND_SECONDS);
+        Map<String, Lag> groups = lags(samples, Metric.READER_GROUP_UNREAD_BYTES, Metric.READER_GROUP_LAG_SECONDS);
         // Lag is measured less often than it is sampled, so reuse the previous map if unchanged.
         Map<String, Lag> shared = previous != null && previous.groups.equals(groups) ? previous.groups : groups;
-        Map<String, Lag> mirrored = lags(samples, Metric.MIRROR_MISSING_BYTES, Metric.MIRROR_BEHIND_SECONDS);
+        Map<String, Lag> mirrored = lags(samples, Metric.MIRROR_LAG_BYTES, Metric.MIRROR_LAG_SECONDS);
         return new Point(millis, totals, appends, reported, shared, mirrored);
     }
 

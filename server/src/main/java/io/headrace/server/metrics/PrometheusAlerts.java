@@ -31,50 +31,50 @@ public final class PrometheusAlerts {
                     true,
                     "A node is not ready; see /health for the cause"),
             new Rule(
-                    "HeadraceGone",
+                    "HeadraceNodeDown",
                     "up == 0 and on (job, instance) last_over_time(" + value(Metric.NODE_READY) + "[1d])",
                     "1m",
                     true,
                     "A node is not responding"),
             new Rule(
-                    "HeadracePartitionsFail",
-                    "increase(" + value(Metric.PARTITION_ATTEMPTS) + "[10m]) > 5",
+                    "HeadracePartitionFlapping",
+                    "increase(" + value(Metric.PARTITION_OPEN_ATTEMPTS) + "[10m]) > 5",
                     "0m",
                     true,
                     "A partition is being reopened repeatedly; check the node log"),
             new Rule(
-                    "HeadraceStreamsFull",
+                    "HeadraceMetadataHeapHigh",
                     "max by (instance) (" + value(Metric.PARTITION_HEAP_RATIO) + ") > 0.7",
                     "5m",
                     false,
                     "Stream metadata is approaching its heap limit; delete streams or increase the heap" + " size"),
             new Rule(
-                    "HeadraceLogSlow",
+                    "HeadraceLogLatencyHigh",
                     quantile(0.99, Metric.LOG_APPEND_SECONDS) + " > 0.5",
                     "10m",
                     true,
                     "The p99 log append latency exceeds 500 ms; check the bookie disks"),
             new Rule(
-                    "HeadraceReadersBehind",
-                    value(Metric.READER_GROUP_BEHIND_SECONDS) + " > 900",
+                    "HeadraceReaderLagHigh",
+                    value(Metric.READER_GROUP_LAG_SECONDS) + " > 900",
                     "5m",
                     false,
                     "Reader group lag exceeds 15 minutes; see headrace reader-group describe"),
             new Rule(
-                    "HeadraceDiskShort",
+                    "HeadraceDiskSpaceLow",
                     value(Metric.LOG_DISK_FREE_BYTES) + " < 2e9",
                     "5m",
                     true,
                     "The log disk is nearly full; writers will be blocked if free space keeps falling"),
             new Rule(
-                    "HeadraceWritersWait",
-                    value(Metric.STORAGE_HOLDS_WRITERS) + " > 0",
+                    "HeadraceWritersBlocked",
+                    value(Metric.STORAGE_WRITERS_BLOCKED) + " > 0",
                     "0m",
                     true,
                     "Writers are blocked by the long-term storage backlog"),
             new Rule(
-                    "HeadraceCommandsLost",
-                    rate(Metric.BUS_LOST) + " > 0",
+                    "HeadraceCommandsDropped",
+                    rate(Metric.BUS_DROPPED) + " > 0",
                     "5m",
                     true,
                     "Commands to other nodes are being dropped; check connectivity between nodes"),
@@ -85,13 +85,13 @@ public final class PrometheusAlerts {
                     true,
                     "A node cannot reach another node at its advertised address; see headrace cluster" + " status"),
             new Rule(
-                    "HeadraceClockDiffers",
-                    "abs(" + value(Metric.CLUSTER_CLOCK_AHEAD_SECONDS) + ") > " + ClockSkew.TOLERANCE.toSeconds(),
+                    "HeadraceClockSkew",
+                    "abs(" + value(Metric.CLUSTER_CLOCK_OFFSET_SECONDS) + ") > " + ClockSkew.TOLERANCE.toSeconds(),
                     "5m",
                     false,
                     "Clock skew detected between a node and ZooKeeper"),
             new Rule(
-                    "HeadraceLoopsLate",
+                    "HeadraceEventLoopLagHigh",
                     "max by (instance) (" + value(Metric.LOOP_LAG_SECONDS) + ") > 1",
                     "5m",
                     false,
@@ -119,7 +119,9 @@ public final class PrometheusAlerts {
     }
 
     private static Rule ruleFor(Problem.Kind kind) {
-        String name = Arrays.stream(kind.label().split("_"))
+        // Labels are also JSON values, so they cannot be renamed along with an alert.
+        String label = kind == Problem.Kind.STORAGE_FAILS ? "storage_failing" : kind.label();
+        String name = Arrays.stream(label.split("_"))
                 .map(word -> Character.toUpperCase(word.charAt(0)) + word.substring(1))
                 .collect(Collectors.joining("", "Headrace", ""));
         return new Rule(

@@ -178,7 +178,7 @@ public final class Listeners {
                 .ifPresent(log -> started.add(
                         "audit",
                         new AuditWriter(
-                                log, client, settings.get(Settings.AUDIT_LOG), settings.get(Settings.AUDIT_LIFE)),
+                                log, client, settings.get(Settings.AUDIT_LOG), settings.get(Settings.AUDIT_RETENTION)),
                         AuditWriter::close));
         return client;
     }

@@ -44,7 +44,7 @@ final class NodeMetrics {
         String name = partition.name();
         HostedPartition.Sample sample = partition.sample();
         samples.add(Metric.PARTITION_SERVING, partition.state() == HostedPartition.State.SERVING, name);
-        samples.add(Metric.PARTITION_ATTEMPTS, sample.attempts(), name);
+        samples.add(Metric.PARTITION_OPEN_ATTEMPTS, sample.attempts(), name);
         samples.add(Metric.PARTITION_RECOVERY_SECONDS, sample.recoveryNanos() / NANOS_PER_SECOND, name);
         samples.add(Metric.PARTITION_HELD_OUTPUTS, sample.heldOutputs(), name);
         samples.add(Metric.PARTITION_CACHE_BYTES, sample.cacheBytes(), name);
@@ -72,7 +72,7 @@ final class NodeMetrics {
     void addStore(WireCounters store) {
         metrics.add(samples -> {
             samples.add(Metric.STORE_CONNECTIONS, store.openConnections());
-            samples.add(Metric.STORE_CLOSED_BY_ERROR, store.closedByError());
+            samples.add(Metric.STORE_CONNECTION_ERRORS, store.closedByError());
             samples.add(Metric.STORE_RECEIVED_BYTES, store.bytesReceived());
             samples.add(Metric.STORE_SENT_BYTES, store.bytesSent());
             samples.add(Metric.STORE_PAUSES, store.pauses());
@@ -81,7 +81,7 @@ final class NodeMetrics {
             samples.add(Metric.STORE_APPENDED_BYTES, store.appendedBytes());
             samples.add(Metric.STORE_READS, store.reads());
             samples.add(Metric.STORE_READ_BYTES, store.readBytes());
-            store.rejections().forEach((reply, count) -> samples.add(Metric.STORE_REFUSALS, count, reply));
+            store.rejections().forEach((reply, count) -> samples.add(Metric.STORE_REJECTIONS, count, reply));
         });
     }
 
@@ -90,23 +90,23 @@ final class NodeMetrics {
             samples.add(Metric.CONTROLLER_CALLS, controller.calls());
             controller.failures().forEach((status, count) -> samples.add(Metric.CONTROLLER_FAILURES, count, status));
             mirrored.lags().forEach(lag -> {
-                samples.add(Metric.MIRROR_MISSING_BYTES, lag.missingBytes(), lag.stream());
-                samples.add(Metric.MIRROR_BEHIND_SECONDS, lag.lagSeconds(), lag.stream());
+                samples.add(Metric.MIRROR_LAG_BYTES, lag.missingBytes(), lag.stream());
+                samples.add(Metric.MIRROR_LAG_SECONDS, lag.lagSeconds(), lag.stream());
             });
         });
     }
 
     void addStorage(LongTermStorage storage) {
         metrics.add(samples -> {
-            samples.add(Metric.STORAGE_HOLDS_WRITERS, storage.isThrottlingWriters());
+            samples.add(Metric.STORAGE_WRITERS_BLOCKED, storage.isThrottlingWriters());
             storage.calls().addTo(samples);
             storage.statuses().forEach((partition, status) -> addStorage(partition, status, samples));
         });
     }
 
     private static void addStorage(String partition, TierStatus status, MetricSamples samples) {
-        samples.add(Metric.STORAGE_WAITING_BYTES, status.logBytes(), partition);
-        samples.add(Metric.STORAGE_WAITING_SECONDS, status.waitingMillis() / MILLIS_PER_SECOND, partition);
+        samples.add(Metric.STORAGE_BACKLOG_BYTES, status.logBytes(), partition);
+        samples.add(Metric.STORAGE_BACKLOG_AGE_SECONDS, status.waitingMillis() / MILLIS_PER_SECOND, partition);
         samples.add(Metric.STORAGE_CHUNKS, status.chunks(), partition);
         samples.add(
                 Metric.STORAGE_DAMAGED_BYTES,
@@ -125,7 +125,7 @@ final class NodeMetrics {
         metrics.add(samples -> {
             samples.add(Metric.CLUSTER_NODES, monitor.nodes());
             samples.add(Metric.CLUSTER_UNREACHABLE_NODES, monitor.unreachableNodes());
-            samples.add(Metric.CLUSTER_CLOCK_AHEAD_SECONDS, monitor.clockAheadMillis() / MILLIS_PER_SECOND);
+            samples.add(Metric.CLUSTER_CLOCK_OFFSET_SECONDS, monitor.clockAheadMillis() / MILLIS_PER_SECOND);
         });
     }
 
@@ -133,8 +133,8 @@ final class NodeMetrics {
         metrics.add(samples -> {
             samples.add(Metric.BUS_SENT, bus.sent(), bus.kind());
             samples.add(Metric.BUS_DELAYED, bus.delayed(), bus.kind());
-            samples.add(Metric.BUS_LOST, bus.lost(), bus.kind());
-            samples.add(Metric.BUS_UNDER_WAY_BYTES, bus.inFlightBytes(), bus.kind());
+            samples.add(Metric.BUS_DROPPED, bus.lost(), bus.kind());
+            samples.add(Metric.BUS_IN_FLIGHT_BYTES, bus.inFlightBytes(), bus.kind());
         });
     }
 

@@ -155,7 +155,7 @@ public final class NodePartitions {
     private SegmentsMachine createSegmentsMachine(String name, Loop loop, Consumer<SegmentCommand> self) {
         return new SegmentsMachine(
                 PooledByteBufAllocator.DEFAULT,
-                LoadOptions.atPace(settings.get(Settings.SCALING_PACE)),
+                LoadOptions.atPace(settings.get(Settings.SCALING_SPEEDUP)),
                 loadReports(loop),
                 tier2.createTier(name, loop, self),
                 PartitionMemory.segmentMemory(segments.count()));
@@ -173,13 +173,13 @@ public final class NodePartitions {
     private StreamsMachine createStreamsMachine(int index, Loop loop, Consumer<StreamCommand> self) {
         return new StreamsMachine(
                 StreamsOptions.of(index, streams.count())
-                        .withScaling(ScaleLimits.atPace(settings.get(Settings.SCALING_PACE)))
+                        .withScaling(ScaleLimits.atPace(settings.get(Settings.SCALING_SPEEDUP)))
                         .withRetentionMillis(
-                                settings.get(Settings.RETENTION_PERIOD).toMillis())
+                                settings.get(Settings.RETENTION_CHECK_INTERVAL).toMillis())
                         .withWatermarkMillis(
                                 settings.get(Settings.WATERMARK_PERIOD).toMillis())
                         .withTransactionMillis(
-                                settings.get(Settings.TRANSACTION_LIFE).toMillis())
+                                settings.get(Settings.TRANSACTION_MAX_LIFETIME).toMillis())
                         .withLeaseMillis(
                                 settings.get(Settings.TRANSACTION_LEASE).toMillis())
                         .withHeapBytes(PartitionMemory.streamsHeapBytes(streams.count())),

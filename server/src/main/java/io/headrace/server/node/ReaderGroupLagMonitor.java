@@ -97,7 +97,7 @@ final class ReaderGroupLagMonitor implements AutoCloseable {
         samples.add(Metric.READER_GROUPS, last.count());
         last.lags().forEach(lag -> {
             samples.add(Metric.READER_GROUP_UNREAD_BYTES, lag.bytes(), lag.group());
-            samples.add(Metric.READER_GROUP_BEHIND_SECONDS, lag.secondsBehind(last.at()), lag.group());
+            samples.add(Metric.READER_GROUP_LAG_SECONDS, lag.secondsBehind(last.at()), lag.group());
         });
     }
 

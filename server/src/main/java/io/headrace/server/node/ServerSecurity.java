@@ -79,8 +79,8 @@ final class ServerSecurity implements AutoCloseable {
                         settings.get(Settings.ACCOUNTS).orElse(directory.resolve(ACCOUNTS)),
                         users,
                         settings.get(Settings.SIGNING_KEYS).orElse(directory.resolve(SIGNING_KEYS)),
-                        settings.get(Settings.TOKEN_LIFE),
-                        settings.get(Settings.READERS_NEED),
+                        settings.get(Settings.TOKEN_TTL),
+                        settings.get(Settings.READER_PERMISSION),
                         oidcProvider(settings)),
                 log);
         TlsFiles files = new TlsFiles(certificates, users);

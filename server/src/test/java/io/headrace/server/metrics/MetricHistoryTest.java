@@ -17,13 +17,13 @@ final class MetricHistoryTest {
         try (Metrics metrics = new Metrics()) {
             metrics.add(samples -> {
                 samples.add(Metric.STORE_EVENTS, events.addAndGet(50));
-                samples.add(Metric.STORAGE_WAITING_SECONDS, 3, "segments-0");
-                samples.add(Metric.STORAGE_WAITING_SECONDS, 8, "segments-1");
+                samples.add(Metric.STORAGE_BACKLOG_AGE_SECONDS, 3, "segments-0");
+                samples.add(Metric.STORAGE_BACKLOG_AGE_SECONDS, 8, "segments-1");
                 samples.add(Metric.READER_GROUP_UNREAD_BYTES, 1000, "s/slow");
-                samples.add(Metric.READER_GROUP_BEHIND_SECONDS, 2.5, "s/slow");
+                samples.add(Metric.READER_GROUP_LAG_SECONDS, 2.5, "s/slow");
                 samples.add(Metric.READER_GROUP_UNREAD_BYTES, 0, "s/quick");
-                samples.add(Metric.MIRROR_MISSING_BYTES, 7, "s/copied");
-                samples.add(Metric.MIRROR_BEHIND_SECONDS, 0.5, "s/copied");
+                samples.add(Metric.MIRROR_LAG_BYTES, 7, "s/copied");
+                samples.add(Metric.MIRROR_LAG_SECONDS, 0.5, "s/copied");
             });
             MetricHistory history = new MetricHistory(metrics);
             for (int i = 1; i <= MetricHistory.MAX_POINTS + 2; i++) {
@@ -35,7 +35,7 @@ final class MetricHistoryTest {
             assertThat(all.getJsonObject("series").getJsonArray("store_events").getDouble(0))
                     .isEqualTo(5);
             assertThat(all.getJsonObject("series")
-                            .getJsonArray("storage_waiting_seconds")
+                            .getJsonArray("storage_backlog_age_seconds")
                             .getDouble(0))
                     .isEqualTo(8);
             assertThat(all.getJsonArray("groups").getJsonObject(0).getString("group"))

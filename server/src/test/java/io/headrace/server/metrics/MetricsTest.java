@@ -56,7 +56,7 @@ final class MetricsTest {
                 samples.add(Metric.STORE_CONNECTIONS, 3);
                 samples.add(Metric.PARTITION_SERVING, true, "segments-0");
                 samples.add(Metric.PARTITION_SERVING, false, "segments-1");
-                samples.add(Metric.STORE_REFUSALS, 7, "WrongHost");
+                samples.add(Metric.STORE_REJECTIONS, 7, "WrongHost");
             });
             metrics.add(samples -> samples.add(
                     Metric.LOG_APPEND_SECONDS,
@@ -69,8 +69,8 @@ final class MetricsTest {
                             "# TYPE headrace_store_connections gauge\nheadrace_store_connections 3.0\n",
                             "headrace_partition_serving{partition=\"segments-0\"} 1.0\n",
                             "headrace_partition_serving{partition=\"segments-1\"} 0.0\n",
-                            "# TYPE headrace_store_refusals_total counter\n",
-                            "headrace_store_refusals_total{reply=\"WrongHost\"} 7.0\n",
+                            "# TYPE headrace_store_rejections_total counter\n",
+                            "headrace_store_rejections_total{reply=\"WrongHost\"} 7.0\n",
                             "headrace_log_append_seconds_bucket{partition=\"segments-0\",le=\"0.001\"} 4\n",
                             "headrace_log_append_seconds_bucket{partition=\"segments-0\",le=\"+Inf\"} 5\n",
                             "headrace_log_append_seconds_count{partition=\"segments-0\"} 5\n",

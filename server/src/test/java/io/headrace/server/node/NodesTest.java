@@ -292,7 +292,7 @@ final class NodesTest {
                         "headrace_log_append_seconds_bucket{partition=\"segments-",
                         "headrace_bus_sent_total{kind=\"segments\"}",
                         "headrace_cluster_nodes 2.0\n",
-                        "headrace_storage_waiting_bytes{partition=\"segments-",
+                        "headrace_storage_backlog_bytes{partition=\"segments-",
                         "headrace_storage_calls_total{operation=\"identity\",outcome=\"ok\"}",
                         "headrace_storage_call_seconds_bucket{operation=\"identity\"",
                         "headrace_storage_cache_misses_total{partition=\"segments-",

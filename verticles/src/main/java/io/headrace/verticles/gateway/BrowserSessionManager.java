@@ -32,7 +32,7 @@ final class BrowserSessionManager {
     private static final int MAX_CACHED_SESSIONS = 10_000;
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long FIRST_CHECK_TIMEOUT_SECONDS = 20;
-private static final long RECHECK_TIMEOUT_SECONDS = 2;
+    private static final long RECHECK_TIMEOUT_SECONDS = 2;
 
     private static final long RETRY_MILLIS = 1_000;
 
@@ -134,7 +134,8 @@ private static final long RECHECK_TIMEOUT_SECONDS = 2;
                         state.verified = true;
                     })
                     .mapEmpty();
-            check = lookup.timeout(state.verified ? RECHECK_TIMEOUT_SECONDS : FIRST_CHECK_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            check = lookup.timeout(
+                    state.verified ? RECHECK_TIMEOUT_SECONDS : FIRST_CHECK_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             state.check = check;
             state.checkedNanos = now;
         }

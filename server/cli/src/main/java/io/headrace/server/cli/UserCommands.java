@@ -184,7 +184,7 @@ final class UserCommands {
             name = "renew-key",
             description = "Rotates the key that signs segment store tokens. Tokens signed with the previous"
                     + " key remain valid until they expire, so clients are not affected. Do not rotate"
-                    + " twice within token-life.")
+                    + " twice within token-ttl.")
     static void renewKey(
             @Mixin CommonOptions common,
             @Option(

@@ -57,6 +57,10 @@ public record Setting<T>(
 
     /** Returns the name of the corresponding environment variable. */
     public String variable() {
+        return variableFor(name);
+    }
+
+    static String variableFor(String name) {
         return "HEADRACE_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
     }
 

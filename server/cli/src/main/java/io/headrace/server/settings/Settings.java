@@ -7,13 +7,8 @@ import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.Endpoint;
-import java.io.IOException;
-import java.io.Reader;
 import java.net.InetAddress;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -21,7 +16,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -112,16 +106,16 @@ public final class Settings {
                     + " Cluster nodes need identical copies and default to signing-keys next to"
                     + " cluster-certificate.");
 
-    public static final Setting<Duration> TOKEN_LIFE = Setting.duration(
-                    "token-life",
+    public static final Setting<Duration> TOKEN_TTL = Setting.duration(
+                    "token-ttl",
                     Duration.ofSeconds(6),
                     Duration.ofHours(24),
                     Duration.ofMinutes(10),
                     "With security=on: TTL of segment store tokens, after which clients obtain a new" + " token.")
             .withDefaultAlias("-1");
 
-    public static final Setting<Level> READERS_NEED = Setting.choice(
-            "readers-need",
+    public static final Setting<Level> READER_PERMISSION = Setting.choice(
+            "reader-permission",
             EnumSet.of(Level.READ, Level.READ_UPDATE),
             Level.READ,
             "With security=on: permission required on a reader group and its scope to read with that" + " group.");
@@ -160,8 +154,8 @@ public final class Settings {
             "File that maps access token claims to permissions, one rule per line:"
                     + " claim=value:resource,LEVEL;resource,LEVEL.");
 
-    public static final Setting<Duration> AUDIT_LIFE = Setting.duration(
-            "audit-life",
+    public static final Setting<Duration> AUDIT_RETENTION = Setting.duration(
+            "audit-retention",
             Duration.ofHours(1),
             Duration.ofDays(3650),
             Duration.ofDays(90),
@@ -281,8 +275,8 @@ public final class Settings {
             Duration.ofHours(24),
             "Minimum time between the starts of two scrubber passes over a partition.");
 
-    public static final Setting<Duration> RETENTION_PERIOD = Setting.duration(
-            "retention-period",
+    public static final Setting<Duration> RETENTION_CHECK_INTERVAL = Setting.duration(
+            "retention-check-interval",
             Duration.ofSeconds(1),
             Duration.ofHours(24),
             Duration.ofMinutes(30),
@@ -297,8 +291,8 @@ public final class Settings {
             Duration.ofSeconds(10),
             "Interval at which watermarks are written for streams whose writers report timestamps.");
 
-    public static final Setting<Duration> TRANSACTION_LIFE = Setting.duration(
-            "transaction-life",
+    public static final Setting<Duration> TRANSACTION_MAX_LIFETIME = Setting.duration(
+            "transaction-max-lifetime",
             Duration.ofSeconds(10),
             Duration.ofDays(30),
             Duration.ofHours(24),
@@ -314,8 +308,8 @@ public final class Settings {
                     + " After a controller restart or failover, every open transaction receives a lease of this"
                     + " length.");
 
-    public static final Setting<Integer> SCALING_PACE = Setting.number(
-            "scaling-pace",
+    public static final Setting<Integer> SCALING_SPEEDUP = Setting.number(
+            "scaling-speedup",
             "N",
             1,
             LoadOptions.MAX_PACE,
@@ -428,8 +422,8 @@ public final class Settings {
             SECURITY,
             ACCOUNTS,
             SIGNING_KEYS,
-            TOKEN_LIFE,
-            READERS_NEED,
+            TOKEN_TTL,
+            READER_PERMISSION,
             TLS_CERTIFICATE,
             TLS_KEY,
             TLS_TRUST,
@@ -438,7 +432,7 @@ public final class Settings {
             OIDC_AUDIENCE,
             OIDC_KEYS,
             OIDC_RULES,
-            AUDIT_LIFE,
+            AUDIT_RETENTION,
             AUDIT_LOG,
             CONNECTIONS,
             HTTP_MESSAGE_KIB,
@@ -452,11 +446,11 @@ public final class Settings {
             TIER2_DELAY,
             SCRUB_RATE_MIB,
             SCRUB_PERIOD,
-            RETENTION_PERIOD,
+            RETENTION_CHECK_INTERVAL,
             WATERMARK_PERIOD,
-            TRANSACTION_LIFE,
+            TRANSACTION_MAX_LIFETIME,
             TRANSACTION_LEASE,
-            SCALING_PACE,
+            SCALING_SPEEDUP,
             ZOOKEEPER,
             NODE,
             ROLES,
@@ -495,8 +489,10 @@ public final class Settings {
 
     private final Map<Setting<?>, Value> values;
     private final Map<String, String> environment;
+    private final List<String> deprecations;
 
-    private Settings(Map<Setting<?>, Value> values, Map<String, String> environment) {
+    private Settings(Map<Setting<?>, Value> values, Map<String, String> environment, List<String> deprecations) {
+        this.deprecations = deprecations;
         this.values = values;
         this.environment = environment;
     }
@@ -514,12 +510,15 @@ public final class Settings {
         String configVariable = environment.get(EnvVariables.CONFIG);
         Path source =
                 file == null && configVariable != null && !configVariable.isBlank() ? Path.of(configVariable) : file;
-        Map<String, String> fromFile = source == null ? Map.of() : read(source);
+        Map<String, String> deprecations = new TreeMap<>();
+        Map<String, String> options = DeprecatedNames.replace(commandLine, name -> name, deprecations);
+        Map<String, String> variables = DeprecatedNames.replace(environment, Setting::variableFor, deprecations);
+        Map<String, String> fromFile = source == null ? Map.of() : ConfigFileReader.read(source, deprecations);
         Map<Setting<?>, Value> values = new HashMap<>();
         for (Setting<?> setting : ALL) {
-            values.put(setting, resolve(setting, commandLine, environment, fromFile, source));
+            values.put(setting, resolve(setting, options, variables, fromFile, source));
         }
-        return new Settings(values, environment);
+        return new Settings(values, environment, List.copyOf(deprecations.values()));
     }
 
     private static Value resolve(
@@ -552,34 +551,6 @@ public final class Settings {
         return text.isEmpty() ? Optional.empty() : Optional.of(text);
     }
 
-    private static Map<String, String> read(Path file) {
-        Properties properties = new Properties();
-        try (Reader reader = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
-            properties.load(reader);
-        } catch (NoSuchFileException e) {
-            throw new SettingsException(
-                    "configuration file " + file + " does not exist; check --config or " + EnvVariables.CONFIG);
-        } catch (IOException e) {
-            throw new SettingsException(
-                    "configuration file " + file + " cannot be read: " + IoErrorMessages.describe(e));
-        } catch (IllegalArgumentException e) {
-            throw new SettingsException("configuration file " + file + " cannot be read: " + e.getMessage()
-                    + " (backslashes must be doubled)");
-        }
-        List<String> known = ALL.stream().map(Setting::name).toList();
-        Map<String, String> texts = new TreeMap<>();
-        properties.stringPropertyNames().forEach(name -> texts.put(name, properties.getProperty(name)));
-        for (String name : texts.keySet()) {
-            if (!known.contains(name)) {
-                String hint = NameSuggester.closest(name, known)
-                        .map(near -> "; did you mean \"" + near + "\"?")
-                        .orElse("; valid settings are " + String.join(", ", known));
-                throw new SettingsException("configuration file " + file + ": unknown setting \"" + name + "\"" + hint);
-            }
-        }
-        return texts;
-    }
-
     /** Returns the effective value. */
     @SuppressWarnings("unchecked") // resolve() stores the result of each setting's own parser.
     public <T> T get(Setting<T> setting) {
@@ -597,6 +568,11 @@ public final class Settings {
      */
     public List<String> warnings() {
         return EnvVariables.warnings(environment);
+    }
+
+    /** Returns one warning for each setting that was given under a deprecated name. */
+    public List<String> deprecations() {
+        return deprecations;
     }
 
     /** Returns true if the setting was not set explicitly. */

@@ -56,7 +56,7 @@ final class ConsoleIT {
     @BeforeAll
     static void startServer() {
         // Make segments split within seconds instead of minutes.
-        server = TestServer.with(data, Map.of("scaling-pace", "60"));
+        server = TestServer.with(data, Map.of("scaling-speedup", "60"));
         shop = ShopWorkload.open(server.controller());
     }
 

@@ -83,13 +83,15 @@ final class HttpAuthorizationTest {
 
     @BeforeEach
     void start() throws Exception {
-startServer();
-accounts = new AccountFile(directory.resolve("security/accounts"), 1);
-accounts.add(READER, READER); accounts.grant(READER, STREAM, Level.READ); accounts.add(GUEST, GUEST);
-awaitOk("/v1/openapi.json", GUEST);
-}
+        startServer();
+        accounts = new AccountFile(directory.resolve("security/accounts"), 1);
+        accounts.add(READER, READER);
+        accounts.grant(READER, STREAM, Level.READ);
+        accounts.add(GUEST, GUEST);
+        awaitOk("/v1/openapi.json", GUEST);
+    }
 
-private void startServer() throws Exception {
+    private void startServer() throws Exception {
         server = StandaloneServer.start(Settings.resolve(
                 Map.of(
                         "data", directory.toString(),
@@ -106,7 +108,8 @@ private void startServer() throws Exception {
         PemTrustOptions trust = new PemTrustOptions().addCertPath(ready.getString("trust"));
         http = vertx.createHttpClient(new HttpClientOptions().setSsl(true).setTrustOptions(trust));
         sockets = vertx.createWebSocketClient(
-                new WebSocketClientOptions().setSsl(true).setTrustOptions(trust)); }
+                new WebSocketClientOptions().setSsl(true).setTrustOptions(trust));
+    }
 
     /** Polls because the server reloads accounts only periodically. */
     private void awaitOk(String path, String user) {
@@ -416,31 +419,34 @@ private void startServer() throws Exception {
         assertThat(status(HttpMethod.GET, "/v1/scopes/s/streams/t", READER)).isEqualTo(403);
     }
 
+    @Test
+    void preservesSessionsAndLogoutsAcrossRestart() throws Exception {
+        MultiMap active = logIn();
+        MultiMap ended = logIn();
+        assertThat(sessionStatus(HttpMethod.GET, "/v1/openapi.json", ended)).isEqualTo(200);
+        assertThat(sessionStatus(HttpMethod.DELETE, LOGIN_PATH, ended)).isEqualTo(204);
+        assertThat(sessionStatus(HttpMethod.GET, "/v1/openapi.json", ended)).isEqualTo(401);
+        server.stop();
+        startServer();
+        assertThat(sessionStatus(HttpMethod.GET, "/v1/openapi.json", ended)).isEqualTo(401);
+        assertThat(sessionStatus(HttpMethod.GET, "/v1/openapi.json", active)).isEqualTo(200);
+        assertThat(sessionStatus(HttpMethod.GET, "/metrics", active)).isEqualTo(403);
+    }
 
-@Test void preservesSessionsAndLogoutsAcrossRestart() throws Exception {
-MultiMap active = logIn();
-MultiMap ended = logIn();
-assertThat(sessionStatus(HttpMethod.GET, "/v1/openapi.json", ended)).isEqualTo(200);
-assertThat(sessionStatus(HttpMethod.DELETE, LOGIN_PATH, ended)).isEqualTo(204);
-assertThat(sessionStatus(HttpMethod.GET, "/v1/openapi.json", ended)).isEqualTo(401);
-server.stop();
-startServer();
-assertThat(sessionStatus(HttpMethod.GET, "/v1/openapi.json", ended)).isEqualTo(401);
-assertThat(sessionStatus(HttpMethod.GET, "/v1/openapi.json", active)).isEqualTo(200);
-assertThat(sessionStatus(HttpMethod.GET, "/metrics", active)).isEqualTo(403);
-}
+    private MultiMap logIn() {
+        JsonObject login = new JsonObject().put("user", GUEST).put("password", GUEST);
+        String cookie = await(send(HttpMethod.POST, LOGIN_PATH, headers(ANONYMOUS), login))
+                .getHeader("Set-Cookie");
+        assertThat(cookie).contains("Secure", "SameSite=Strict").containsIgnoringCase("HttpOnly");
+        return headers(ANONYMOUS).set("Cookie", cookie.substring(0, cookie.indexOf(';')));
+    }
 
-private MultiMap logIn() {
-JsonObject login = new JsonObject().put("user", GUEST).put("password", GUEST);
-String cookie = await(send(HttpMethod.POST, LOGIN_PATH, headers(ANONYMOUS), login)).getHeader("Set-Cookie");
-assertThat(cookie).contains("Secure", "SameSite=Strict").containsIgnoringCase("HttpOnly");
-return headers(ANONYMOUS).set("Cookie", cookie.substring(0, cookie.indexOf(';')));
-}
-
-/** Retries on timeout. */
-private int sessionStatus(HttpMethod method, String path, MultiMap session) {
-int status;
-do { status = await(send(method, path, session, new JsonObject())).statusCode(); } while (status == 503);
-return status;
-}
+    /** Retries on timeout. */
+    private int sessionStatus(HttpMethod method, String path, MultiMap session) {
+        int status;
+        do {
+            status = await(send(method, path, session, new JsonObject())).statusCode();
+        } while (status == 503);
+        return status;
+    }
 }

@@ -166,7 +166,7 @@ final class SocketGroupTest extends GatewayTest {
                 .extracting(StreamLag::bytes)
                 .containsExactly(18L);
         String unreadMetric = "headrace_reader_group_unread_bytes{group=\"" + scope + "/g\"} 18.0\n";
-        String lagMetric = "headrace_reader_group_behind_seconds{group=\"" + scope + "/g\"} ";
+        String lagMetric = "headrace_reader_group_lag_seconds{group=\"" + scope + "/g\"} ";
         eventually(() -> {
             String metrics = HTTP.sendAsync(request("/metrics").build(), BodyHandlers.ofString())
                     .join()

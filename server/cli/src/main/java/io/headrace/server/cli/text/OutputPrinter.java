@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Prints command results in the selected output format. */
@@ -16,6 +17,22 @@ public final class OutputPrinter {
     private static final int PAGE_SIZE = 500;
 
     private static final String GAP = "  ";
+
+    /** Labels for JSON keys that would read poorly. The keys themselves are a stable interface. */
+    private static final Map<String, String> LABELS = Map.ofEntries(
+            Map.entry("at", "time"),
+            Map.entry("because", "reason"),
+            Map.entry("behind", "lag"),
+            Map.entry("means", "effect"),
+            Map.entry("mostWaitingBytes", "backlog limit"),
+            Map.entry("scalingNow", "in progress"),
+            Map.entry("secondsBehind", "lag"),
+            Map.entry("staysInLogBytes", "retained in log"),
+            Map.entry("unreadBytesThen", "unread after reset"),
+            Map.entry("waitingBytes", "backlog"),
+            Map.entry("waitingSeconds", "backlog age (s)"),
+            Map.entry("waitsFor", "pending reader"),
+            Map.entry("writersWait", "writers blocked"));
 
     private final Console console;
     private final OutputFormat output;
@@ -139,7 +156,7 @@ public final class OutputPrinter {
 
     /** Converts a camel-case name such as {@code fromOffset} to lower-case words. */
     private static String toLabel(String name) {
-        return name.replaceAll("([A-Z])", " $1").toLowerCase(Locale.ROOT);
+        return LABELS.getOrDefault(name, name.replaceAll("([A-Z])", " $1").toLowerCase(Locale.ROOT));
     }
 
     private void print(String line) {
