@@ -6,7 +6,7 @@
     </encoder>
   </appender>
   <!-- Suppress expected errors: tests kill writers, fill up storage and abort requests. -->
-  <logger name="io.headrace.tiering.worker.Operation" level="ERROR"/>
+  <logger name="io.headrace.tiering.worker.StorageOperation" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="STDERR"/>
   </root>

@@ -9,7 +9,7 @@
   <logger name="org.apache.hadoop" level="OFF"/>
   <logger name="org.gaul" level="OFF"/>
   <logger name="io.netty.channel" level="OFF"/>
-  <logger name="io.headrace.tiering.worker.Operation" level="ERROR"/>
+  <logger name="io.headrace.tiering.worker.StorageOperation" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="STDERR"/>
   </root>

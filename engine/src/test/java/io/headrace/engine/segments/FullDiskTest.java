@@ -82,7 +82,7 @@ class FullDiskTest {
             List<SegmentsTestRig.ReplyCaptor> puts = overload(rig, new ArrayDeque<>());
             rig.now += 60_000;
             rig.tick();
-            assertThat(rig.lost).hasMessageContaining("local disk, which is too slow");
+            assertThat(rig.lost).hasMessageContaining("local disk is too slow");
             assertThat(puts).noneMatch(SegmentsTestRig.ReplyCaptor::isPending);
         }
     }
@@ -99,7 +99,7 @@ class FullDiskTest {
                 rig.run();
             }
             assertThat(puts).isBetween(64, 72);
-            assertThat(rig.lost).hasMessageContaining("local disk, which fails").hasMessageContaining("no space");
+            assertThat(rig.lost).hasMessageContaining("local disk is failing").hasMessageContaining("no space");
             rig.log.diskFull = false;
             rig.lost = null;
             rig.crash();

@@ -31,7 +31,7 @@ class TierOutageTest {
                 partition.appendToBoth(40);
                 partition.runUntil(
                         "the full disk is reported",
-                        () -> partition.status.problem().contains("no room left"));
+                        () -> partition.status.problem().contains("no space left"));
                 assertThat(partition.status.state()).isEqualTo(TierStatus.State.FAILING);
                 partition.assertContents(TieredPartition.FIRST, 0);
                 partition.crash();
@@ -39,7 +39,7 @@ class TierOutageTest {
                 partition.appendToBoth(1);
                 partition.runUntil(
                         "the next owner reports the full disk",
-                        () -> partition.status.problem().contains("no room left"));
+                        () -> partition.status.problem().contains("no space left"));
                 Files.delete(other);
                 partition.assertBothFlushed();
             }

@@ -105,7 +105,7 @@ class AccessTokenTest {
                 .isTrue();
         Client guest = client(provider.sign(OpenIdProvider.claims("guest", "visitor", TOKEN_TTL)));
         assertStatus(Status.Code.PERMISSION_DENIED, () -> guest.streams().createScope(uniqueName("x")));
-        assertThat(server.process().readLog()).contains("token:guest may not call createScope");
+        assertThat(server.process().readLog()).contains("Permission denied for token:guest calling createScope");
     }
 
     @Case("SEC-20")

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.DisplayName;
 class AuthenticationTest extends SecuredServerTestBase {
     @Case({"SEC-02", "SEC-12", "SEC-13", "SEC-14", "SEC-15"})
     void rejectsMissingAndInvalidCredentials() {
-        assertUnauthenticated(server.anonymousConfig().build(), "the client has sent none");
+        assertUnauthenticated(server.anonymousConfig().build(), "the client sent no credentials");
         for (Credentials wrong : List.of(
                 new DefaultCredentials("wrong", SecuredServer.ADMIN),
                 new DefaultCredentials(SecuredServer.ADMIN, "nobody"),
@@ -87,7 +87,7 @@ class AuthenticationTest extends SecuredServerTestBase {
         assertThat(client(partlyValidUser).streams().createScope(uniqueName("x")))
                 .isTrue();
         assertThat(server.process().readLog())
-                .contains(truncatedHashUser + " cannot log in", "prn::/ READ", "there is no account in it");
+                .contains(truncatedHashUser + " cannot log in", "prn::/ READ", "malformed account");
     }
 
     /** Uses child processes because system properties and environment variables affect every client in a JVM. */

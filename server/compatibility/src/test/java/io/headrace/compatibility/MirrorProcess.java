@@ -30,7 +30,7 @@ final class MirrorProcess implements AutoCloseable {
 
     /** Waits until the initial copy is complete. */
     void awaitInitialCopy() {
-        process.awaitLine(line -> line.contains("and follows"));
+        process.awaitLine(line -> line.contains("following the source"));
     }
 
     /** Sends SIGKILL to the process. */

@@ -113,7 +113,7 @@ class MoveTest {
             reader.close();
             Map<Long, String> eventsAfterCut = firstEvents(sourceClient, savedCut);
             assertThat(MirrorProcess.run("release", from, to, sourceClient.scope()))
-                    .contains("takes writers");
+                    .contains("now accepts writes");
 
             KeyWriter next = new KeyWriter(targetClient.writer("a"), KEYS);
             System.arraycopy(writer.written, 0, next.written, 0, KEYS);
@@ -154,7 +154,7 @@ class MoveTest {
             }
             from.kill();
             assertThat(MirrorProcess.run("release --source-lost", from, to, targetClient.scope()))
-                    .contains("takes writers");
+                    .contains("now accepts writes");
             EventStreamWriter<String> last = targetClient.writer("a");
             for (int key = 0; key < KEYS; key++) {
                 last.writeEvent("key-" + key, "end").join();

@@ -71,7 +71,7 @@ class QuotaTest {
             assertThat(first.createScope("lone").join()).isTrue();
             Controller second = connect(client);
             assertThatThrownBy(() -> second.checkScopeExists("lone").join())
-                    .hasStackTraceContaining("the quota of user:lone allows 1 connections at a time");
+                    .hasStackTraceContaining("connection quota exceeded for user:lone (limit: 1)");
             assertThat(first.checkScopeExists("lone").join())
                     .as("first connection remains usable")
                     .isTrue();

@@ -202,9 +202,9 @@ class SealTest {
         EventStreamReader<String> reader = client.reader("r", "g");
         assertThatThrownBy(() -> next(reader)).isInstanceOf(TruncatedDataException.class);
         for (int i = 0; i < 3; i++) {
-            assertThatThrownBy(() -> next(reader)).hasStackTraceContaining("created again");
+            assertThatThrownBy(() -> next(reader)).hasStackTraceContaining("was recreated");
         }
-        assertThatThrownBy(() -> group.getMetrics().unreadBytes()).hasStackTraceContaining("created again");
+        assertThatThrownBy(() -> group.getMetrics().unreadBytes()).hasStackTraceContaining("was recreated");
         reader.close();
         group.resetReaderGroup(
                 ReaderGroupConfig.builder().stream(client.scopedStream("a")).build());

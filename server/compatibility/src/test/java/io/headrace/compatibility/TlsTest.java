@@ -265,7 +265,7 @@ class TlsTest {
         return (int) server.process()
                 .readLog()
                 .lines()
-                .filter(line -> line.contains("the former certificate stays in use"))
+                .filter(line -> line.contains("keeping the previous certificate"))
                 .count();
     }
 
@@ -383,7 +383,7 @@ class TlsTest {
         }
         // The client would retry for 90 seconds if it considered the error retryable.
         assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(60));
-        assertThat(server.process().readLog()).contains("it came in plain text, and this port is encrypted");
+        assertThat(server.process().readLog()).contains("Rejected plaintext call from", "on a TLS port");
 
         Process command = new ProcessBuilder(
                         ServerProcess.launcher().toString(), "scope", "list", "--controller", address)

@@ -34,7 +34,7 @@ final class HeadraceSourceTest {
         assertRejected(orders().streams(), "either streams(...) or streamPattern(...)");
         assertRejected(orders().streamPattern("shop/.*"), "either streams(...) or streamPattern(...)");
         assertRejected(orders().streams().streamPattern("shop/("), "not a valid regular expression");
-        assertRejected(orders().streams("orders"), "\"orders\" is not of the form scope/stream");
+        assertRejected(orders().streams("orders"), "stream name must have the form scope/stream, got \"orders\"");
         assertRejected(
                 orders().startingAt(StartingPosition.cuts(cut("shop/other"))),
                 "the configured streams are [shop/orders]");

@@ -161,6 +161,6 @@ final class WritingIT extends SparkTest {
                 .hasStackTraceContaining("\"controller\" is missing");
         assertThatThrownBy(
                         () -> batchReader(new StreamName("shop", "none")).load().count())
-                .hasStackTraceContaining("there is no stream shop/none");
+                .hasStackTraceContaining("stream shop/none does not exist");
     }
 }

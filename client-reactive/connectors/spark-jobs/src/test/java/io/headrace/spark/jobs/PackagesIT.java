@@ -89,7 +89,7 @@ public final class PackagesIT {
                 ProcessTree.kill(process);
             }
         }
-        assertThat(Files.readString(log)).contains("there is no stream shop/none");
+        assertThat(Files.readString(log)).contains("stream shop/none does not exist");
     }
 
     private static void install(Path repository, String artifact, String version, Path file) throws IOException {
