@@ -314,7 +314,7 @@
         <artifactId>s3</artifactId>
         <version>${aws-sdk.version}</version>
         <exclusions>
-          <!-- The blocking client: only the asynchronous one is used. -->
+          <!-- Exclude the blocking client; only the asynchronous client is used. -->
           <exclusion>
             <groupId>software.amazon.awssdk</groupId>
             <artifactId>apache5-client</artifactId>
@@ -501,7 +501,7 @@
         <test.tags>(long &amp; !smoke &amp; !soak) | scaled</test.tags>
       </properties>
     </profile>
-    <!-- With -Dtest, the named tests run whether or not they are long. -->
+    <!-- With -Dtest, the named tests run even if they are tagged "long". -->
     <profile>
       <id>named-test</id>
       <activation>

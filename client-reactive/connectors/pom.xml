@@ -164,7 +164,7 @@
     <profile>
       <id>long</id>
       <modules>
-        <module>published-client</module>
+        <module>pravega-client</module>
         <module>spark-jobs</module>
       </modules>
       <dependencies>
@@ -198,7 +198,7 @@
     <profile>
       <id>soak</id>
       <modules>
-        <module>published-client</module>
+        <module>pravega-client</module>
         <module>spark-jobs</module>
       </modules>
       <dependencies>

@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>headrace-client-reactive-it</artifactId>
-  <name>Headrace Reactive Client, integration tests</name>
+  <name>Headrace Reactive Client: Integration Tests</name>
   <description>Tests the client against a server. A separate module, because the server depends on the client.</description>
 
   <dependencies>

@@ -21,7 +21,7 @@
       <groupId>io.headrace</groupId>
       <artifactId>headrace-engine</artifactId>
     </dependency>
-    <!-- Contract suites are main code here: tests of other modules extend them. -->
+    <!-- The contract suites are in src/main because tests in other modules extend them. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>

@@ -63,7 +63,7 @@
           <archive>
             <manifest>
               <!-- Short commands run from this jar, in the distribution's lib/. Netty and Vert.x probe every jar on the class path for
-                   optional classes, so the server's class path would add half to their run time. -->
+                   optional classes, so the server's class path would increase their run time by 50%. -->
               <addClasspath>true</addClasspath>
               <mainClass>io.headrace.server.cli.ClientMain</mainClass>
               <addDefaultImplementationEntries>true</addDefaultImplementationEntries>

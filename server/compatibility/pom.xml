@@ -171,7 +171,7 @@
             <HEADRACE_JAVA_OPTS>${test.compilers}</HEADRACE_JAVA_OPTS>
           </environmentVariables>
           <systemPropertyVariables>
-            <!-- The client polls for these two every two minutes by default. -->
+            <!-- Both client polling intervals default to two minutes. -->
             <pravega.client.endOfDataNotification.poll.interval.seconds>1</pravega.client.endOfDataNotification.poll.interval.seconds>
             <pravega.client.segmentNotification.poll.interval.seconds>1</pravega.client.segmentNotification.poll.interval.seconds>
             <compat.server>${compat.server}</compat.server>

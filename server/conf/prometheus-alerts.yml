@@ -91,14 +91,14 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'A partition cannot be opened: remove the cause; if its log is lost, see headrace cluster rebuild --help'
+          summary: 'A partition cannot be opened: fix the reported error; if the partition log is lost, see headrace cluster rebuild --help'
       - alert: HeadraceCheckpointFailing
         expr: 'headrace_problems{kind="checkpoint_failing"} > 0'
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: 'A partition cannot store checkpoints, so its log grows: check long-term storage and the disk of the node'
+          summary: 'A partition cannot store checkpoints, so its log keeps growing: check long-term storage and the local disk'
       - alert: HeadraceCheckpointCorrupt
         expr: 'headrace_problems{kind="checkpoint_corrupt"} > 0'
         for: 0m
@@ -112,28 +112,28 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'The journal disk is full or does not respond: free space on the disk, or repair it'
+          summary: 'The journal disk is full or unresponsive: free up disk space, or repair the disk'
       - alert: HeadraceBookieMissing
         expr: 'headrace_problems{kind="bookie_missing"} > 0'
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: 'A bookie that holds ledgers is not running: start it, even with an empty disk; otherwise its ledgers are re-replicated to a spare bookie'
+          summary: 'A bookie that holds ledgers is not running: start the bookie, even with an empty disk; otherwise its ledgers are re-replicated to a spare bookie'
       - alert: HeadraceBookieReadOnly
         expr: 'headrace_problems{kind="bookie_read_only"} > 0'
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: 'A bookie is read-only: free space on its disk, or enlarge the disk'
+          summary: 'A bookie is read-only: free up disk space on the bookie, or expand its disk'
       - alert: HeadraceTooFewBookies
         expr: 'headrace_problems{kind="too_few_bookies"} > 0'
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: 'Too few bookies are writable: start more bookies, or free space on their disks'
+          summary: 'Too few bookies are writable: start more bookies, or free up disk space on the existing ones'
       - alert: HeadraceBookiesFull
         expr: 'headrace_problems{kind="bookies_full"} > 0'
         for: 1m
@@ -147,14 +147,14 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Ledgers of a partition lack a replica: stop no other bookie until re-replication has finished; it needs a spare writable bookie'
+          summary: 'A partition has under-replicated ledgers: do not stop another bookie until re-replication has finished; re-replication requires a spare writable bookie'
       - alert: HeadraceLedgersUnrecoverable
         expr: 'headrace_problems{kind="ledgers_unrecoverable"} > 0'
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: 'Ledgers of a partition have no usable replica: start the missing bookies, even with empty disks; only if the partition then cannot be opened or read, see headrace cluster rebuild --help'
+          summary: 'A partition has ledgers with no usable replica: start the missing bookies, even with empty disks; if the partition still cannot be opened or read, see headrace cluster rebuild --help'
       - alert: HeadraceDataDamaged
         expr: 'headrace_problems{kind="data_damaged"} > 0'
         for: 0m

@@ -133,7 +133,7 @@
             <configuration>
               <skipPOMs>false</skipPOMs>
               <attach>false</attach>
-              <!-- Jars are compressed already. -->
+              <!-- Jars are already compressed. -->
               <compression>none</compression>
               <controlDir>${project.basedir}/debian/control</controlDir>
               <deb>${release}/headrace_${project.version}_all.deb</deb>
@@ -245,7 +245,7 @@
             <configuration>
               <target>
                 <mkdir dir="${release}"/>
-                <!-- The same file, adapted for running as a service. -->
+                <!-- The default configuration, adapted for running as a service. -->
                 <copy file="${distribution}/conf/headrace.properties" todir="${project.build.directory}/debian" overwrite="true"/>
                 <replaceregexp file="${project.build.directory}/debian/headrace.properties" byline="true"
                                match="^#(data=).*" replace="\1/var/lib/headrace"/>

@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>headrace-tiering-remote</artifactId>
-  <name>Headrace Tiering, remote</name>
+  <name>Headrace Tiering: Remote Storage</name>
   <description>HDFS and S3 chunk storage. A runtime-only dependency that servers discover on the class path.</description>
 
   <dependencies>
@@ -18,7 +18,7 @@
       <artifactId>headrace-tiering</artifactId>
     </dependency>
 
-    <!-- HDFS. Everything that the client needs is shaded into the runtime. -->
+    <!-- HDFS. The runtime jar contains all client dependencies, shaded. -->
     <dependency>
       <groupId>org.apache.hadoop</groupId>
       <artifactId>hadoop-client-api</artifactId>

@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>headrace-verticles-it</artifactId>
-  <name>Headrace Verticles, integration tests</name>
+  <name>Headrace Verticles: Integration Tests</name>
   <description>Tests HTTP, WebSocket and the console against a server. A separate module, because the server depends on the verticles.</description>
 
   <dependencies>

@@ -33,9 +33,9 @@ public final class FlinkJob {
     private static final String STREAM = "bench/events";
 
     /** Timestamps of the first and last event. The jobs run in this JVM. */
-    private static final AtomicLong FIRST = new AtomicLong();
+    private static final AtomicLong FIRST_EVENT_NANOS = new AtomicLong();
 
-    private static final AtomicLong LAST = new AtomicLong();
+    private static final AtomicLong LAST_EVENT_NANOS = new AtomicLong();
 
     public static void main(String[] args) throws Exception {
         boolean isHeadrace = args[0].equals("headrace");
@@ -53,12 +53,12 @@ public final class FlinkJob {
     }
 
     private static double write(Sink<byte[]> sink, long events) throws Exception {
-        FIRST.set(0);
+        FIRST_EVENT_NANOS.set(0);
         byte[] event = new byte[EVENT_BYTES];
         StreamExecutionEnvironment job = environment();
         job.fromSequence(1, events)
                 .map(number -> {
-                    FIRST.compareAndSet(0, System.nanoTime());
+                    FIRST_EVENT_NANOS.compareAndSet(0, System.nanoTime());
                     return event;
                 })
                 .returns(PrimitiveArrayTypeInfo.BYTE_PRIMITIVE_ARRAY_TYPE_INFO)
@@ -68,24 +68,24 @@ public final class FlinkJob {
     }
 
     private static double read(Source<byte[], ?, ?> source, long events) throws Exception {
-        FIRST.set(0);
+        FIRST_EVENT_NANOS.set(0);
         AtomicLong count = new AtomicLong();
         StreamExecutionEnvironment job = environment();
         job.fromSource(source, WatermarkStrategy.noWatermarks(), "source")
                 .map(event -> {
-                    FIRST.compareAndSet(0, System.nanoTime());
-                    LAST.lazySet(System.nanoTime());
+                    FIRST_EVENT_NANOS.compareAndSet(0, System.nanoTime());
+                    LAST_EVENT_NANOS.lazySet(System.nanoTime());
                     count.setPlain(count.getPlain() + 1);
                     return event;
                 })
                 .returns(PrimitiveArrayTypeInfo.BYTE_PRIMITIVE_ARRAY_TYPE_INFO)
                 .sinkTo(new DiscardingSink<>());
         job.execute();
-        return perSecond(events, LAST.get());
+        return perSecond(events, LAST_EVENT_NANOS.get());
     }
 
     private static double perSecond(long events, long end) {
-        return events * 1e9 / (end - FIRST.get());
+        return events * 1e9 / (end - FIRST_EVENT_NANOS.get());
     }
 
     private static StreamExecutionEnvironment environment() {
@@ -99,7 +99,7 @@ public final class FlinkJob {
         return HeadraceSink.<byte[]>builder()
                 .controller(address)
                 .stream(STREAM)
-                .serializer(new Same())
+                .serializer(new ByteArraySerializer())
                 .routingKey(event -> "a")
                 .deliveryGuarantee(DeliveryGuarantee.AT_LEAST_ONCE)
                 .build();
@@ -110,7 +110,7 @@ public final class FlinkJob {
                 .controller(address)
                 .streams(STREAM)
                 .boundedBy(StoppingPosition.latest())
-                .deserializer(new AsItIs())
+                .deserializer(new ByteArrayDeserializer())
                 .build();
     }
 
@@ -119,7 +119,7 @@ public final class FlinkJob {
                 .setBootstrapServers(address)
                 .setRecordSerializer(KafkaRecordSerializationSchema.<byte[]>builder()
                         .setTopic(TOPIC)
-                        .setValueSerializationSchema(new Same())
+                        .setValueSerializationSchema(new ByteArraySerializer())
                         .build())
                 .setDeliveryGuarantee(DeliveryGuarantee.AT_LEAST_ONCE)
                 .setProperty("acks", "all")
@@ -134,7 +134,7 @@ public final class FlinkJob {
                 .setTopics(TOPIC)
                 .setStartingOffsets(OffsetsInitializer.earliest())
                 .setBounded(OffsetsInitializer.latest())
-                .setValueOnlyDeserializer(new AsItIs())
+                .setValueOnlyDeserializer(new ByteArrayDeserializer())
                 .build();
     }
 
@@ -146,14 +146,14 @@ public final class FlinkJob {
         }
     }
 
-    private static final class Same implements SerializationSchema<byte[]> {
+    private static final class ByteArraySerializer implements SerializationSchema<byte[]> {
         @Override
         public byte[] serialize(byte[] event) {
             return event;
         }
     }
 
-    private static final class AsItIs extends AbstractDeserializationSchema<byte[]> {
+    private static final class ByteArrayDeserializer extends AbstractDeserializationSchema<byte[]> {
         @Override
         public byte[] deserialize(byte[] bytes) {
             return bytes;

@@ -22,15 +22,15 @@ public final class ScalingJob {
     private static final long SCALING_MILLIS = 4_000;
 
     /** Both jobs run in this JVM and share a clock. */
-    private static final LongAccumulator SLOWEST = new LongAccumulator(Math::max, 0);
+    private static final LongAccumulator MAX_LATENCY = new LongAccumulator(Math::max, 0);
 
     public static void main(String[] args) throws Exception {
         read(args[0], Long.parseLong(args[2]));
         write(args[0]);
         Thread.sleep(STEADY_MILLIS); // JIT warm-up
-        SLOWEST.reset();
+        MAX_LATENCY.reset();
         Thread.sleep(STEADY_MILLIS);
-        long steady = SLOWEST.getThenReset();
+        long steady = MAX_LATENCY.getThenReset();
         for (String segments : new String[] {"4", "2", "3"}) {
             Process scaling = new ProcessBuilder(args[1], "stream", "scale", STREAM, "--segments", segments)
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
@@ -41,7 +41,7 @@ public final class ScalingJob {
             }
             Thread.sleep(SCALING_MILLIS);
         }
-        System.out.printf("%s\t%d\t%d%n", args[2], steady / 1_000_000, SLOWEST.get() / 1_000_000);
+        System.out.printf("%s\t%d\t%d%n", args[2], steady / 1_000_000, MAX_LATENCY.get() / 1_000_000);
         System.exit(0);
     }
 
@@ -74,7 +74,7 @@ public final class ScalingJob {
                 .build();
         job.fromSource(source, WatermarkStrategy.noWatermarks(), "source")
                 .map(event -> {
-                    SLOWEST.accumulate(System.nanoTime() - Long.parseLong(event));
+                    MAX_LATENCY.accumulate(System.nanoTime() - Long.parseLong(event));
                     return event;
                 })
                 .returns(Types.STRING)

@@ -8,7 +8,7 @@
   <artifactId>headrace-flink-peer</artifactId>
   <version>0.3.0-SNAPSHOT</version>
   <packaging>pom</packaging>
-  <name>Flink as a peer</name>
+  <name>Headrace Benchmarks: Flink Dependencies</name>
 
   <dependencies>
     <dependency>

@@ -8,7 +8,7 @@
   <artifactId>headrace-kafka-peer</artifactId>
   <version>0.3.0-SNAPSHOT</version>
   <packaging>pom</packaging>
-  <name>Kafka as a peer</name>
+  <name>Headrace Benchmarks: Kafka Dependencies</name>
 
   <dependencies>
     <dependency>

@@ -8,7 +8,7 @@
     <version>0.3.0-SNAPSHOT</version>
   </parent>
   <artifactId>headrace-connector-common</artifactId>
-  <name>Headrace Connectors, common</name>
+  <name>Headrace Connectors: Common</name>
   <description>Shared code bundled into the Flink and Spark connector jars. Also provides a server fixture for their tests.</description>
 
   <dependencies>

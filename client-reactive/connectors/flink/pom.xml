@@ -139,7 +139,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <!-- Otherwise the next build would shade the already shaded jar. -->
+          <!-- Prevents the next build from shading an already shaded jar. -->
           <forceCreation>true</forceCreation>
         </configuration>
       </plugin>

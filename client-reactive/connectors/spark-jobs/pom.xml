@@ -8,7 +8,7 @@
     <version>0.3.0-SNAPSHOT</version>
   </parent>
   <artifactId>headrace-connector-spark-jobs</artifactId>
-  <name>Headrace Jobs in Spark</name>
+  <name>Headrace Connectors: Spark Job Tests</name>
   <description>Runs the examples in docs/guides/spark.md and interoperability jobs with the shaded jar on the oldest supported Spark version.</description>
 
   <properties>
@@ -84,7 +84,7 @@
     </dependency>
     <dependency>
       <groupId>io.headrace</groupId>
-      <artifactId>headrace-connector-published-client</artifactId>
+      <artifactId>headrace-connector-pravega-client</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>test</scope>

@@ -8,7 +8,7 @@
   <artifactId>headrace-reference-server</artifactId>
   <version>0.3.0-SNAPSHOT</version>
   <packaging>pom</packaging>
-  <name>Reference server</name>
+  <name>Pravega Reference Server</name>
 
   <properties>
     <pravega.version>0.13.0</pravega.version>
@@ -18,7 +18,7 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- Otherwise a native epoll of another Netty version is picked. -->
+      <!-- Prevents Maven from resolving a native epoll library from a different Netty version. -->
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
@@ -26,7 +26,7 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- Otherwise Hadoop's 2.5.0 wins and neither bookie nor gRPC load. -->
+      <!-- Overrides version 2.5.0 from Hadoop, which breaks the bookie and gRPC. -->
       <dependency>
         <groupId>com.google.protobuf</groupId>
         <artifactId>protobuf-java</artifactId>
@@ -41,7 +41,7 @@
       <artifactId>pravega-standalone</artifactId>
       <version>${pravega.version}</version>
       <exclusions>
-        <!-- Jersey 1 shadows classes of the Jersey 2 that the REST server needs. -->
+        <!-- Jersey 1 shadows the Jersey 2 classes that the REST server needs. -->
         <exclusion>
           <groupId>com.sun.jersey</groupId>
           <artifactId>*</artifactId>

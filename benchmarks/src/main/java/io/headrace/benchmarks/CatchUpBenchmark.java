@@ -22,25 +22,25 @@ final class CatchUpBenchmark {
      *
      * @param directory a directory on the server's disk
      */
-    static void measure(Subject subject, Path directory, ResultRecorder results) throws Exception {
+    static void measure(BenchmarkDriver driver, Path directory, ResultRecorder results) throws Exception {
         double file = DiskBenchmark.sequentialRead(directory, BYTES);
         results.add(Metric.SEQUENTIAL_READ, file);
-        var unused = measureReadThroughput(subject, "history-to-begin-with", WARM_UP_BYTES, 1_024);
-        double small = measureReadThroughput(subject, "history-of-small-events", BYTES, 1_024);
+        var unused = measureReadThroughput(driver, "history-to-begin-with", WARM_UP_BYTES, 1_024);
+        double small = measureReadThroughput(driver, "history-of-small-events", BYTES, 1_024);
         results.add(Metric.CATCH_UP_1_KB, small);
-        results.add(Metric.CATCH_UP_1_KB_PART, small / file);
-        double large = measureReadThroughput(subject, "history-of-large-events", BYTES, 100 * 1_024);
+        results.add(Metric.CATCH_UP_1_KB_RATIO, small / file);
+        double large = measureReadThroughput(driver, "history-of-large-events", BYTES, 100 * 1_024);
         results.add(Metric.CATCH_UP_100_KB, large);
-        results.add(Metric.CATCH_UP_100_KB_PART, large / file);
+        results.add(Metric.CATCH_UP_100_KB_RATIO, large / file);
     }
 
     /** Returns the read throughput in MB/s. */
-    private static double measureReadThroughput(Subject subject, String stream, long bytes, int eventBytes)
+    private static double measureReadThroughput(BenchmarkDriver driver, String stream, long bytes, int eventBytes)
             throws Exception {
-        subject.open(stream, 1);
+        driver.open(stream, 1);
         long events = bytes / eventBytes;
         SaturatingWriter writer = new SaturatingWriter(
-                subject.writer(),
+                driver.writer(),
                 new String[] {"key"},
                 eventBytes,
                 SaturatingWriter.MAX_IN_FLIGHT_BYTES,
@@ -51,7 +51,7 @@ final class CatchUpBenchmark {
         AtomicLong read = new AtomicLong();
         AtomicLong end = new AtomicLong();
         long start = System.nanoTime();
-        subject.read(event -> {
+        driver.read(event -> {
             if (read.incrementAndGet() == events) {
                 end.set(System.nanoTime());
             }

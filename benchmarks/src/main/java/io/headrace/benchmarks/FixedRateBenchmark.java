@@ -20,21 +20,21 @@ final class FixedRateBenchmark {
 
     private FixedRateBenchmark() {}
 
-    static void measure(Subject subject, ResultRecorder results) throws Exception {
-        run(subject, results, 1_000);
-        run(subject, results, 10_000);
-        run(subject, results, 50_000);
+    static void measure(BenchmarkDriver driver, ResultRecorder results) throws Exception {
+        run(driver, results, 1_000);
+        run(driver, results, 10_000);
+        run(driver, results, 50_000);
     }
 
-    private static void run(Subject subject, ResultRecorder results, int perSecond) throws Exception {
-        subject.open("events-at-" + perSecond, 1);
+    private static void run(BenchmarkDriver driver, ResultRecorder results, int perSecond) throws Exception {
+        driver.open("events-at-" + perSecond, 1);
         int warmUp = perSecond * WARM_UP_SECONDS;
         int total = warmUp + perSecond * MEASURED_SECONDS;
         Latencies acknowledged = new Latencies(total);
         Latencies read = new Latencies(total);
-        subject.read(event -> read.set(
+        driver.read(event -> read.set(
                 read.count(), System.nanoTime() - ByteBuffer.wrap(event).getLong()));
-        Subject.Writer writer = subject.writer();
+        BenchmarkDriver.Writer writer = driver.writer();
         long start = System.nanoTime();
         long cpuNanos = 0;
         for (int i = 0; i < total; i++) {
@@ -54,12 +54,12 @@ final class FixedRateBenchmark {
         cpuNanos = ClientCpuMeter.nanos() - cpuNanos;
         add(results, perSecond, "ACKNOWLEDGED", acknowledged.sorted(warmUp));
         add(results, perSecond, "READ", read.sorted(warmUp));
-        results.add(Metric.valueOf("PACED_" + perSecond + "_CPU"), cpuNanos / 1e3 / (total - warmUp));
+        results.add(Metric.valueOf("FIXED_RATE_" + perSecond + "_CPU"), cpuNanos / 1e3 / (total - warmUp));
     }
 
     private static void add(ResultRecorder results, int perSecond, String stage, long[] sorted) throws IOException {
-        results.add(Metric.valueOf("PACED_" + perSecond + "_" + stage + "_P50"), percentile(sorted, 50));
-        results.add(Metric.valueOf("PACED_" + perSecond + "_" + stage + "_P99"), percentile(sorted, 99));
+        results.add(Metric.valueOf("FIXED_RATE_" + perSecond + "_" + stage + "_P50"), percentile(sorted, 50));
+        results.add(Metric.valueOf("FIXED_RATE_" + perSecond + "_" + stage + "_P99"), percentile(sorted, 99));
     }
 
     /** Returns the percentile in milliseconds. */

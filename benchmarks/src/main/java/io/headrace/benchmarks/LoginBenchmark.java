@@ -24,29 +24,32 @@ final class LoginBenchmark {
     private static final int MAX_CONCURRENT_CALLS = 200;
     private static final long TIMEOUT_SECONDS = 60;
 
-    private final Subject.Writer writer;
+    private final BenchmarkDriver.Writer writer;
     private final String scope;
 
-    private LoginBenchmark(Subject.Writer writer, String scope) {
+    private LoginBenchmark(BenchmarkDriver.Writer writer, String scope) {
         this.writer = writer;
         this.scope = scope;
     }
 
-    static void measure(Subject subject, BenchmarkClient client, ResultRecorder results) throws Exception {
-        subject.open("events-beside-logins", 1);
-        LoginBenchmark logins = new LoginBenchmark(subject.writer(), client.scope);
+    static void measure(BenchmarkDriver driver, BenchmarkClient client, ResultRecorder results) throws Exception {
+        driver.open("events-beside-logins", 1);
+        LoginBenchmark logins = new LoginBenchmark(driver.writer(), client.scope);
         for (int i = 0; i < WARM_UPS; i++) {
             logins.append(logins.loginTask(client.controller, new AtomicLong()));
         }
         results.addMillis(Metric.APPEND_P99, logins.append(() -> {}), 99);
         AtomicLong succeeded = new AtomicLong();
         results.addMillis(
-                Metric.APPEND_BESIDE_LOGINS_P99, logins.append(logins.loginTask(client.controller, succeeded)), 99);
+                Metric.APPEND_DURING_LOGINS_P99, logins.append(logins.loginTask(client.controller, succeeded)), 99);
         results.add(Metric.LOGINS, succeeded.get() / (double) SECONDS);
-        try (Controller guessing = client.connectWithWrongPasswords()) {
-            AtomicLong guessed = new AtomicLong();
-            results.addMillis(Metric.APPEND_BESIDE_GUESSES_P99, logins.append(logins.loginTask(guessing, guessed)), 99);
-            if (guessed.get() > 0) {
+        try (Controller rejectedClient = client.connectWithWrongPasswords()) {
+            AtomicLong wronglyAccepted = new AtomicLong();
+            results.addMillis(
+                    Metric.APPEND_DURING_FAILED_LOGINS_P99,
+                    logins.append(logins.loginTask(rejectedClient, wronglyAccepted)),
+                    99);
+            if (wronglyAccepted.get() > 0) {
                 throw new IllegalStateException("server accepted a wrong password");
             }
         }

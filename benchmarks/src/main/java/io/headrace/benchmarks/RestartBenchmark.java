@@ -20,11 +20,12 @@ final class RestartBenchmark {
 
     private RestartBenchmark() {}
 
-    static void measure(Subject subject, Path directory, ResultRecorder results, Metric metric) throws Exception {
-        subject.open("events-over-a-kill", 1);
+    static void measure(BenchmarkDriver driver, Path directory, ResultRecorder results, Metric metric)
+            throws Exception {
+        driver.open("events-over-a-kill", 1);
         AtomicLong acknowledged = new AtomicLong();
         SaturatingWriter writer = new SaturatingWriter(
-                subject.writer(), new String[] {"key"}, EVENT_BYTES, UNACKNOWLEDGED_BYTES, acknowledged);
+                driver.writer(), new String[] {"key"}, EVENT_BYTES, UNACKNOWLEDGED_BYTES, acknowledged);
         Thread writerThread = new Thread(() -> {
             try {
                 writer.writeUntil(

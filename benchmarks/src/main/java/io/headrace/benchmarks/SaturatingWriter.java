@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.benchmarks;
 
-import io.headrace.benchmarks.Subject.Writer;
+import io.headrace.benchmarks.BenchmarkDriver.Writer;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;

@@ -36,27 +36,27 @@ final class WriteBenchmark {
     private static final long BURST_BYTES = 6_000_000_000L;
     private static final long RETENTION_BYTES = 10_000_000_000L;
 
-    private final Subject subject;
+    private final BenchmarkDriver driver;
     private final ResultRecorder results;
 
-    WriteBenchmark(Subject subject, ResultRecorder results) {
-        this.subject = subject;
+    WriteBenchmark(BenchmarkDriver driver, ResultRecorder results) {
+        this.driver = driver;
         this.results = results;
     }
 
     /** Writes at full speed so that measurements do not run against a cold server. */
     void warmUp() throws Exception {
-        subject.open("warm-up", 1);
+        driver.open("warm-up", 1);
         SaturatingWriter producer = new SaturatingWriter(
-                subject.writer(), new String[] {"key"}, 1_024, SaturatingWriter.MAX_IN_FLIGHT_BYTES, new AtomicLong());
+                driver.writer(), new String[] {"key"}, 1_024, SaturatingWriter.MAX_IN_FLIGHT_BYTES, new AtomicLong());
         producer.writeUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(INITIAL_WARM_UP_SECONDS));
         producer.finish();
     }
 
     /** Measures the latency of sequential appends to a single-segment stream. */
     void measureSingleAppends() throws Exception {
-        subject.open("lone-appends", 1);
-        Subject.Writer writer = subject.writer();
+        driver.open("lone-appends", 1);
+        BenchmarkDriver.Writer writer = driver.writer();
         Histogram nanos = new Histogram(3);
         byte[] event = new byte[1_024];
         Semaphore acknowledged = new Semaphore(0);
@@ -71,8 +71,8 @@ final class WriteBenchmark {
                 nanos.recordValue(System.nanoTime() - start);
             }
         }
-        results.addMillis(Metric.LONE_APPEND_P50, nanos, 50);
-        results.addMillis(Metric.LONE_APPEND_P99, nanos, 99);
+        results.addMillis(Metric.SINGLE_APPEND_P50, nanos, 50);
+        results.addMillis(Metric.SINGLE_APPEND_P99, nanos, 99);
     }
 
     /** Measures throughput with small events, one writer and one segment. */
@@ -94,7 +94,7 @@ final class WriteBenchmark {
         results.add(Metric.WRITE_1_KB_WORST, throughput.worst());
         results.add(Metric.WRITE_1_KB_CLIENT_CPU, throughput.clientMicros());
         results.add(Metric.WRITE_1_KB_CPU, (servers.cpuSeconds() - cpuSeconds) / (bytes / 1e9));
-        results.add(Metric.WRITE_1_KB_DISK, (servers.awaitIdle() - written) / bytes);
+        results.add(Metric.WRITE_1_KB_AMPLIFICATION, (servers.awaitIdle() - written) / bytes);
         results.add(Metric.WRITE_MEMORY, servers.residentBytes() / (double) (1 << 20));
     }
 
@@ -104,19 +104,19 @@ final class WriteBenchmark {
      */
     void measureBurst() throws Exception {
         ServerResourceMonitor servers = new ServerResourceMonitor();
-        subject.open("events-of-1024-deleted", 1);
+        driver.open("events-of-1024-deleted", 1);
         write(PREFILL_BYTES / 1_024);
-        subject.delete();
+        driver.delete();
         long written = servers.awaitIdle();
         double cpuSeconds = servers.cpuSeconds();
         long start = System.nanoTime();
-        subject.open("events-of-1024-in-a-burst", 1);
+        driver.open("events-of-1024-in-a-burst", 1);
         long events = BURST_BYTES / 1_024;
         write(events);
         double bytes = events * 1_024.0;
         results.add(Metric.BURST, events / secondsSince(start));
         results.add(Metric.BURST_CPU, (servers.cpuSeconds() - cpuSeconds) / (bytes / 1e9));
-        results.add(Metric.BURST_DISK, (servers.awaitIdle() - written) / bytes);
+        results.add(Metric.BURST_WRITE_AMPLIFICATION, (servers.awaitIdle() - written) / bytes);
         results.add(Metric.BURST_MEMORY, servers.residentBytes() / (double) (1 << 20));
     }
 
@@ -125,21 +125,22 @@ final class WriteBenchmark {
      */
     void measureSustained() throws Exception {
         ServerResourceMonitor servers = new ServerResourceMonitor();
-        subject.openBounded("events-of-1024-for-long", RETENTION_BYTES);
+        driver.openBounded("events-of-1024-for-long", RETENTION_BYTES);
         long written = servers.bytesWritten();
         long start = System.nanoTime();
         AtomicLong acknowledged = new AtomicLong();
         SaturatingWriter producer = new SaturatingWriter(
-                subject.writer(), new String[] {"key"}, 1_024, SaturatingWriter.MAX_IN_FLIGHT_BYTES, acknowledged);
+                driver.writer(), new String[] {"key"}, 1_024, SaturatingWriter.MAX_IN_FLIGHT_BYTES, acknowledged);
         producer.writeUntil(start + TimeUnit.MINUTES.toNanos(Integer.getInteger("minutes", 10)));
         producer.finish();
-        results.add(Metric.LASTING, acknowledged.get() / secondsSince(start));
-        results.add(Metric.LASTING_DISK, (servers.awaitIdle() - written) / (acknowledged.get() * 1_024.0));
+        results.add(Metric.SUSTAINED_THROUGHPUT, acknowledged.get() / secondsSince(start));
+        results.add(
+                Metric.SUSTAINED_WRITE_AMPLIFICATION, (servers.awaitIdle() - written) / (acknowledged.get() * 1_024.0));
     }
 
     private void write(long events) throws Exception {
         SaturatingWriter producer = new SaturatingWriter(
-                subject.writer(), new String[] {"key"}, 1_024, SaturatingWriter.MAX_IN_FLIGHT_BYTES, new AtomicLong());
+                driver.writer(), new String[] {"key"}, 1_024, SaturatingWriter.MAX_IN_FLIGHT_BYTES, new AtomicLong());
         producer.write(events);
         producer.finish();
     }
@@ -161,15 +162,15 @@ final class WriteBenchmark {
     /** Measures throughput with 1 KB events, 4 writers and 16 segments. */
     void measureParallelWriters() throws Exception {
         Throughput throughput = measureThroughput("spread-events", 1_024, 16, 4);
-        results.add(Metric.WRITE_SPREAD, throughput.median());
-        results.add(Metric.WRITE_SPREAD_WORST, throughput.worst());
+        results.add(Metric.WRITE_16_SEGMENTS, throughput.median());
+        results.add(Metric.WRITE_16_SEGMENTS_WORST, throughput.worst());
     }
 
     /** Measures throughput with 1 KB events that one writer spreads across 10,000 segments. */
     void measureManySegments() throws Exception {
         Throughput throughput = measureThroughput("scattered-events", 1_024, 10_000, 1);
-        results.add(Metric.WRITE_MANY, throughput.median());
-        results.add(Metric.WRITE_MANY_WORST, throughput.worst());
+        results.add(Metric.WRITE_10000_SEGMENTS, throughput.median());
+        results.add(Metric.WRITE_10000_SEGMENTS_WORST, throughput.worst());
     }
 
     /**
@@ -190,7 +191,7 @@ final class WriteBenchmark {
     }
 
     private Throughput measureThroughput(String stream, int eventBytes, int segments, int writers) throws Exception {
-        subject.open(stream, segments);
+        driver.open(stream, segments);
         int warmUpSeconds = segments == 1 ? WARM_UP_SECONDS : MULTI_SEGMENT_WARM_UP_SECONDS;
         String[] keys = IntStream.range(0, segments == 1 ? 1 : 16 * segments)
                 .mapToObj(number -> "key-" + number)
@@ -201,7 +202,7 @@ final class WriteBenchmark {
         List<SaturatingWriter> producers = new ArrayList<>();
         for (int i = 0; i < writers; i++) {
             producers.add(new SaturatingWriter(
-                    subject.writer(), keys, eventBytes, SaturatingWriter.MAX_IN_FLIGHT_BYTES / writers, acknowledged));
+                    driver.writer(), keys, eventBytes, SaturatingWriter.MAX_IN_FLIGHT_BYTES / writers, acknowledged));
         }
         ExecutorService executor = Executors.newFixedThreadPool(writers);
         try {

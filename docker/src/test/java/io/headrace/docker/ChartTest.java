@@ -73,9 +73,9 @@ final class ChartTest {
         List<V1StatefulSet> first = statefulSets("old", "new", "");
         List<V1StatefulSet> second = statefulSets("old", "new", "new");
         List<V1StatefulSet> third = statefulSets("new", "", "");
-        assertThat(replaced(before, first)).containsExactly("streams-zookeeper");
-        assertThat(replaced(first, second)).containsExactly("streams-bookie");
-        assertThat(replaced(second, third)).containsExactly("streams-node");
+        assertThat(changedStatefulSetNames(before, first)).containsExactly("streams-zookeeper");
+        assertThat(changedStatefulSetNames(first, second)).containsExactly("streams-bookie");
+        assertThat(changedStatefulSetNames(second, third)).containsExactly("streams-node");
     }
 
     @Test
@@ -181,7 +181,7 @@ final class ChartTest {
         return ofKind(manifests(template), V1StatefulSet.class);
     }
 
-    private static List<String> replaced(List<V1StatefulSet> before, List<V1StatefulSet> after) {
+    private static List<String> changedStatefulSetNames(List<V1StatefulSet> before, List<V1StatefulSet> after) {
         return after.stream()
                 .filter(component -> !before.contains(component))
                 .map(component -> component.getMetadata().getName())

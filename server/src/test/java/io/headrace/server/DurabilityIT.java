@@ -40,7 +40,7 @@ final class DurabilityIT {
     private static final int LARGE_BYTES = 3 << 20;
 
     private static final int LARGE_PAUSE_MILLIS = 30;
-    private static final int LARGE_BEFORE_KILL = 3;
+    private static final int LARGE_EVENTS_BEFORE_KILL = 3;
 
     @TempDir
     Path temporary;
@@ -71,7 +71,7 @@ final class DurabilityIT {
                 long before = large.acknowledged();
                 try (HeadraceClient client = connect()) {
                     CompletableFuture<Throwable> failure = write(client, events, acknowledged);
-                    while (large.acknowledged() < before + LARGE_BEFORE_KILL
+                    while (large.acknowledged() < before + LARGE_EVENTS_BEFORE_KILL
                             || (acknowledged.get() < EVENTS_BEFORE_KILL && !failure.isDone())) {
                         TimeUnit.MILLISECONDS.sleep(5);
                     }
@@ -91,7 +91,7 @@ final class DurabilityIT {
             }
             // The writer can resume only if the segment ends with a complete append.
             long before = large.acknowledged();
-            while (large.acknowledged() < before + LARGE_BEFORE_KILL) {
+            while (large.acknowledged() < before + LARGE_EVENTS_BEFORE_KILL) {
                 TimeUnit.MILLISECONDS.sleep(5);
             }
             large.stop();

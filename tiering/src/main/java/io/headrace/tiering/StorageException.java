@@ -33,8 +33,8 @@ public final class StorageException extends RuntimeException {
     }
 
     private final Kind kind;
-    private final long damagedFrom;
-    private final long damagedTo;
+    private final long corruptRangeStart;
+    private final long corruptRangeEnd;
 
     public StorageException(Kind kind, String message) {
         this(kind, message, null);
@@ -44,12 +44,13 @@ public final class StorageException extends RuntimeException {
         this(kind, message, cause, -1, -1);
     }
 
-    private StorageException(Kind kind, String message, @Nullable Throwable cause, long damagedFrom, long damagedTo) {
+    private StorageException(
+            Kind kind, String message, @Nullable Throwable cause, long corruptRangeStart, long corruptRangeEnd) {
         // Omit the stack trace: it would only show the worker loop, and failures can occur at a high rate.
         super(message, cause, false, false);
         this.kind = kind;
-        this.damagedFrom = damagedFrom;
-        this.damagedTo = damagedTo;
+        this.corruptRangeStart = corruptRangeStart;
+        this.corruptRangeEnd = corruptRangeEnd;
     }
 
     public Kind kind() {
@@ -69,16 +70,16 @@ public final class StorageException extends RuntimeException {
         return kind == Kind.CORRUPT || kind == Kind.NOT_FOUND || kind == Kind.INVALID_OFFSET;
     }
 
-    /** Returns the chunk offset at which the damaged range starts, or -1 if unknown. */
-    public long damagedFrom() {
-        return damagedFrom;
+    /** Returns the start offset of the corrupt range in the chunk, or -1 if unknown. */
+    public long corruptRangeStart() {
+        return corruptRangeStart;
     }
 
     /**
-     * Returns the exclusive end offset of the damaged range, {@link Long#MAX_VALUE} if it extends to the end of the
+     * Returns the exclusive end offset of the corrupt range, {@link Long#MAX_VALUE} if it extends to the end of the
      * chunk, or -1 if unknown.
      */
-    public long damagedTo() {
-        return damagedTo;
+    public long corruptRangeEnd() {
+        return corruptRangeEnd;
     }
 }

@@ -162,8 +162,8 @@ public final class ServerTarget implements MirrorTarget {
                         : SegmentOperations.updateAttribute(resources, name, RevisionLog.MARK, offset, previous))
                 .compose(done -> done
                         ? Future.succeededFuture()
-                        : Future.failedFuture(
-                                new UnavailableException("mark of segment " + name + " was modified concurrently")));
+                        : Future.failedFuture(new UnavailableException(
+                                "compaction mark of segment " + name + " was modified concurrently")));
     }
 
     @Override

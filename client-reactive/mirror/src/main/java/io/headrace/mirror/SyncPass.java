@@ -94,7 +94,8 @@ final class SyncPass {
     }
 
     /**
-     * Captures a stream's metadata. The mark is read after the head because writers advance the mark before truncating.
+     * Captures a stream's metadata. Reads the compaction mark after the head, because writers advance the mark before
+     * truncating.
      */
     private Future<Void> captureMetadata(StreamMirror mirror) {
         StreamName stream = mirror.stream();

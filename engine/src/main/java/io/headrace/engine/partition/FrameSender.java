@@ -25,7 +25,7 @@ final class FrameSender {
         /** Called when a frame becomes durable. {@code outputs} lists the outputs that can now be released, in order. */
         void committed(List<Output> outputs);
 
-        void lost(Throwable cause);
+        void onFailure(Throwable cause);
     }
 
     private record SealedFrame(long number, ByteBuf bytes) {}
@@ -172,7 +172,7 @@ final class FrameSender {
             log.append(
                     frame.number,
                     frame.bytes.retainedDuplicate(),
-                    Callback.of(done -> onDurable(frame.number), listener::lost));
+                    Callback.of(done -> onDurable(frame.number), listener::onFailure));
         }
     }
 

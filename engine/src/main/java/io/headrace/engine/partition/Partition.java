@@ -288,7 +288,7 @@ public final class Partition<C, R> {
         if (wasClosing && whenClosed != null) {
             whenClosed.run();
         } else {
-            listener.lost(cause);
+            listener.onFailure(cause);
         }
     }
 

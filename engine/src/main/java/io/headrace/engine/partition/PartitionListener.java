@@ -11,5 +11,5 @@ public interface PartitionListener {
      * Called when the partition has failed and its uncommitted state has been discarded. A replacement may be started
      * unless {@code cause} is {@link io.headrace.engine.log.LogException.Kind#FENCED}.
      */
-    void lost(Throwable cause);
+    void onFailure(Throwable cause);
 }

@@ -68,7 +68,7 @@ final class ServingContext implements FrameSender.Listener {
     }
 
     @Override
-    public void lost(Throwable cause) {
+    public void onFailure(Throwable cause) {
         partition.fail(cause);
     }
 

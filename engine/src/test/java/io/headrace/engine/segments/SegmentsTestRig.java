@@ -129,7 +129,7 @@ final class SegmentsTestRig implements AutoCloseable {
             public void serving() {}
 
             @Override
-            public void lost(Throwable cause) {
+            public void onFailure(Throwable cause) {
                 lost = cause;
             }
         };

@@ -113,7 +113,7 @@ final class TieredPartition implements AutoCloseable {
             }
 
             @Override
-            public void lost(Throwable cause) {
+            public void onFailure(Throwable cause) {
                 if (!(cause instanceof OutOfMemoryError)) {
                     throw new AssertionError("partition was lost unexpectedly", cause);
                 }

@@ -28,7 +28,7 @@ final class OrderCheck {
         try {
             read(Edit.parse(event));
         } catch (IllegalArgumentException e) {
-            report("not sent: " + event);
+            report("unexpected event: " + event);
         }
     }
 
@@ -37,7 +37,7 @@ final class OrderCheck {
         Queue<String> queue = expected.get(edit.wiki());
         String next = queue == null ? null : queue.peek();
         if (queue == null || next == null) {
-            report("not sent, or read twice: " + edit.json());
+            report("unexpected or duplicate event: " + edit.json());
         } else if (next.equals(edit.json())) {
             queue.remove();
         } else {

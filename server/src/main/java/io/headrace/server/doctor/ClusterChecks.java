@@ -154,7 +154,7 @@ final class ClusterChecks {
         String option = "--" + Settings.BOOKIES.name();
         String found = option + " is " + configured + (isDefault ? " by default" : "");
         if (used.isEmpty()) {
-            findings.ok("copies", found + ", and no log was found");
+            findings.ok("copies", found + "; no existing log to compare it with");
         } else if (used.get().equals(configured)) {
             findings.ok("copies", found + ", matching the newest log");
         } else {
@@ -190,7 +190,7 @@ final class ClusterChecks {
         if (writable < needed) {
             findings.problem(
                     "bookies",
-                    writable + " writable, but " + quorums + " requires " + needed,
+                    "not enough writable bookies: " + writable + " available, but " + quorums + " requires " + needed,
                     "start more bookies, or reduce the ensemble size (first number) in --" + Settings.BOOKIES.name());
         } else if (writable == needed) {
             findings.warning(

@@ -33,7 +33,9 @@ final class StorageCheck {
             }
         } catch (StorageException e) {
             findings.problem(
-                    NAME, "cannot read " + location + ": " + e.getMessage(), "start the storage, or correct --tier2");
+                    NAME,
+                    "cannot read " + location + ": " + e.getMessage(),
+                    "make sure that the storage is available, or correct --tier2");
         }
     }
 }

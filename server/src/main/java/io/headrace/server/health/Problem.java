@@ -20,12 +20,12 @@ public record Problem(Kind kind, String subject, String message) {
                 true,
                 1,
                 "A partition cannot be opened",
-                "remove the cause; if its log is lost, see headrace cluster rebuild --help"),
+                "fix the reported error; if the partition log is lost, see headrace cluster rebuild --help"),
         CHECKPOINT_FAILING(
                 false,
                 5,
-                "A partition cannot store checkpoints, so its log grows",
-                "check long-term storage and the disk of the node"),
+                "A partition cannot store checkpoints, so its log keeps growing",
+                "check long-term storage and the local disk"),
 
         CHECKPOINT_CORRUPT(
                 true,
@@ -34,14 +34,18 @@ public record Problem(Kind kind, String subject, String message) {
                 "keep the node running until it has stored new checkpoints, and check the storage"),
 
         // The log
-        DISK_FAILING(true, 1, "The journal disk is full or does not respond", "free space on the disk, or repair it"),
+        DISK_FAILING(true, 1, "The journal disk is full or unresponsive", "free up disk space, or repair the disk"),
         BOOKIE_MISSING(
                 false,
                 1,
                 "A bookie that holds ledgers is not running",
-                "start it, even with an empty disk; otherwise its ledgers are re-replicated to a spare bookie"),
-        BOOKIE_READ_ONLY(false, 1, "A bookie is read-only", "free space on its disk, or enlarge the disk"),
-        TOO_FEW_BOOKIES(true, 1, "Too few bookies are writable", "start more bookies, or free space on their disks"),
+                "start the bookie, even with an empty disk; otherwise its ledgers are re-replicated to a spare bookie"),
+        BOOKIE_READ_ONLY(false, 1, "A bookie is read-only", "free up disk space on the bookie, or expand its disk"),
+        TOO_FEW_BOOKIES(
+                true,
+                1,
+                "Too few bookies are writable",
+                "start more bookies, or free up disk space on the existing ones"),
         BOOKIES_FULL(
                 true,
                 1,
@@ -50,13 +54,13 @@ public record Problem(Kind kind, String subject, String message) {
         LEDGERS_UNDER_REPLICATED(
                 false,
                 5,
-                "Ledgers of a partition lack a replica",
-                "stop no other bookie until re-replication has finished; it needs a spare writable bookie"),
+                "A partition has under-replicated ledgers",
+                "do not stop another bookie until re-replication has finished; re-replication requires a spare writable bookie"),
         LEDGERS_UNRECOVERABLE(
                 true,
                 1,
-                "Ledgers of a partition have no usable replica",
-                "start the missing bookies, even with empty disks; only if the partition then cannot be opened or read, see headrace cluster rebuild --help"),
+                "A partition has ledgers with no usable replica",
+                "start the missing bookies, even with empty disks; if the partition still cannot be opened or read, see headrace cluster rebuild --help"),
 
         // Long-term storage
         DATA_DAMAGED(

@@ -62,11 +62,11 @@ public final class ClusterOperations {
                     .filter(problem -> problem.kind().equals(Problem.Kind.PARTITION_UNAVAILABLE.label()))
                     .count();
             if (unavailable > 0) {
-                out.printf("%d of them not serving%n", unavailable);
+                out.printf("partitions not serving: %d%n", unavailable);
             }
             int moves = pendingMoves(cluster, view).size();
             if (moves > 0) {
-                out.printf("%d of them not on their assigned node%n", moves);
+                out.printf("partitions not on their assigned node: %d%n", moves);
             }
             new TreeMap<>(view.nodes()).values().forEach(this::printDiskWarning);
             new TreeMap<>(admin.reports()).forEach(this::print);
@@ -114,7 +114,7 @@ public final class ClusterOperations {
                 }
                 if (!moves.equals(previous)) {
                     moves.forEach((partition, move) -> out.println(partition + ": " + move));
-                    out.printf("%d to move%n", moves.size());
+                    out.printf("pending partition moves: %d%n", moves.size());
                     previous = moves;
                     deadline = System.nanoTime() + STALL_TIMEOUT_NANOS;
                 } else if (System.nanoTime() > deadline) {

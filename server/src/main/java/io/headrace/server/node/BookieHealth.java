@@ -27,7 +27,7 @@ final class BookieHealth {
             problems.add(new Problem(
                     Problem.Kind.BOOKIES_FULL,
                     "bookies",
-                    "fewer than " + ensembleSize + " have enough free disk space, so writers are paused"));
+                    "fewer than " + ensembleSize + " bookies have enough free disk space, so writers are paused"));
         }
         return problems;
     }
@@ -43,7 +43,8 @@ final class BookieHealth {
             to.add(new Problem(
                     Problem.Kind.TOO_FEW_BOOKIES,
                     "bookies",
-                    report.writable().size() + " are writable, but a ledger needs " + ensembleSize));
+                    "not enough writable bookies: " + report.writable().size() + " available, " + ensembleSize
+                            + " required"));
         }
         report.underReplicated()
                 .forEach((partition, ledgers) -> to.add(new Problem(

@@ -38,7 +38,7 @@ public final class ClusterProblems {
                 problems.add(new ReportedProblem(
                         "report_outdated",
                         node,
-                        "its last report is from " + Instant.ofEpochMilli(report.writtenMillis()),
+                        "the node has not reported since " + Instant.ofEpochMilli(report.writtenMillis()),
                         "check the node's log and this machine's clock"));
             }
         });

@@ -80,7 +80,7 @@ public final class ClusterRebuild {
         out.printf(
                 "%n%s%n",
                 apply
-                        ? "Rebuilt. Start the nodes, then run headrace verify."
+                        ? "Rebuild complete. Start the nodes, then run headrace verify."
                         : "This was a preview. To accept these losses, repeat the command with --apply.");
     }
 

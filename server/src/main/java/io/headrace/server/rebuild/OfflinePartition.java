@@ -57,7 +57,7 @@ final class OfflinePartition implements AutoCloseable {
         if (intact != null) {
             loop.<Done>await(recovered -> PartitionRecovery.recoverOffline(name, machine, intact, store, recovered));
             frame = intact.nextFrame() - 1;
-            report.accept("keeps its log");
+            report.accept("log is intact");
             return;
         }
         for (Checkpoint checkpoint : checkpoints.discover(name, report)) {
@@ -77,13 +77,13 @@ final class OfflinePartition implements AutoCloseable {
                 snapshot.release();
             }
             frame = checkpoint.frame();
-            report.accept("returns to checkpoint "
+            report.accept("rolls back to checkpoint "
                     + checkpoint.location().substring(checkpoint.location().lastIndexOf('/') + 1)
-                    + "; any later change is lost");
+                    + "; all later changes are lost");
             return;
         }
         restoreRows(null).release();
-        report.accept("has no usable checkpoint: ALL OF ITS CONTENTS ARE LOST");
+        report.accept("no usable checkpoint for this partition: ALL OF ITS CONTENTS ARE LOST");
     }
 
     private ByteBuf restoreRows(@Nullable Checkpoint checkpoint) {

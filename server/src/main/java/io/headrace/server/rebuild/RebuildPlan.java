@@ -153,9 +153,7 @@ final class RebuildPlan implements AutoCloseable {
             });
         }
         if (!unreferenced.isEmpty()) {
-            out.printf(
-                    "  chunks in %s that the checkpoint does not use, and that may hold later events: %d%n",
-                    directory, unreferenced.size());
+            out.printf("  unreferenced chunks in %s that may hold later events: %d%n", directory, unreferenced.size());
         }
         out.printf(
                 "  segments: %d, size: %s%s%n",

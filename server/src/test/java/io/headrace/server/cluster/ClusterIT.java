@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 final class ClusterIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterIT.class);
 
-    /** Prefix of the system properties for {@link #manyFaults}, which are listed in benchmarks/FAULTS.md. */
+    /** Prefix of the system properties for {@link #survivesRandomFaultCampaign}, which are listed in benchmarks/FAULTS.md. */
     private static final String PROPERTIES = "headrace.faults.";
 
     private static final Path REPORT = Path.of(property("report", "target/faults.md"));
@@ -87,7 +87,7 @@ final class ClusterIT {
     /** Runs a campaign of configurable length.  */
     @Test
     @Tag("soak")
-    void manyFaults() throws Exception {
+    void survivesRandomFaultCampaign() throws Exception {
         long seed = Long.getLong(PROPERTIES + "seed", System.nanoTime());
         String quorums = property("quorums", "2/2/2");
         String storageName = property("storage", "hdfs");

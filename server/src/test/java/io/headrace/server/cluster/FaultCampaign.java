@@ -27,7 +27,7 @@ final class FaultCampaign implements AutoCloseable {
     private final HeadraceClient client;
     private final List<EventClient> otherClients = new ArrayList<>();
     private final ClusterTraffic traffic;
-    private final ColdStreams coldStreams;
+    private final ColdStreamFixture coldStreams;
     private int injected;
 
     /** @param pravegaClassPath see {@link PravegaEventClient}; empty to run without that client */
@@ -40,7 +40,7 @@ final class FaultCampaign implements AutoCloseable {
             otherClients.add(new PravegaEventClient(cluster, pravegaClassPath));
         }
         traffic = new ClusterTraffic(client, client, otherClients, SLOWDOWN);
-        coldStreams = new ColdStreams(cluster, client, otherClients);
+        coldStreams = new ColdStreamFixture(cluster, client, otherClients);
     }
 
     /**

@@ -35,7 +35,7 @@ record FaultType(String name, Layer layer, Preparation preparation) {
     record Context(
             TestCluster cluster,
             ClusterTraffic traffic,
-            ColdStreams coldStreams,
+            ColdStreamFixture coldStreams,
             Random random,
             Consumer<String> note) {
         TestMember victim(TestMember.Kind kind) {

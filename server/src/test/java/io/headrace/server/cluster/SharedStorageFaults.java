@@ -19,7 +19,7 @@ import org.apache.hadoop.hdfs.protocol.HdfsConstants;
 
 /** Long-term storage faults: corrupt or missing chunks and checkpoints, and HDFS outages. */
 final class SharedStorageFaults {
-    /** Suffix of the faults that each use up one of the {@link ColdStreams}. */
+    /** Suffix of the faults that each use up one of the {@link ColdStreamFixture}. */
     static final String CHUNK = "-chunk";
 
     private interface StorageAction {

@@ -64,14 +64,14 @@ final class DemoDataTest {
     void detectsDuplicateEvent() {
         List<Edit> duplicated = new ArrayList<>(edits);
         duplicated.add(edits.get(7));
-        assertThat(check(duplicated).problems()).singleElement().asString().startsWith("not sent, or read twice");
+        assertThat(check(duplicated).problems()).singleElement().asString().startsWith("unexpected or duplicate event");
     }
 
     @Test
     void detectsUnknownEvent() {
         OrderCheck check = check(edits);
         check.read("not even JSON");
-        assertThat(check.problems()).containsExactly("not sent: not even JSON");
+        assertThat(check.problems()).containsExactly("unexpected event: not even JSON");
     }
 
     @Test

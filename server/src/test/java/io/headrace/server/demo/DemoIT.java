@@ -45,7 +45,7 @@ final class DemoIT {
             assertThat(text()).contains("FAILED", "out of order in en.wikipedia");
 
             assertThat(run(controller, repeated)).isFalse();
-            assertThat(text()).contains("FAILED", "not sent, or read twice");
+            assertThat(text()).contains("FAILED", "unexpected or duplicate event");
         }
     }
 

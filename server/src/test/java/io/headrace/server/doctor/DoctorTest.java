@@ -298,7 +298,7 @@ final class DoctorTest {
                     List.of(one, new ClusterAdmin.Bookie("b2", Optional.of(reachable), true)), two, findings);
             assertFinding(Level.OK, "bookie", reachable + " is reachable");
             assertFinding(Level.WARNING, "bookie", "its disk is probably full");
-            assertFinding(Level.PROBLEM, "bookies", "1 writable, but 2/2/2 requires 2");
+            assertFinding(Level.PROBLEM, "bookies", "not enough writable bookies: 1 available, but 2/2/2 requires 2");
             ClusterChecks.checkBookies(List.of(one, one), two, findings);
             assertFinding(Level.WARNING, "bookies", "writes stop if one bookie fails");
             NodeInfo node = new NodeInfo("n1", reachable, reachable, reachable, reachable, EnumSet.of(Role.GATEWAY), 1);
@@ -371,7 +371,7 @@ final class DoctorTest {
         Quorums three = new Quorums(3, 3, 2);
         ClusterChecks unconfigured = new ClusterChecks(settings(), Optional.empty());
         assertThat(unconfigured.checkQuorums(Optional.empty(), findings)).isEqualTo(three);
-        assertFinding(Level.OK, "copies", "--bookies is 3/3/2 by default, and no log was found");
+        assertFinding(Level.OK, "copies", "--bookies is 3/3/2 by default; no existing log to compare it with");
         assertThat(unconfigured.checkQuorums(Optional.of(two), findings)).isEqualTo(two);
         assertFinding(Level.WARNING, "copies", "such as --bookies 2/2/2");
         ClusterChecks configured = new ClusterChecks(settings("bookies", "2/2/2"), Optional.empty());

@@ -51,7 +51,7 @@ final class ClusterStatusTest {
             cluster.expect(0, "cluster drain node-0");
             String reason = "node-1, segments-0";
             assertThat(cluster.awaitOutput("cluster status", reason).output())
-                    .contains("descriptor of log segments-0", "1 of them not serving");
+                    .contains("descriptor of log segments-0", "partitions not serving: 1");
             assertThat(cluster.expect(
                             1, "doctor --controller " + cluster.firstNode().controller()))
                     .contains(reason);

@@ -61,9 +61,9 @@ public final class StorageClaim implements AutoCloseable {
     private volatile Optional<String> failure = Optional.empty();
 
     /**
-     * Creates a claim, which is acquired by the first identity request on a {@linkplain #guard guarded} storage.
+     * Creates a claim. It is acquired when the identity of a {@linkplain #guard guarded} storage is first requested.
      *
-     * @param storage holds the tokens; the caller closes it after the claim
+     * @param storage stores the claim tokens; the caller must close it after closing this claim
      * @param onLoss receives the reason if a conflict is detected after startup
      */
     public StorageClaim(ChunkStorage storage, TokenIssuer issuer, Duration period, Consumer<String> onLoss) {

@@ -124,12 +124,12 @@ class ChecksummedChunkStoreTest {
                 assertThat(Arrays.mismatch(read(position, to - position), Arrays.copyOfRange(data, position, to)))
                         .isEqualTo(-1);
             } catch (StorageException e) {
-                assertThat(e.damagedFrom()).isBetween(0L, to - 1L);
-                if (e.damagedFrom() > position) {
-                    to = (int) e.damagedFrom();
+                assertThat(e.corruptRangeStart()).isBetween(0L, to - 1L);
+                if (e.corruptRangeStart() > position) {
+                    to = (int) e.corruptRangeStart();
                     continue;
                 }
-                to = (int) Math.min(data.length, e.damagedTo());
+                to = (int) Math.min(data.length, e.corruptRangeEnd());
                 assertThat(to).isGreaterThan(position);
                 lost += to - position;
             }

@@ -39,7 +39,7 @@ public interface AccessService {
         }
 
         @Override
-        public Level levelOfSegments(String scope, String stream, Level requiredReaderLevel) {
+        public Level segmentAccessLevel(String scope, String stream, Level requiredReaderLevel) {
             return Level.READ_UPDATE;
         }
     };

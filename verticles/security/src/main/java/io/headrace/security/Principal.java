@@ -39,7 +39,7 @@ public interface Principal {
      * @param requiredReaderLevel see {@link AccessService#requiredReaderLevel}
      * @return the level, or {@link Level#NONE} if either name is empty or contains a separator
      */
-    default Level levelOfSegments(String scope, String stream, Level requiredReaderLevel) {
+    default Level segmentAccessLevel(String scope, String stream, Level requiredReaderLevel) {
         if (!isSimpleName(scope) || !isSimpleName(stream)) {
             return Level.NONE;
         }

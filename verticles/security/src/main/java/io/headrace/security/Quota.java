@@ -7,7 +7,7 @@ package io.headrace.security;
  * @param in the maximum inbound rate, in bytes per second
  * @param out the maximum outbound rate, in bytes per second
  * @param connections the maximum number of concurrent connections
- * @param streams the number of streams in a scope up to which the principal may create streams there
+ * @param streams the stream limit per scope; the principal cannot create streams in a scope that has reached it
  */
 public record Quota(long in, long out, long connections, long streams) {
     public static final Quota UNLIMITED = new Quota(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE);

@@ -201,7 +201,7 @@ final class StoreTokenManager {
         }
         String scope = segments.substring(0, slash);
         String stream = segments.substring(slash + 1);
-        return () -> bearer.levelOfSegments(scope, stream, requiredReaderLevel);
+        return () -> bearer.segmentAccessLevel(scope, stream, requiredReaderLevel);
     }
 
     private static @Nullable Level parseLevel(Object claim) {

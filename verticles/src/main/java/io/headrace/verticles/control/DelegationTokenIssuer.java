@@ -46,7 +46,7 @@ final class DelegationTokenIssuer {
                 operation == AccessOperation.READ || operation == AccessOperation.NONE ? Level.READ : Level.READ_UPDATE;
         Map<Resource, Level> levels = new HashMap<>();
         for (String stream : List.of(info.getStream(), Names.tableStream(info.getStream()))) {
-            Level granted = caller.levelOfSegments(info.getScope(), stream, access.requiredReaderLevel());
+            Level granted = caller.segmentAccessLevel(info.getScope(), stream, access.requiredReaderLevel());
             if (granted != Level.NONE) {
                 levels.put(Resource.stream(info.getScope(), stream), granted.allows(requested) ? requested : granted);
             }

@@ -238,7 +238,7 @@ final class RequiredPermissions {
     /** The name may denote a stream or a table; the token covers the caller's permissions on both. */
     private Optional<Permission> missingForToken(StreamInfo info, Principal caller) {
         boolean hasAny = Stream.of(info.getStream(), Names.tableStream(info.getStream()))
-                .anyMatch(stream -> caller.levelOfSegments(info.getScope(), stream, readerLevel) != Level.NONE);
+                .anyMatch(stream -> caller.segmentAccessLevel(info.getScope(), stream, readerLevel) != Level.NONE);
         Level minLevel = Names.isReaderGroupStream(info.getStream()) ? readerLevel : Level.READ;
         return hasAny ? Optional.empty() : Optional.of(new Permission(streamOrTable(info), minLevel));
     }

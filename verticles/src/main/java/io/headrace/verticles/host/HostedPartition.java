@@ -282,7 +282,7 @@ public final class HostedPartition<C, R> {
         }
 
         @Override
-        public void lost(Throwable cause) {
+        public void onFailure(Throwable cause) {
             if (!isCurrent()) {
                 return;
             }

@@ -249,12 +249,12 @@ final class HostilePeersTest {
             socket.getOutputStream().write(windows.toByteArray());
             int completed = 0;
             while (completed < count) {
-                completed += isEnd(Http2TestFrames.nextFrame(socket));
+                completed += endStreamCount(Http2TestFrames.nextFrame(socket));
             }
         }
     }
 
-    private static int isEnd(Http2TestFrames.Frame frame) {
+    private static int endStreamCount(Http2TestFrames.Frame frame) {
         return frame.type() == Http2TestFrames.HEADERS && (frame.flags() & 1) == 1 ? 1 : 0;
     }
 

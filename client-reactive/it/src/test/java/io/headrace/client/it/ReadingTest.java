@@ -238,8 +238,8 @@ final class ReadingTest extends ClientTest {
     }
 
     /**
-     * Uses a group's cuts from after it completed the first of two segments, and from after it also completed one of
-     * that segment's successors.
+     * Reads between two reader group cuts: one taken after the first of two segments is fully read, the other after one
+     * of its successors is.
      */
     @Test
     void readsBetweenCutsWithBlockedSuccessor() {

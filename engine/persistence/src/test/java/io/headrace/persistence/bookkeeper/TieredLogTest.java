@@ -164,7 +164,7 @@ class TieredLogTest {
                     }
 
                     @Override
-                    public void lost(Throwable cause) {
+                    public void onFailure(Throwable cause) {
                         serving.completeExceptionally(cause);
                     }
                 });

@@ -192,7 +192,7 @@ class SlowJournalDiskTest {
                 }
 
                 @Override
-                public void lost(Throwable cause) {
+                public void onFailure(Throwable cause) {
                     failures.add(cause.toString());
                 }
             };

@@ -149,7 +149,7 @@ final class LargeStateBenchmark {
                         }
 
                         @Override
-                        public void lost(Throwable cause) {
+                        public void onFailure(Throwable cause) {
                             serving.completeExceptionally(cause);
                             cause.printStackTrace();
                         }

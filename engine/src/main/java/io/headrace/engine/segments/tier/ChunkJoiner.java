@@ -92,7 +92,7 @@ final class ChunkJoiner {
     void addCandidate(Segment segment) {
         if (access.supportsMerge()
                 && segment.extents() != null
-                && segment.extents().count() >= limits.minChunksPerJoin()
+                && segment.extents().count() >= limits.minChunksPerMerge()
                 && candidates.size() < MAX_CANDIDATES
                 && candidates.add(segment)) {
             segment.pin();
@@ -138,7 +138,7 @@ final class ChunkJoiner {
         Collection<Chunk> run = candidates.contains(segment) ? findRun(segment) : List.of();
         busy = false;
         removeCandidate(segment);
-        if (run.size() < limits.minChunksPerJoin()) {
+        if (run.size() < limits.minChunksPerMerge()) {
             return;
         }
         List<Source> sources = run.stream()
@@ -182,12 +182,12 @@ final class ChunkJoiner {
             if (last != null && isSmall(last) && bytes + last.length() <= limits.rolloverBytes()) {
                 run.put(last.number(), last);
                 bytes += last.length();
-                if (run.size() < limits.maxChunksPerJoin()) {
+                if (run.size() < limits.maxChunksPerMerge()) {
                     continue;
                 }
             }
             dropLarge(run, bytes);
-            if (run.size() >= limits.minChunksPerJoin()) {
+            if (run.size() >= limits.minChunksPerMerge()) {
                 return run.values();
             }
             run.clear();
@@ -219,7 +219,7 @@ final class ChunkJoiner {
     private int requireLoaded(Segment segment, ExtentList extents, int from) {
         List<Long> numbers = new ArrayList<>();
         int i = from;
-        while (i < extents.count() && numbers.size() < limits.maxChunksPerJoin()) {
+        while (i < extents.count() && numbers.size() < limits.maxChunksPerMerge()) {
             if (mayBeSmall(segment, extents, i)) {
                 numbers.add(extents.chunk(i));
             }

@@ -45,11 +45,11 @@ final class ReadWindow {
     /** Shrinks the window to exclude a reported damaged range. Returns false if that range includes the target byte. */
     boolean shrink(StorageException failure) {
         int size = to - from;
-        if (failure.damagedFrom() > targetOffset) {
-            to = (int) Math.min(to, failure.damagedFrom());
-        } else if (failure.damagedFrom() >= 0 && failure.damagedTo() <= targetOffset) {
-            from = (int) Math.max(from, failure.damagedTo());
-        } else if (failure.damagedFrom() < 0 && failure.kind() != StorageException.Kind.NOT_FOUND) {
+        if (failure.corruptRangeStart() > targetOffset) {
+            to = (int) Math.min(to, failure.corruptRangeStart());
+        } else if (failure.corruptRangeStart() >= 0 && failure.corruptRangeEnd() <= targetOffset) {
+            from = (int) Math.max(from, failure.corruptRangeEnd());
+        } else if (failure.corruptRangeStart() < 0 && failure.kind() != StorageException.Kind.NOT_FOUND) {
             limit((targetOffset / BlockCache.BLOCK_BYTES + 1) * BlockCache.BLOCK_BYTES);
         }
         return to - from < size;
@@ -65,11 +65,11 @@ final class ReadWindow {
             failedBefore = true;
             return null;
         }
-        if (failure.damagedFrom() >= 0) {
+        if (failure.corruptRangeStart() >= 0) {
             return new ChunkDamage(
                     chunk.number(),
-                    (int) failure.damagedFrom(),
-                    (int) Math.min(length, failure.damagedTo()),
+                    (int) failure.corruptRangeStart(),
+                    (int) Math.min(length, failure.corruptRangeEnd()),
                     String.valueOf(failure.getMessage()));
         }
         return switch (failure.kind()) {

@@ -13,7 +13,7 @@ import io.headrace.engine.segments.ExtentList;
  * @param inFlight the maximum number of concurrent flushes, at least 1
  * @param openChunks the maximum number of chunks open for writing, at least 1
  * @param idleMillis the time without writes after which a chunk is sealed
- * @param minChunksPerJoin the number of consecutive small chunks that triggers a join, at least 2
+ * @param minChunksPerMerge the number of consecutive small chunks that triggers a merge, at least 2
  */
 public record TierLimits(
         int batchBytes,
@@ -22,11 +22,11 @@ public record TierLimits(
         int inFlight,
         int openChunks,
         long idleMillis,
-        int minChunksPerJoin) {
+        int minChunksPerMerge) {
 
     public static final TierLimits DEFAULT = new TierLimits(16 << 20, 48L << 20, 128 << 20, 8, 64, 60_000, 8);
 
-    private static final int MAX_JOIN_FACTOR = 8;
+    private static final int MAX_MERGE_FACTOR = 8;
 
     public TierLimits {
         if (batchBytes < 1 || bytesInFlight < 1 || idleMillis < 0) {
@@ -34,8 +34,8 @@ public record TierLimits(
                     "batchBytes and bytesInFlight must be positive and idleMillis non-negative, got " + batchBytes
                             + ", " + bytesInFlight + " and " + idleMillis);
         }
-        if (minChunksPerJoin < 2) {
-            throw new IllegalArgumentException("minChunksPerJoin must be at least 2, got " + minChunksPerJoin);
+        if (minChunksPerMerge < 2) {
+            throw new IllegalArgumentException("minChunksPerMerge must be at least 2, got " + minChunksPerMerge);
         }
         if (rolloverBytes < 1 || rolloverBytes > ExtentList.MAX_CHUNK_BYTES || inFlight < 1 || openChunks < 1) {
             throw new IllegalArgumentException("rolloverBytes must be between 1 and " + ExtentList.MAX_CHUNK_BYTES
@@ -47,11 +47,11 @@ public record TierLimits(
     /** Returns a copy with the given open chunk limit. */
     public TierLimits withOpenChunks(int openChunks) {
         return new TierLimits(
-                batchBytes, bytesInFlight, rolloverBytes, inFlight, openChunks, idleMillis, minChunksPerJoin);
+                batchBytes, bytesInFlight, rolloverBytes, inFlight, openChunks, idleMillis, minChunksPerMerge);
     }
 
     /** Returns the maximum number of source chunks in one join. */
-    int maxChunksPerJoin() {
-        return MAX_JOIN_FACTOR * minChunksPerJoin;
+    int maxChunksPerMerge() {
+        return MAX_MERGE_FACTOR * minChunksPerMerge;
     }
 }

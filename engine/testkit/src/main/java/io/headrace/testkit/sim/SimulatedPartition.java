@@ -318,7 +318,7 @@ public final class SimulatedPartition<C, R> {
         }
 
         @Override
-        public void lost(Throwable failure) {
+        public void onFailure(Throwable failure) {
             if (stopped) {
                 reportViolation("reported a failure after it had stopped");
             }

@@ -41,7 +41,7 @@ public final class SegmentConnection {
 
     /** Sends a command. The callback must not keep a reference to the reply's data buffer. */
     public void send(SegmentCommand command, Consumer<SegmentReply> onReply) {
-        SegmentHistory.Floor floor = history.of(command.segment()).floor(owner.epoch());
+        SegmentHistory.StateLowerBound floor = history.of(command.segment()).floor(owner.epoch());
         history.recordCommand(command);
         lastArrival = scheduleInOrder(
                 lastArrival,

@@ -35,11 +35,12 @@ public final class SegmentHistory {
         this.simulation = simulation;
     }
 
-    /** A lower bound on the segment state that the owner of an epoch must reflect when a command is sent to it. */
-    public record Floor(long epoch, boolean created, long length, long startOffset, boolean sealed, boolean deleted) {}
+    /** The minimum segment state that a reply from this epoch's owner must reflect, captured at send time. */
+    public record StateLowerBound(
+            long epoch, boolean created, long length, long startOffset, boolean sealed, boolean deleted) {}
 
-    public Floor floor(long epoch) {
-        return new Floor(
+    public StateLowerBound floor(long epoch) {
+        return new StateLowerBound(
                 epoch,
                 created.lowerBound(epoch) > 0,
                 length.lowerBound(epoch),
@@ -49,7 +50,7 @@ public final class SegmentHistory {
     }
 
     /** Records that the segment exists and has at least the given length. */
-    void recordExists(Floor floor, long minLength) {
+    void recordExists(StateLowerBound floor, long minLength) {
         if (floor.deleted()) {
             throw violation("reappeared after deletion");
         }
@@ -60,7 +61,7 @@ public final class SegmentHistory {
         }
     }
 
-    void recordInfo(Floor floor, SegmentReply.Info info) {
+    void recordInfo(StateLowerBound floor, SegmentReply.Info info) {
         recordExists(floor, info.length());
         eventEnd = Math.max(eventEnd, info.length());
         if (info.length() < floor.length() || info.startOffset() < floor.startOffset()) {
@@ -80,7 +81,7 @@ public final class SegmentHistory {
     }
 
     /** Records that the segment is sealed at an unknown length. */
-    void sealed(Floor floor) {
+    void sealed(StateLowerBound floor) {
         recordExists(floor, 0);
         if (!sealRequested) {
             throw violation("is sealed without a seal request");
@@ -88,7 +89,7 @@ public final class SegmentHistory {
         sealed.observe(floor.epoch(), 1);
     }
 
-    void recordSealedAt(Floor floor, long sealedLength) {
+    void recordSealedAt(StateLowerBound floor, long sealedLength) {
         sealed(floor);
         length.observe(floor.epoch(), sealedLength);
         if (finalLength >= 0 && sealedLength != finalLength) {
@@ -100,7 +101,7 @@ public final class SegmentHistory {
         }
     }
 
-    void recordTruncation(Floor floor, long offset) {
+    void recordTruncation(StateLowerBound floor, long offset) {
         recordExists(floor, 0);
         if (offset > requestedTruncation || offset < floor.startOffset()) {
             throw violation("starts at " + offset + "; truncation was requested up to " + requestedTruncation
@@ -110,7 +111,7 @@ public final class SegmentHistory {
     }
 
     /** Records that the segment does not exist. */
-    void recordMissing(Floor floor) {
+    void recordMissing(StateLowerBound floor) {
         if (floor.created() && !deleteRequested) {
             throw violation("is missing");
         }

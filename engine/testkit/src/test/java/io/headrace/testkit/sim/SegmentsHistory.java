@@ -78,7 +78,7 @@ public final class SegmentsHistory {
     }
 
     /** Verifies a reply as it leaves the partition. */
-    public void checkReply(SegmentCommand command, SegmentReply reply, SegmentHistory.Floor floor) {
+    public void checkReply(SegmentCommand command, SegmentReply reply, SegmentHistory.StateLowerBound floor) {
         replies++;
         SegmentHistory segment = of(command.segment());
         if (reply instanceof SegmentReply.NoSuchSegment missing) {
@@ -101,7 +101,7 @@ public final class SegmentsHistory {
     }
 
     private void checkResult(
-            SegmentHistory segment, SegmentCommand command, SegmentReply reply, SegmentHistory.Floor floor) {
+            SegmentHistory segment, SegmentCommand command, SegmentReply reply, SegmentHistory.StateLowerBound floor) {
         if (command instanceof SegmentCommand.Append append && reply instanceof SegmentReply.Appended appended) {
             appends++;
             checkAppend(segment, append, appended, floor);
@@ -135,7 +135,7 @@ public final class SegmentsHistory {
             SegmentHistory segment,
             SegmentCommand.Append append,
             SegmentReply.Appended appended,
-            SegmentHistory.Floor floor) {
+            SegmentHistory.StateLowerBound floor) {
         long offset = appended.length() - append.data().readableBytes();
         if (offset < floor.length() || floor.sealed()) {
             throw segment.violation("accepted an append at offset " + offset + " despite previous state " + floor);
@@ -152,7 +152,10 @@ public final class SegmentsHistory {
     }
 
     private void checkRead(
-            SegmentHistory segment, SegmentCommand.Read read, SegmentReply.Data data, SegmentHistory.Floor floor) {
+            SegmentHistory segment,
+            SegmentCommand.Read read,
+            SegmentReply.Data data,
+            SegmentHistory.StateLowerBound floor) {
         int length = data.data().readableBytes();
         if (length > read.maxLength() || (length == 0 && !data.endOfSegment())) {
             throw segment.violation("returned " + length + " bytes for " + read);

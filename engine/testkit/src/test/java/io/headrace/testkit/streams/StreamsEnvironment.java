@@ -193,7 +193,7 @@ final class StreamsEnvironment {
                 network.send(() -> replyTo.lost("no owner"));
                 return;
             }
-            SegmentHistory.Floor floor = history.of(command.segment()).floor(owner.epoch());
+            SegmentHistory.StateLowerBound floor = history.of(command.segment()).floor(owner.epoch());
             owner.submit(call, new ReplyTo<SegmentReply>() {
                 @Override
                 public void reply(SegmentReply reply) {

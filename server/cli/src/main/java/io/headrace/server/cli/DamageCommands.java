@@ -84,8 +84,8 @@ final class DamageCommands {
     }
 
     /**
-     * Returns the damaged ranges of all partitions that respond. Adds a message to {@code failures} for every other
-     * partition.
+     * Fetches the corrupt or missing ranges of all partitions. Adds a message to {@code failures} for each partition
+     * that does not respond.
      */
     private static List<JsonObject> fetchAllRanges(CliHttpClient http, List<String> failures)
             throws InterruptedException {

@@ -87,7 +87,7 @@ final class StreamTableSink implements DynamicTableSink, SupportsWritingMetadata
                 .tokenFile(options.get(TableOptions.TOKEN_FILE))
                 .trust(options.get(TableOptions.TRUST))
                 .stream(streams.get(0))
-                .serializer(metadata.isEmpty() ? encoder : new FirstColumns(encoder, width))
+                .serializer(metadata.isEmpty() ? encoder : new MetadataStrippingSchema(encoder, width))
                 .deliveryGuarantee(options.get(TableOptions.GUARANTEE))
                 .name(options.get(TableOptions.SINK_NAME))
                 .failOnLostTransaction(

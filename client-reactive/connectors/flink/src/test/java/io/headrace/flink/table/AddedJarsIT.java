@@ -38,7 +38,7 @@ final class AddedJarsIT {
                     .createStream(stream, StreamConfiguration.fixed(1))
                     .blockingGet();
             flink.submitWithoutConnector(
-                    AddedJars.class,
+                    AddJarSqlSession.class,
                     "'controller' = '%s', 'stream' = '%s', 'user' = '%s', 'password-file' = '%s', 'trust' = '%s'"
                             .formatted(
                                     server.controller(),

@@ -85,8 +85,8 @@ final class ConnectorInteropIT {
                 .save();
         flink("by-flink");
         exchange(
-                classPath("published-client"),
-                "io.headrace.connector.published.Exchange",
+                classPath("pravega-client"),
+                "io.headrace.connector.pravega.StreamExchangeProgram",
                 "by-client",
                 "by-flink",
                 "by-spark");
@@ -194,7 +194,7 @@ final class ConnectorInteropIT {
                             file -> file.getFileName().toString().matches("headrace-connector-flink-[^a-z]*\\.jar"))
                     .findFirst()
                     .orElseThrow();
-            exchange(jar + File.pathSeparator + classPath("flink"), "io.headrace.flink.Exchange", streams);
+            exchange(jar + File.pathSeparator + classPath("flink"), "io.headrace.flink.StreamExchangeProgram", streams);
         }
     }
 

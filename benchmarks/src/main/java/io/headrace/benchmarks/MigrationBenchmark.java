@@ -26,7 +26,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Measures stream migration with {@code headrace mirror}. Launched by {@code benchmarks/mirror}. */
-final class Moving {
+final class MigrationBenchmark {
     private static final int SEGMENTS = 4;
     private static final int EVENT_BYTES = 10_000;
     private static final int HISTORY_EVENTS = 40_000;
@@ -40,7 +40,7 @@ final class Moving {
     private final String launcher;
     private final String scope;
 
-    private Moving(String from, String to, String launcher, String scope) {
+    private MigrationBenchmark(String from, String to, String launcher, String scope) {
         this.from = from;
         this.to = to;
         this.launcher = launcher;
@@ -49,7 +49,7 @@ final class Moving {
 
     public static void main(String[] arguments) throws Exception {
         for (int round = 1; round <= Integer.parseInt(arguments[3]); round++) {
-            new Moving(arguments[0], arguments[1], arguments[2], "round-" + round).run();
+            new MigrationBenchmark(arguments[0], arguments[1], arguments[2], "round-" + round).run();
         }
         System.exit(0); // The client leaves threads running.
     }

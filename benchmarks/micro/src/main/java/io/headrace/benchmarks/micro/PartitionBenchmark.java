@@ -41,7 +41,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Fork(1)
 @Warmup(iterations = 3, time = 1)
 @Measurement(iterations = 5, time = 1)
-public class PartitionWork {
+public class PartitionBenchmark {
     private static final String SEGMENT = "scope/stream/0.#epoch.0";
     private static final UUID WRITER = new UUID(1, 2);
     private static final int CONNECTION = 1;
@@ -112,7 +112,7 @@ public class PartitionWork {
                     public void serving() {}
 
                     @Override
-                    public void lost(Throwable cause) {
+                    public void onFailure(Throwable cause) {
                         throw new IllegalStateException(cause);
                     }
                 });

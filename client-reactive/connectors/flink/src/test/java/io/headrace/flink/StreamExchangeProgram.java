@@ -14,8 +14,8 @@ import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
  * reads each of the other streams into a file named after the stream. Arguments: controller, scope, file, stream to
  * write or {@code -}, streams to read.
  */
-final class Exchange {
-    private Exchange() {}
+final class StreamExchangeProgram {
+    private StreamExchangeProgram() {}
 
     public static void main(String[] arguments) throws Exception {
         String scope = arguments[1];

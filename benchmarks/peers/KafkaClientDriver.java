@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-import io.headrace.benchmarks.Measurements;
-import io.headrace.benchmarks.Subject;
+import io.headrace.benchmarks.BenchmarkDriver;
+import io.headrace.benchmarks.BenchmarkRunner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,12 +22,12 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Benchmark driver for the Kafka client. See {@link Measurements} for the arguments. If the system property
+ * Benchmark driver for the Kafka client. See {@link BenchmarkRunner} for the arguments. If the system property
  * {@code flush} is true, each request is synced to disk before it is acknowledged. Otherwise flushing is left to the
  * OS, which is Kafka's default.
  */
-public final class KafkaClient implements Subject {
-    private static final int MOST_BYTES = 2 << 20;
+public final class KafkaClientDriver implements BenchmarkDriver {
+    private static final int MAX_BYTES = 2 << 20;
     private static final Duration POLL = Duration.ofMillis(10);
 
     private final String address;
@@ -39,12 +39,12 @@ public final class KafkaClient implements Subject {
     private Thread reading;
     private final List<KafkaProducer<String, byte[]>> writers = new ArrayList<>();
 
-    private KafkaClient(String address) {
+    private KafkaClientDriver(String address) {
         this.address = address;
     }
 
     public static void main(String[] arguments) {
-        Measurements.of(new KafkaClient(arguments[1]), arguments).runAndExit();
+        BenchmarkRunner.of(new KafkaClientDriver(arguments[1]), arguments).runAndExit();
     }
 
     @Override
@@ -96,14 +96,14 @@ public final class KafkaClient implements Subject {
                 "linger.ms", lingerMillis,
                 "batch.size", 1 << 20,
                 "buffer.memory", 64 << 20,
-                "max.request.size", MOST_BYTES);
+                "max.request.size", MAX_BYTES);
         KafkaProducer<String, byte[]> producer =
                 new KafkaProducer<>(settings, new StringSerializer(), new ByteArraySerializer());
         writers.add(producer);
         String open = topic;
         return (key, event, acknowledged) -> producer.send(new ProducerRecord<>(open, key, event), (stored, failure) -> {
             if (failure != null) {
-                Subject.fail(failure);
+                BenchmarkDriver.fail(failure);
             }
             acknowledged.run();
         });

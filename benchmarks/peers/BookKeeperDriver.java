@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-import io.headrace.benchmarks.Measurements;
-import io.headrace.benchmarks.Subject;
+import io.headrace.benchmarks.BenchmarkDriver;
+import io.headrace.benchmarks.BenchmarkRunner;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.apache.bookkeeper.client.BookKeeper;
@@ -10,21 +10,21 @@ import org.apache.bookkeeper.client.api.WriteHandle;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 
 /**
- * Benchmark driver that adds entries directly with the BookKeeper client. Takes the arguments of {@link Measurements},
+ * Benchmark driver that adds entries directly with the BookKeeper client. Takes the arguments of {@link BenchmarkRunner},
  * with the ZooKeeper address as the server.
  */
-public final class BareBookKeeper implements Subject {
+public final class BookKeeperDriver implements BenchmarkDriver {
     private final BookKeeper client;
     private WriteHandle ledger;
 
-    private BareBookKeeper(BookKeeper client) {
+    private BookKeeperDriver(BookKeeper client) {
         this.client = client;
     }
 
     public static void main(String[] arguments) throws Exception {
         ClientConfiguration configuration = new ClientConfiguration();
         configuration.setMetadataServiceUri("zk+hierarchical://" + arguments[1] + "/ledgers");
-        Measurements.of(new BareBookKeeper(new BookKeeper(configuration)), arguments).runAndExit();
+        BenchmarkRunner.of(new BookKeeperDriver(new BookKeeper(configuration)), arguments).runAndExit();
     }
 
     @Override
@@ -45,7 +45,7 @@ public final class BareBookKeeper implements Subject {
         WriteHandle open = ledger;
         return (key, event, acknowledged) -> open.appendAsync(event).whenComplete((entry, failure) -> {
             if (failure != null) {
-                Subject.fail(failure);
+                BenchmarkDriver.fail(failure);
             }
             acknowledged.run();
         });

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Benchmark driver for the Pravega client, against Headrace or Pravega. See {@link Measurements} for the arguments. */
-final class PublishedClient implements Subject {
+/** Benchmark driver for the Pravega client, against Headrace or Pravega. See {@link BenchmarkRunner} for the arguments. */
+final class PravegaClientDriver implements BenchmarkDriver {
     /** Must be short: a read can block for the full timeout even when events arrive (see {@code EventStreamReader}). */
     private static final long POLL_MILLIS = 10;
 
@@ -22,20 +22,20 @@ final class PublishedClient implements Subject {
     private int segments;
     private @Nullable Thread readerThread;
 
-    private PublishedClient(BenchmarkClient client) {
+    private PravegaClientDriver(BenchmarkClient client) {
         this.client = client;
     }
 
     public static void main(String[] arguments) throws Exception {
         BenchmarkClient client = new BenchmarkClient(arguments[1]);
-        Subject subject = new PublishedClient(client);
-        Measurements measurements = Measurements.of(subject, arguments);
+        BenchmarkDriver driver = new PravegaClientDriver(client);
+        BenchmarkRunner measurements = BenchmarkRunner.of(driver, arguments);
         ResultRecorder results = measurements.results();
         measurements.addAfterIdle("transactions", () -> TransactionBenchmark.measure(client, results));
         measurements.add("scaling", () -> ScalingBenchmark.measure(client, results));
         measurements.add("metadata", () -> MetadataBenchmark.measure(client, results));
         measurements.addAfterIdle("tables", () -> TableBenchmark.measure(client, results));
-        measurements.addAfterIdle("logins", () -> LoginBenchmark.measure(subject, client, results));
+        measurements.addAfterIdle("logins", () -> LoginBenchmark.measure(driver, client, results));
         measurements.runAndExit();
     }
 
@@ -77,7 +77,7 @@ final class PublishedClient implements Subject {
         return (key, event, acknowledged) -> {
             var unused = writer.writeEvent(key, event).whenComplete((stored, failure) -> {
                 if (failure != null) {
-                    Subject.fail(failure);
+                    BenchmarkDriver.fail(failure);
                 }
                 acknowledged.run();
             });

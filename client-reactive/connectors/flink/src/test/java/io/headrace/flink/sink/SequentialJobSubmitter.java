@@ -12,8 +12,8 @@ import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
  *
  * <p>Arguments: JobManager host and port, controller, stream, job count.
  */
-final class ManyJobs {
-    private ManyJobs() {}
+final class SequentialJobSubmitter {
+    private SequentialJobSubmitter() {}
 
     public static void main(String[] arguments) throws Exception {
         int count = Integer.parseInt(arguments[4]);

@@ -11,8 +11,8 @@ import org.apache.flink.table.api.TableResult;
  *
  * <p>Arguments: JobManager host and port, table options, Headrace connector jar, Kafka connector jar.
  */
-final class AddedJars {
-    private AddedJars() {}
+final class AddJarSqlSession {
+    private AddJarSqlSession() {}
 
     public static void main(String[] arguments) throws Exception {
         Configuration settings = new Configuration();

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Tests live migration of Pravega client applications to Headrace. */
 @DisplayName("Migration")
-class MoveTest {
+class MigrationTest {
     private static final int KEYS = 8;
 
     /** Offset of the fourth event in a stream of one-character events. */

@@ -27,7 +27,7 @@ import org.apache.hadoop.fs.Path;
  * Streams whose events exist only in long-term storage. Damaging their chunks exceeds the replication factor, so every client
  * must report an error, and return only correct events before it.
  */
-final class ColdStreams {
+final class ColdStreamFixture {
     private static final int FIRST = 100;
     private static final int DAMAGED = 150;
     private static final int END = 200;
@@ -38,7 +38,7 @@ final class ColdStreams {
     private final Deque<StreamName> unused = new ArrayDeque<>();
     private final Map<StreamName, Path> chunks = new HashMap<>();
 
-    ColdStreams(TestCluster cluster, HeadraceClient client, List<EventClient> readers) {
+    ColdStreamFixture(TestCluster cluster, HeadraceClient client, List<EventClient> readers) {
         this.cluster = cluster;
         this.client = client;
         this.readers = readers;

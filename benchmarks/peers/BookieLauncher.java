@@ -12,7 +12,7 @@ import java.util.Optional;
  * Runs ZooKeeper and a bookie in one process for comparison benchmarks, configured as in a Headrace cluster. Arguments:
  * the data directory, the ZooKeeper port and the bookie port.
  */
-public final class Bookie {
+public final class BookieLauncher {
     public static void main(String[] arguments) throws Exception {
         Path directory = Path.of(arguments[0]);
         InetAddress host = InetAddress.getByName("127.0.0.1");

@@ -17,14 +17,14 @@ import java.util.stream.Collectors;
  * Measures write latency while nodes crash, drain and join. Run by {@code benchmarks/cluster}; prints Markdown table
  * rows.
  */
-final class ClusterFigures {
+final class ClusterLatencyBenchmark {
     private static final int ROUNDS = 3;
     private static final int EVENT_BYTES = 100;
     private static final int EVENTS_PER_SECOND = 2_000;
     private static final long SETTLE_SECONDS = 5;
     private static final long LOG_BYTES = 1L << 30;
 
-    private ClusterFigures() {}
+    private ClusterLatencyBenchmark() {}
 
     /**
      * Runs all measurements.

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
  * The system under test: a client and its server, with one open stream at a time. Workloads depend only on this
  * interface, so each driver compiles against a single client library.
  */
-public interface Subject {
+public interface BenchmarkDriver {
 
     /** Closes the current stream and creates a new one for subsequent writes and reads. */
     void open(String stream, int segments) throws Exception;
@@ -37,7 +37,7 @@ public interface Subject {
     /** Writes to one stream. Not thread-safe. */
     interface Writer {
         /**
-         * Writes an event. Failures are reported to {@link Subject#fail}.
+         * Writes an event. Failures are reported to {@link BenchmarkDriver#fail}.
          *
          * @param acknowledged called on any thread once the event is durable
          */

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies that finished jobs leak neither threads nor classes, using a cluster with limited metaspace. */
-final class ManyJobsIT {
+final class JobResourceLeakIT {
     private static final int JOBS = 20;
 
     @Test
@@ -34,9 +34,9 @@ final class ManyJobsIT {
             unused = client.administration()
                     .createStream(stream, StreamConfiguration.fixed(1))
                     .blockingGet();
-            flink.submit(ManyJobs.class, server.controller(), stream.toString(), "2");
+            flink.submit(SequentialJobSubmitter.class, server.controller(), stream.toString(), "2");
             long before = settledThreads(flink, Long.MAX_VALUE);
-            flink.submit(ManyJobs.class, server.controller(), stream.toString(), String.valueOf(JOBS));
+            flink.submit(SequentialJobSubmitter.class, server.controller(), stream.toString(), String.valueOf(JOBS));
             // Idle clients stay open for ten seconds.
             assertThat(settledThreads(flink, before + 10)).isLessThan(before + 10);
             assertThat(client.reader(stream, Serializers.utf8())

@@ -7,7 +7,7 @@ import org.apache.flink.table.data.RowData;
 import org.apache.flink.table.data.utils.ProjectedRowData;
 
 /** Strips the trailing metadata columns from a row before passing it to the format. */
-record FirstColumns(SerializationSchema<RowData> format, int count) implements SerializationSchema<RowData> {
+record MetadataStrippingSchema(SerializationSchema<RowData> format, int count) implements SerializationSchema<RowData> {
 
     @Override
     public void open(InitializationContext context) throws Exception {

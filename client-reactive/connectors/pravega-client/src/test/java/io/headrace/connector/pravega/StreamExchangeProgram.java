@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.connector.published;
+package io.headrace.connector.pravega;
 
 import io.pravega.client.ClientConfig;
 import io.pravega.client.EventStreamClientFactory;
@@ -20,8 +20,8 @@ import java.util.List;
  * Writes a file's {@code key:number} lines to a stream, then reads the same number of events from each of the other
  * streams into a file named after the stream. Arguments: controller, scope, file, stream to write, streams to read.
  */
-final class Exchange {
-    private Exchange() {}
+final class StreamExchangeProgram {
+    private StreamExchangeProgram() {}
 
     public static void main(String[] arguments) throws Exception {
         // Halt on failure: the client's threads would keep the process alive, and closing the client can hang.

@@ -7,8 +7,8 @@
     <artifactId>headrace-connectors</artifactId>
     <version>0.3.0-SNAPSHOT</version>
   </parent>
-  <artifactId>headrace-connector-published-client</artifactId>
-  <name>Headrace Connectors, Pravega's client</name>
+  <artifactId>headrace-connector-pravega-client</artifactId>
+  <name>Headrace Connectors: Pravega Client</name>
   <description>A Pravega client application launched by the connector tests. Its dependencies conflict with those of Spark and Flink.</description>
 
   <!-- Use the Pravega client's dependency versions. -->

@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * <p>Every driver takes these arguments: the result column name, the server's {@code host:port}, a directory on the
  * server's disk, the results file, and optionally the names of the measurements to run (default: all).
  */
-public final class Measurements {
-    private static final Logger LOG = LoggerFactory.getLogger(Measurements.class);
+public final class BenchmarkRunner {
+    private static final Logger LOG = LoggerFactory.getLogger(BenchmarkRunner.class);
 
     /** Always runs, before any measurement that involves the server. */
     private static final String WARM_UP = "warm-up";
@@ -37,24 +37,24 @@ public final class Measurements {
 
     private final Map<String, Measurement> all = new LinkedHashMap<>();
 
-    private Measurements(ResultRecorder results, List<String> selected, Map<String, Measurement> restarts) {
+    private BenchmarkRunner(ResultRecorder results, List<String> selected, Map<String, Measurement> restarts) {
         this.results = results;
         this.restarts = restarts;
         this.selected = new LinkedHashSet<>(selected);
     }
 
     /** Creates the measurements common to all clients and servers from the command-line arguments. */
-    public static Measurements of(Subject subject, String... arguments) {
+    public static BenchmarkRunner of(BenchmarkDriver driver, String... arguments) {
         ResultRecorder results = new ResultRecorder(arguments[0], Path.of(arguments[3]));
         Path directory = Path.of(arguments[2]);
-        Measurements measurements = new Measurements(
+        BenchmarkRunner measurements = new BenchmarkRunner(
                 results,
                 Arrays.asList(arguments).subList(4, arguments.length),
                 Map.of(
-                        "restart", () -> RestartBenchmark.measure(subject, directory, results, Metric.RESTART),
+                        "restart", () -> RestartBenchmark.measure(driver, directory, results, Metric.RESTART),
                         "late-restart",
-                                () -> RestartBenchmark.measure(subject, directory, results, Metric.LATE_RESTART)));
-        WriteBenchmark writes = new WriteBenchmark(subject, results);
+                                () -> RestartBenchmark.measure(driver, directory, results, Metric.LATE_RESTART)));
+        WriteBenchmark writes = new WriteBenchmark(driver, results);
         measurements.add("disk", () -> DiskBenchmark.measure(directory, results));
         measurements.add(WARM_UP, writes::warmUp);
         measurements.add("lone", writes::measureSingleAppends);
@@ -64,8 +64,8 @@ public final class Measurements {
         measurements.add("lasting", writes::measureSustained);
         measurements.add("large", writes::measureLargeEvents);
         measurements.addAfterIdle("spread", writes::measureParallelWriters);
-        measurements.addAfterIdle("paced", () -> FixedRateBenchmark.measure(subject, results));
-        measurements.addAfterIdle("history", () -> CatchUpBenchmark.measure(subject, directory, results));
+        measurements.addAfterIdle("paced", () -> FixedRateBenchmark.measure(driver, results));
+        measurements.addAfterIdle("history", () -> CatchUpBenchmark.measure(driver, directory, results));
         measurements.addAfterIdle("many", writes::measureManySegments);
         return measurements;
     }

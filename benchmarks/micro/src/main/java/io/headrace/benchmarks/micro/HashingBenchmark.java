@@ -21,7 +21,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Fork(1)
 @Warmup(iterations = 3, time = 1)
 @Measurement(iterations = 5, time = 1)
-public class Hashing {
+public class HashingBenchmark {
     private final String key = "user-4711";
     private final String segment = "scope/stream/3.#epoch.2";
 

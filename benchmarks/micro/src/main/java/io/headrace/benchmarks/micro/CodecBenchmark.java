@@ -31,7 +31,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Fork(1)
 @Warmup(iterations = 3, time = 1)
 @Measurement(iterations = 5, time = 1)
-public class Codecs {
+public class CodecBenchmark {
     private static final int EVENTS = 60;
 
     private final UUID writer = new UUID(1, 2);

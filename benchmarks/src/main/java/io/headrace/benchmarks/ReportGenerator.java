@@ -20,10 +20,10 @@ import java.util.stream.Collectors;
  * a machine description. Reads the introduction, which may contain {@linkplain #fillPlaceholders placeholders}, from standard
  * input.
  */
-public final class Report {
+public final class ReportGenerator {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{([^:{}]+): (\\w+)(?: / ([^:{}]+): (\\w+))?}");
 
-    private Report() {}
+    private ReportGenerator() {}
 
     public static void main(String[] arguments) throws IOException {
         Map<String, Map<Metric, List<Double>>> columns = new LinkedHashMap<>();

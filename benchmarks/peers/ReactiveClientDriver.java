@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
-import io.headrace.benchmarks.Measurements;
-import io.headrace.benchmarks.Subject;
+import io.headrace.benchmarks.BenchmarkDriver;
+import io.headrace.benchmarks.BenchmarkRunner;
 import io.headrace.client.Administration;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
@@ -21,10 +21,10 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 
 /**
- * Benchmark driver for the reactive client, run on the packaged server's class path. See {@link Measurements} for the
+ * Benchmark driver for the reactive client, run on the packaged server's class path. See {@link BenchmarkRunner} for the
  * arguments.
  */
-public final class ReactiveClient implements Subject {
+public final class ReactiveClientDriver implements BenchmarkDriver {
     private static final long BYTES_IN_FLIGHT = 128 << 20;
 
     /** Pass-through serializer that avoids a copy on write. */
@@ -47,15 +47,15 @@ public final class ReactiveClient implements Subject {
     private final CompositeDisposable reading = new CompositeDisposable();
     private StreamName stream;
 
-    private ReactiveClient(HeadraceClient client) {
+    private ReactiveClientDriver(HeadraceClient client) {
         this.client = client;
     }
 
     public static void main(String[] arguments) throws IOException {
         HeadraceClient client = connect(arguments[1]);
-        ReactiveClient subject = new ReactiveClient(client);
-        client.administration().createScope(subject.scope).blockingGet();
-        Measurements.of(subject, arguments).runAndExit();
+        ReactiveClientDriver driver = new ReactiveClientDriver(client);
+        client.administration().createScope(driver.scope).blockingGet();
+        BenchmarkRunner.of(driver, arguments).runAndExit();
     }
 
     /** Connects with the same security settings as the Pravega client driver. */
@@ -100,13 +100,13 @@ public final class ReactiveClient implements Subject {
         EventWriter<byte[]> writer =
                 client.writer(stream, BYTES, WriterOptions.defaults().withMaxBytesInFlight(BYTES_IN_FLIGHT));
         return (key, event, acknowledged) ->
-                writer.write(key, event).subscribe(durable -> acknowledged.run(), Subject::fail);
+                writer.write(key, event).subscribe(durable -> acknowledged.run(), BenchmarkDriver::fail);
     }
 
     @Override
     public void read(Consumer<byte[]> events) {
         reading.add(client.reader(stream, BYTES)
                 .events()
-                .subscribe(event -> events.accept(event.value()), Subject::fail));
+                .subscribe(event -> events.accept(event.value()), BenchmarkDriver::fail));
     }
 }
