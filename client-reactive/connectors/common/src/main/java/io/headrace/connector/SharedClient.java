@@ -18,6 +18,12 @@ import java.util.concurrent.TimeUnit;
 public final class SharedClient implements AutoCloseable {
     private static final Map<ConnectionOptions, Entry> CLIENTS = new HashMap<>();
 
+    static {
+        // Netty would register a global Flight Recorder listener, which retains the job's class loader. Shading
+        // relocates the property name, so other copies of Netty are unaffected.
+        System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
+    }
+
     private static final class Entry {
         private final HeadraceClient client;
         private int refCount;
