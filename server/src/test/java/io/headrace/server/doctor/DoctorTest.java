@@ -253,9 +253,9 @@ final class DoctorTest {
             }
             responder.join();
             assertFinding(Level.PROBLEM, "store", "the peer is not a segment store");
-            assertFinding(Level.PROBLEM, "listed controller", "127.0.0.1:" + closed + " is unreachable: refused");
+            assertFinding(Level.PROBLEM, "listed controller", "127.0.0.1:" + closed + " is unreachable: connection refused");
             ClientChecks.run(controller, Optional.empty(), findings);
-            assertFinding(Level.PROBLEM, "store", "is unreachable: refused correct --advertised-store");
+            assertFinding(Level.PROBLEM, "store", "is unreachable: connection refused correct --advertised-store");
         }
     }
 
@@ -328,7 +328,7 @@ final class DoctorTest {
         assertFinding(Level.PROBLEM, "n3, event bus", "cannot reach n2 at " + unreachable);
         ClusterChecks checks = new ClusterChecks(settings(), Optional.empty());
         checks.run("127.0.0.1:" + closed, findings);
-        assertFinding(Level.PROBLEM, "ZooKeeper", "is unreachable: refused");
+        assertFinding(Level.PROBLEM, "ZooKeeper", "is unreachable: connection refused");
         assertFinding(Level.PROBLEM, "long-term storage", "not configured");
         checks.checkStorage(true, findings);
         assertFinding(Level.WARNING, "long-term storage", "--tier2");
