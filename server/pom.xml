@@ -13,7 +13,8 @@
   <properties>
     <!-- The relocatable distribution: the launcher, conf/ and lib/. -->
     <distribution>${project.build.directory}/headrace</distribution>
-    <!-- Fixed entry timestamp for reproducible Ant-built jars. Only this format is parsed as local time, which jars use. -->
+    <!-- Fixed timestamp for reproducible jars. Jar entries store local time, and this is the only format that Ant
+         parses as local time. -->
     <entries.time>01/01/2000 12:00 PM</entries.time>
     <!-- Linux and macOS, on two architectures each. -->
     <rocksdb.libraries>*-linux64*.so,*-linux-aarch64*.so,*.jnilib</rocksdb.libraries>

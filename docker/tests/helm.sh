@@ -28,7 +28,7 @@ while_writing() {
   start_writer "$next" 100
   "$@"
   stop_writer
-  step "* the slowest acknowledgement took $slowest"
+  step "* the maximum write latency during the previous step was $slowest"
 }
 # all_run DIR   checks that all pods run the version in DIR
 all_run() {
@@ -45,7 +45,7 @@ bucket() {
   await aws s3 mb s3://streams
 }
 
-step "three machines run Kubernetes"
+step "a Kubernetes cluster starts on three machines"
 docker_engine --iptables=false
 image
 old=registry.example/headrace:0.1.0 new=registry.example/headrace:0.2.0

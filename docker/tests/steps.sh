@@ -104,7 +104,7 @@ stop_writer() {
   cat /out/writer.log >>/out/writers.log # the next writer overwrites the log; keep it for diagnosing slow writes
   next=$((first + $(sed -n 's/^wrote \([0-9]*\) .*/\1/p' /out/writer.log)))
   slowest=$(sed -n 's/.*slowest in //p' /out/writer.log)
-  echo "wrote up to $next; the slowest acknowledgement took $slowest"
+  echo "wrote up to $next; the maximum write latency was $slowest"
 }
 
 # balancer HOST:PORT HOST:PORT:HTTP_PORT...   starts the load balancer from docs/operations/runbooks.md on the first address, with the other

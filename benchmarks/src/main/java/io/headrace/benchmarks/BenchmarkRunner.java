@@ -57,16 +57,16 @@ public final class BenchmarkRunner {
         WriteBenchmark writes = new WriteBenchmark(driver, results);
         measurements.add("disk", () -> DiskBenchmark.measure(directory, results));
         measurements.add(WARM_UP, writes::warmUp);
-        measurements.add("lone", writes::measureSingleAppends);
+        measurements.add("single-append", writes::measureSingleAppends);
         measurements.add("small", writes::measureSmallEvents);
         measurements.add("medium", writes::measureMediumEvents);
         measurements.add("burst", writes::measureBurst);
-        measurements.add("lasting", writes::measureSustained);
+        measurements.add("sustained", writes::measureSustained);
         measurements.add("large", writes::measureLargeEvents);
-        measurements.addAfterIdle("spread", writes::measureParallelWriters);
-        measurements.addAfterIdle("paced", () -> FixedRateBenchmark.measure(driver, results));
-        measurements.addAfterIdle("history", () -> CatchUpBenchmark.measure(driver, directory, results));
-        measurements.addAfterIdle("many", writes::measureManySegments);
+        measurements.addAfterIdle("parallel-writers", writes::measureParallelWriters);
+        measurements.addAfterIdle("fixed-rate", () -> FixedRateBenchmark.measure(driver, results));
+        measurements.addAfterIdle("catch-up", () -> CatchUpBenchmark.measure(driver, directory, results));
+        measurements.addAfterIdle("many-segments", writes::measureManySegments);
         return measurements;
     }
 

@@ -44,7 +44,7 @@ public final class ReportGenerator {
                 + renderTable(columns, (metric, values) -> metric.format(median(values)))
                 + renderRounds(columns)
                 + renderFailures(failures)
-                + String.format(Locale.ROOT, "%nMachine: %s.%n", arguments[2]);
+                + String.format(Locale.ROOT, "%nTest machine: %s.%n", arguments[2]);
         Files.writeString(page, text);
         System.out.print(text);
     }
@@ -80,7 +80,7 @@ public final class ReportGenerator {
         boolean several = columns.values().stream()
                 .anyMatch(column -> column.values().stream().allMatch(values -> values.size() > 1));
         return several
-                ? "\nResults per round:\n\n"
+                ? "\nThe next table lists the result of each round, in order and separated by dots:\n\n"
                         + renderTable(columns, (metric, values) -> values.stream()
                                 .map(metric::format)
                                 .collect(Collectors.joining(" · ")))
@@ -125,7 +125,7 @@ public final class ReportGenerator {
 
     private static String renderTable(Map<String, Map<Metric, List<Double>>> columns, CellFormatter cell) {
         StringBuilder table = new StringBuilder();
-        appendRow(table, "", columns.keySet(), "");
+        appendRow(table, "Measurement", columns.keySet(), "Unit");
         appendRow(table, "---", columns.keySet().stream().map(name -> "---:").toList(), "---");
         for (Metric metric : Metric.values()) {
             if (columns.values().stream().anyMatch(values -> values.containsKey(metric))) {

@@ -45,23 +45,23 @@ final class ClusterLatencyBenchmark {
                 ConstantRateWriter writer =
                         ConstantRateWriter.start(client, "steady", EVENT_BYTES, EVENTS_PER_SECOND)) {
             settle(writer);
-            printRow("steady state: maximum write latency", "%d ms", writer.maxLatencyMillis());
+            printRow("Maximum write latency in steady state", "%d ms", writer.maxLatencyMillis());
 
             TestMember third = TestMember.node(2);
             cluster.launch(third);
             cluster.awaitServing(third);
             long joinedNanos = System.nanoTime();
             cluster.awaitView("partitions are balanced", view -> isBalanced(view, TestMember.COUNT_PER_KIND));
-            printRow("third node joins: time to rebalance", "%d ms", millisSince(joinedNanos));
+            printRow("Time to rebalance after a third node joins", "%d ms", millisSince(joinedNanos));
             writer.millisUntilAllAcknowledged(System.nanoTime());
-            printRow("third node joins: maximum write latency", "%d ms", writer.maxLatencyMillis());
+            printRow("Maximum write latency while a third node joins", "%d ms", writer.maxLatencyMillis());
 
             List<Long> failoverMillis = new ArrayList<>();
             for (int round = 0; round < ROUNDS; round++) {
                 failoverMillis.add(killOne(cluster, writer, TestMember.node(round)));
             }
             printRow(
-                    "kill -9 of a node: time until writes resume on all segments",
+                    "Time until writes resume on all segments after a node is killed (kill -9)",
                     "%s ms",
                     formatSorted(failoverMillis));
 
@@ -69,7 +69,7 @@ final class ClusterLatencyBenchmark {
             for (int round = 0; round < ROUNDS; round++) {
                 latencies.add(drainOne(cluster, writer, TestMember.node(round)));
             }
-            printRow("node drain: maximum write latency", "%s ms", formatSorted(latencies));
+            printRow("Maximum write latency while a node is drained", "%s ms", formatSorted(latencies));
         }
     }
 
@@ -85,13 +85,13 @@ final class ClusterLatencyBenchmark {
                 long startNanos = System.nanoTime();
                 writer.fill(client, LOG_BYTES);
                 if (round == 0) {
-                    printRow("time to write 1 GiB", "%d ms", millisSince(startNanos));
+                    printRow("Time to write 1 GiB", "%d ms", millisSince(startNanos));
                 }
                 settle(writer);
                 failoverMillis.add(killOne(cluster, writer, TestMember.node(round)));
             }
             printRow(
-                    "kill -9 of a node with the last 1 GiB still in the log: time until writes resume",
+                    "Time until writes resume after a node is killed with the last 1 GiB still in the log",
                     "%s ms",
                     formatSorted(failoverMillis));
         }

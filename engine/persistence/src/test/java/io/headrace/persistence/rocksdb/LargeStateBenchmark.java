@@ -208,16 +208,16 @@ final class LargeStateBenchmark {
             try (RunningPartition first = new RunningPartition(chunks, PartitionOptions.DEFAULT)) {
                 first.submit(new SegmentCommand.CreateTable(TABLE, 8, 0)).get();
                 first.submit(new SegmentCommand.Create(SHARED_SEGMENT, 0, 0, 0)).get();
-                timed("%,d segments created", segments, () -> createAll(first));
-                timed("%,d writers set up, one append each", writers, () -> writeAll(first));
-                timed("%,d table keys inserted", keys, () -> putAll(first));
-                timed("%,d appends to one segment, one piece each", writers, () -> appendAll(first));
+                timed("Creating %,d segments", segments, () -> createAll(first));
+                timed("Setting up %,d writers with one append each", writers, () -> writeAll(first));
+                timed("Inserting %,d table keys", keys, () -> putAll(first));
+                timed("Appending %,d pieces to one segment", writers, () -> appendAll(first));
                 measureLookups(first, "");
                 reportMemory(first, "after loading");
                 double start = now();
                 first.closePartition();
-                report("final checkpoint, without other load", "%.1f s", now() - start);
-                report("stored size of the latest checkpoints", "%,d MB", size("chunks") >> 20);
+                report("Duration of the final checkpoint, without other load", "%.1f s", now() - start);
+                report("Stored size of the latest checkpoints", "%,d MB", size("chunks") >> 20);
             }
             measureRecovery(chunks, "with local files");
             DatabaseDirectoryManager.delete(directory.resolve("rows"));
@@ -239,7 +239,7 @@ final class LargeStateBenchmark {
                     bound,
                     i -> new SegmentCommand.SetupAppend(SHARED_SEGMENT, writer(i), 1L + i / WRITERS_PER_CONNECTION));
             report(
-                    String.format(Locale.ROOT, "heap usage of %,d writers bound to one segment", bound),
+                    String.format(Locale.ROOT, "Heap usage of %,d writers bound to one segment", bound),
                     "%,d bytes each",
                     (usedHeapBytes() - before) / Math.max(1, bound));
         }
@@ -274,7 +274,7 @@ final class LargeStateBenchmark {
             ((SegmentReply.Data) reply).data().release();
         }
         report(
-                String.format(Locale.ROOT, "lookup of a segment with %,d pieces, after recovery", writers),
+                String.format(Locale.ROOT, "Lookup of a segment with %,d pieces, after recovery", writers),
                 "%.0f ms, max CPU time per turn %.1f ms",
                 (now() - start) * 1000,
                 running.longestTurn / 1e6);
@@ -291,7 +291,7 @@ final class LargeStateBenchmark {
         }
         double start = now();
         try (RunningPartition running = new RunningPartition(chunks, options(Long.MAX_VALUE))) {
-            report("recovery with these updates in the log", "%.2f s", now() - start);
+            report("Recovery time with the segment updates in the log", "%.2f s", now() - start);
             reportMemory(running, "after recovery");
         }
     }
@@ -442,7 +442,7 @@ final class LargeStateBenchmark {
                         .get();
                 assertThat(reply).isInstanceOf(SegmentReply.Info.class);
             }
-            report("random segment lookup" + phase, "%.3f ms", (now() - start) * 1000 / iterations);
+            report("Random segment lookup" + phase, "%.3f ms", (now() - start) * 1000 / iterations);
         }
         if (writers > 0) {
             double start = now();
@@ -452,7 +452,7 @@ final class LargeStateBenchmark {
                         .get();
                 assertThat(reply).isEqualTo(new SegmentReply.Attribute(7));
             }
-            report("last event number of a random writer" + phase, "%.3f ms", (now() - start) * 1000 / iterations);
+            report("Random writer lookup (last event number)" + phase, "%.3f ms", (now() - start) * 1000 / iterations);
         }
     }
 
@@ -470,19 +470,19 @@ final class LargeStateBenchmark {
             TableReply.Entries found = (TableReply.Entries) ((SegmentReply.TableResult) reply).reply();
             assertThat(found.entries().get(0).value().getInt(0)).isEqualTo(number);
         }
-        report("random key lookup" + phase, "%.3f ms", (now() - start) * 1000 / iterations);
+        report("Random key lookup" + phase, "%.3f ms", (now() - start) * 1000 / iterations);
     }
 
     private void measureRecovery(ChunkStorage chunks, String scenario) throws Exception {
         double start = now();
         try (RunningPartition running = new RunningPartition(chunks, PartitionOptions.DEFAULT)) {
-            report("recovery " + scenario, "%.2f s", now() - start);
+            report("Recovery time " + scenario, "%.2f s", now() - start);
             measureFragmentedRead(running);
             Random random = new Random(6);
             IntFunction<CompletableFuture<SegmentReply>> puts =
                     i -> put(running, random.nextInt(Math.max(1, keys - 1)), Math.min(1, keys));
-            timed("first %,d random single-key puts after recovery", iterations, () -> executeAll(iterations, puts));
-            timed("%,d more puts", iterations, () -> executeAll(iterations, puts));
+            timed("First %,d random single-key puts after recovery", iterations, () -> executeAll(iterations, puts));
+            timed("Next %,d random single-key puts", iterations, () -> executeAll(iterations, puts));
             SegmentReply info = running.submit(new SegmentCommand.TableOperation(TABLE, new TableCommand.GetInfo()))
                     .get();
             assertThat(((TableReply.Info) ((SegmentReply.TableResult) info).reply()).entries())
@@ -502,21 +502,21 @@ final class LargeStateBenchmark {
 
     private void reportMemory(RunningPartition running, String phase) throws Exception {
         long log = logs.heapBytes(PARTITION);
-        report("heap usage " + phase + ", excluding the in-memory log", "%,d MB", (usedHeapBytes() - log) >> 20);
-        report("segments cached on the heap", "%,d", running.machine.cachedSegmentCount());
+        report("Heap usage " + phase + ", excluding the in-memory log", "%,d MB", (usedHeapBytes() - log) >> 20);
+        report("Segments cached on the heap", "%,d", running.machine.cachedSegmentCount());
         long resident = residentBytes("VmRSS");
         long files = residentBytes("RssFile");
-        report("resident memory " + phase, "%,d MB, of which %,d MB are mapped files", resident >> 20, files >> 20);
+        report("Resident memory " + phase, "%,d MB, of which %,d MB are mapped files", resident >> 20, files >> 20);
         long jvmBytes = jvmCommittedBytes();
         if (jvmBytes > 0) {
             report(
-                    "resident memory excluding JVM memory and mapped files",
+                    "Resident memory excluding JVM memory and mapped files",
                     "%,d MB",
                     (resident - files - jvmBytes) >> 20);
         }
         if (running.machine.rows().base() instanceof RocksStateBase rows) {
             report(
-                    "memory reported by RocksDB " + phase,
+                    "Memory reported by RocksDB " + phase,
                     "%,d MB in the cache, including %,d MB of unflushed rows; %,d MB outside the cache",
                     running.store.memory().usedBytes() >> 20,
                     rows.database().unflushedBytes() >> 20,
@@ -524,7 +524,7 @@ final class LargeStateBenchmark {
         }
         String trimmed = runDiagnosticCommand("systemTrimNativeHeap");
         if (!trimmed.isEmpty()) {
-            report("resident memory after trimming the native heap", "%,d MB", residentBytes("VmRSS") >> 20);
+            report("Resident memory after trimming the native heap", "%,d MB", residentBytes("VmRSS") >> 20);
         }
     }
 
