@@ -55,7 +55,7 @@ final class TransactionBenchmark {
             long start = System.nanoTime();
             List<Future<Histogram>> running = new ArrayList<>();
             for (int i = 0; i < threads; i++) {
-                running.add(executor.submit(() -> runOne(client, stream, start)));
+                running.add(executor.submit(() -> runWriterLoop(client, stream, start)));
             }
             for (Future<Histogram> future : running) {
                 all.add(future.get(2 * BenchmarkClient.TIMEOUT_SECONDS, TimeUnit.SECONDS));
@@ -66,7 +66,7 @@ final class TransactionBenchmark {
         return all;
     }
 
-    private static Histogram runOne(BenchmarkClient client, String stream, long start) throws Exception {
+    private static Histogram runWriterLoop(BenchmarkClient client, String stream, long start) throws Exception {
         long from = start + TimeUnit.SECONDS.toNanos(WARM_UP_SECONDS);
         long to = from + TimeUnit.SECONDS.toNanos(MEASURED_SECONDS);
         Histogram nanos = new Histogram(3);

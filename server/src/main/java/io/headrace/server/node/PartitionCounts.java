@@ -23,7 +23,7 @@ import java.util.Properties;
  */
 public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
     public static final String NAME = "cluster.properties";
-    private static final String FORMAT = "1";
+    private static final String FORMAT_VERSION = "1";
 
     /**
      * Reads the file, or creates it if the directory is new.
@@ -46,7 +46,7 @@ public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
             throw corruptFileError(file, "format", properties); // malformed escape sequence
         }
         String format = properties.getProperty("format", "");
-        if (!FORMAT.equals(format)) {
+        if (!FORMAT_VERSION.equals(format)) {
             if (format.matches("[1-9][0-9]*")) {
                 throw new StartException(file.getParent()
                         + " was written by a newer version of Headrace: use that version; no data was modified");
@@ -80,7 +80,7 @@ public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
 
     private void write(Path file) throws IOException {
         Properties properties = new Properties();
-        properties.setProperty("format", FORMAT);
+        properties.setProperty("format", FORMAT_VERSION);
         properties.setProperty(Settings.SEGMENTS_PARTITIONS.name(), Integer.toString(segmentsPartitions));
         properties.setProperty(Settings.STREAMS_PARTITIONS.name(), Integer.toString(streamsPartitions));
         StringWriter text = new StringWriter();
