@@ -11,6 +11,11 @@
   <artifactId>headrace-security</artifactId>
   <name>Headrace Security</name>
 
+  <properties>
+    <!-- Password hashing and key generation need the C2 intrinsics. -->
+    <test.compilers/>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.headrace</groupId>

@@ -35,11 +35,13 @@ import java.util.Set;
 import java.util.concurrent.FutureTask;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
+@Tag("long")
 final class DoctorTest {
     private static final Endpoint REMOTE = new Endpoint("192.0.2.1", 9090);
     private static final Endpoint LOCAL = new Endpoint("127.0.0.1", 9090);
@@ -253,7 +255,8 @@ final class DoctorTest {
             }
             responder.join();
             assertFinding(Level.PROBLEM, "store", "the peer is not a segment store");
-            assertFinding(Level.PROBLEM, "listed controller", "127.0.0.1:" + closed + " is unreachable: connection refused");
+            assertFinding(
+                    Level.PROBLEM, "listed controller", "127.0.0.1:" + closed + " is unreachable: connection refused");
             ClientChecks.run(controller, Optional.empty(), findings);
             assertFinding(Level.PROBLEM, "store", "is unreachable: connection refused correct --advertised-store");
         }

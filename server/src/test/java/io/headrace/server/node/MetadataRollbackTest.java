@@ -9,6 +9,7 @@ import io.headrace.server.StartException;
 import io.headrace.server.TestServer;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Metadata that was restored from an older copy must never drive garbage collection. */
 @Timeout(240)
+@Tag("long")
 final class MetadataRollbackTest {
     @TempDir
     Path directory;

@@ -34,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -42,6 +43,7 @@ import org.slf4j.LoggerFactory;
 /** Verifies that a misbehaving peer is logged and disconnected without affecting other connections. */
 @Timeout(120)
 @ExtendWith(VertxExtension.class)
+@Tag("long")
 final class HostilePeersTest {
     private TestController controller;
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();

@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Verifies that slow peers and partitions pause the socket, keep memory bounded, and cause no data loss or leaks. */
 @Timeout(120)
 @ExtendWith(VertxExtension.class)
+@Tag("long")
 final class FlowControlTest {
     private static final long ID = 0x1_0000_0000L;
     private static final String SEGMENT = "s/a/0.#epoch.0";

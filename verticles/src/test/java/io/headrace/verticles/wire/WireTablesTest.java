@@ -56,6 +56,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -399,6 +400,7 @@ final class WireTablesTest {
     }
 
     @Test
+    @Tag("long")
     void releasesDeferredRepliesOnDisconnect() {
         restart(4 * MIB);
         put(FIXED, entry("abc", ANY, "v".repeat(MIB - 100)));

@@ -12,12 +12,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Verifies that the example programs and their output match the documentation. */
+@Tag("long")
 final class DocumentedClientExamplesTest extends ClientTest {
     private static final Path ROOT = Path.of("../..");
     private static final Path CLIENTS = ROOT.resolve("docs/guides/clients.md");

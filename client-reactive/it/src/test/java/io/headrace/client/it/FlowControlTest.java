@@ -34,10 +34,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the client's limits on network traffic, memory, threads and connections. */
 @FreshServer
+@Tag("long")
 final class FlowControlTest extends ClientTest {
     private static final int EVENT_BYTES = 1000;
     private static final int STORED_BYTES = EVENT_BYTES + 8;

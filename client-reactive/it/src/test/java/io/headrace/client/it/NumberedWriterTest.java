@@ -31,9 +31,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests deduplication by sequence number across writers. */
+@Tag("long")
 final class NumberedWriterTest extends ClientTest {
     private static final int KEYS = 7;
 

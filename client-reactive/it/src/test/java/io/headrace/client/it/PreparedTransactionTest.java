@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class PreparedTransactionTest extends ClientTest {
@@ -42,6 +43,7 @@ final class PreparedTransactionTest extends ClientTest {
 
     /** The transactions have a ten-second lease that is not renewed. */
     @Test
+    @Tag("long")
     void retainsPreparedTransactionsBeyondLease() {
         StreamName stream = stream("a", 2);
         Transaction<String> first = begin(stream, "1");

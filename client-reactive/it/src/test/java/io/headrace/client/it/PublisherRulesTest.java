@@ -24,6 +24,7 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.opentest4j.TestAbortedException;
 import org.reactivestreams.Publisher;
@@ -33,6 +34,7 @@ import org.testng.SkipException;
 import org.testng.annotations.Test;
 
 /** Runs the Reactive Streams TCK against the client's publishers. */
+@Tag("long")
 final class PublisherRulesTest extends ClientTest {
     private static final long TIMEOUT_MILLIS = 10_000;
     private static final long NO_SIGNALS_TIMEOUT_MILLIS = 100;

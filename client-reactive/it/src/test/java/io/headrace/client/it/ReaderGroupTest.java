@@ -49,6 +49,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class ReaderGroupTest extends GroupTestBase {
@@ -398,6 +399,7 @@ final class ReaderGroupTest extends GroupTestBase {
      * group state.
      */
     @Test
+    @Tag("long")
     void completesInterruptedResetWhenReaderJoins() {
         StreamName stream = stream("a", 1);
         write(stream, 0, 10);

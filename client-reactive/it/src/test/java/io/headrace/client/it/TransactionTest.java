@@ -23,8 +23,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class TransactionTest extends ClientTest {
     private static final int MORE_THAN_A_PAGE = 501;
 

@@ -31,6 +31,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscription;
@@ -155,6 +156,7 @@ final class WritingTest extends ClientTest {
     }
 
     @Test
+    @Tag("long")
     void supportsMoreSegmentsThanConnectionWriterLimit() {
         StreamName stream = stream("a", AppendStream.MAX_WRITERS + 100);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());

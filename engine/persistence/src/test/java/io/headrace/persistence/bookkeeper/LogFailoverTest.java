@@ -34,10 +34,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how descriptors and ledgers are handled during failover, rollover and truncation. */
+@Tag("long")
 class LogFailoverTest {
     private static final int MAX_PENDING_BYTES = 2 << 20;
 

@@ -2,10 +2,12 @@
 package io.headrace.persistence.rocksdb;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs a small {@link LargeStateBenchmark}, which verifies its lookups. Only a tenth of the segments fit in memory. */
+@Tag("long")
 class LargeStateBenchmarkTest {
     @TempDir
     Path directory;

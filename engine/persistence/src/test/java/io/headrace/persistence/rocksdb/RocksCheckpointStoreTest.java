@@ -25,6 +25,7 @@ import org.assertj.core.api.ThrowableAssert;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -572,6 +573,7 @@ class RocksCheckpointStoreTest {
      * consistent state.
      */
     @Test
+    @Tag("long")
     void recoversOldOrNewCheckpointAfterCrashAtAnyPoint() throws IOException {
         int operations = runWithCrashAt(Integer.MAX_VALUE, false);
         assertThat(operations).isGreaterThan(20);

@@ -41,9 +41,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a gateway whose budget is so small that most requests must wait for capacity. */
+@Tag("long")
 final class GatewayMemoryLimitTest extends GatewayTest {
     private static final int BUDGET_BYTES = 128 << 10;
     private static final int LARGE_BYTES = 8 << 20;

@@ -48,12 +48,14 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the secured HTTP gateway with callers whose credentials or permissions are missing or revoked. */
 @Timeout(300)
+@Tag("long")
 final class HttpAuthorizationTest {
     private static final String ANONYMOUS = "";
     private static final String GUEST = "guest";

@@ -20,6 +20,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -259,6 +260,7 @@ final class HttpEventsTest extends GatewayTest {
 
     /** The gateway must not read more for a stalled peer than the socket buffers can hold. */
     @Test
+    @Tag("long")
     void limitsReadAheadForSlowPeer() throws Exception {
         createStream("a", 1);
         long before = bytesRead();

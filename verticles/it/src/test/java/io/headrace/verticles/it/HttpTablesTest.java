@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests key-value tables over HTTP. */
@@ -227,6 +228,7 @@ final class HttpTablesTest extends GatewayTest {
     }
 
     @Test
+    @Tag("long")
     void limitsReadAheadForSmallPage() throws Exception {
         createTable("stock", 2, 0);
         for (int i = 10; i < 90; i++) {

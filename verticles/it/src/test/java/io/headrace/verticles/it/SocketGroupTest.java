@@ -31,9 +31,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests WebSocket reader group members, alone and together with reactive client readers. */
+@Tag("long")
 final class SocketGroupTest extends GatewayTest {
     private static final int KEYS = 7;
 

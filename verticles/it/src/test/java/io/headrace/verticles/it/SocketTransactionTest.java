@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests transactions over a WebSocket. */
@@ -118,6 +119,7 @@ final class SocketTransactionTest extends GatewayTest {
 
     /** Another connection resumes the first transaction within its lease. The second is abandoned and expires. */
     @Test
+    @Tag("long")
     void keepsTransactionUntilLeaseExpiresAfterDisconnect() throws Exception {
         createStream("a", 2);
         String resumed;

@@ -34,6 +34,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests WebSocket ping timeouts and inbound backpressure. */
 @Timeout(120)
 @ExtendWith(VertxExtension.class)
+@Tag("long")
 final class WebSocketFlowControlTest {
     private static final String HANDSHAKE = """
             GET /v1/socket HTTP/1.1\r
