@@ -79,7 +79,7 @@ final class OfflinePartition implements AutoCloseable {
             frame = checkpoint.frame();
             report.accept("rolls back to checkpoint "
                     + checkpoint.location().substring(checkpoint.location().lastIndexOf('/') + 1)
-                    + "; all later changes are lost");
+                    + " and loses all later changes");
             return;
         }
         restoreRows(null).release();

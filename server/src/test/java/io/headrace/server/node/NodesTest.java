@@ -375,7 +375,7 @@ final class NodesTest {
                     .getJsonObject("cluster")
                     .getJsonObject("unreachable");
         } while (unreachable.isEmpty());
-        String reason = "127.0.0.1:" + b.forwarder("bus").port() + ": refused";
+        String reason = "127.0.0.1:" + b.forwarder("bus").port() + ": connection refused";
         assertThat(unreachable.getString("b")).isEqualTo(reason);
         while (!command(ClusterOperations::status).contains("warning: a cannot reach b")) {
             TimeUnit.MILLISECONDS.sleep(50);
