@@ -5,6 +5,7 @@ import io.headrace.server.cli.session.LoginOptions;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.doctor.Doctor;
 import io.headrace.server.doctor.Findings;
+import io.headrace.server.settings.EnvVariables;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.net.Endpoint;
 import java.util.Optional;
@@ -44,6 +45,13 @@ final class DoctorCommand extends ServerCommand {
         Logging.setLevel(Settings.LogLevel.ERROR); // Failures are reported as findings.
         if (!output.equals(TABLE) && !output.equals(JSON)) {
             throw CommandException.badUsage("--output must be table or json, got \"" + output + "\"");
+        }
+        if (controller == null && console().environment().containsKey(EnvVariables.CONTROLLER)) {
+            // Otherwise a clean result could be mistaken for the health of that server.
+            console()
+                    .err()
+                    .println("headrace: " + EnvVariables.CONTROLLER
+                            + " is ignored by doctor; pass --controller to check a running server");
         }
         Findings findings =
                 new Doctor(settings, login.resolve(console().environment())).examine(Optional.ofNullable(controller));

@@ -322,6 +322,16 @@ final class SecuredServerTest {
     }
 
     @Test
+    void doctorWarnsThatItIgnoresControllerVariable() {
+        Outcome outcome = run(
+                Map.of("HEADRACE_CONTROLLER", server.addresses().controller()),
+                "doctor",
+                "--data",
+                directory.resolve("unused").toString());
+        assertThat(outcome.err()).contains("HEADRACE_CONTROLLER is ignored");
+    }
+
+    @Test
     void appliesAccountChangesWithoutRestart() throws Exception {
         asAdministrator("scope", "create", "plant");
         Path password = Files.writeString(directory.resolve("password"), "the-first-password\n");
