@@ -172,7 +172,10 @@ final class SecurityIT {
         try (ServerProcess server = ServerProcess.standalone(directory, data, options)) {
             assertThat(server.awaitExit()).isEqualTo(1);
             assertThat(String.join("\n", server.errorLines()))
-                    .contains("failed to initialize access control", "private key is malformed")
+                    .contains(
+                            "failed to initialize access control",
+                            "private key is malformed",
+                            other.key().toString())
                     .doesNotContain(key.lines().toList().get(1));
         }
     }

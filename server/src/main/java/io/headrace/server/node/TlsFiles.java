@@ -35,7 +35,12 @@ final class TlsFiles {
 
     /** @throws IOException if the key does not match the certificate */
     ListenerTls.KeyMaterial material() throws IOException {
-        Pem.verifyKeyPair(certificate.content(), key.content());
+        try {
+            Pem.verifyKeyPair(certificate.content(), key.content());
+        } catch (IOException e) {
+            throw new IOException(
+                    e.getMessage() + " (certificate " + certificate.path() + ", key " + key.path() + ")", e);
+        }
         return new ListenerTls.KeyMaterial(
                 Buffer.buffer(certificate.content()), Buffer.buffer(key.content()), clientCas.content());
     }
