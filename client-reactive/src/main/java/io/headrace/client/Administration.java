@@ -104,6 +104,11 @@ public final class Administration {
         return resources.loop().single(() -> tables.configuration(table));
     }
 
+    /** Emits a table's identity. Fails with {@link NotFoundException} if the table does not exist. */
+    public Single<StreamIdentity> identity(TableName table) {
+        return resources.loop().single(() -> resources.streams().identities().of(table));
+    }
+
     /** Lists the key-value tables in a scope. */
     public Flowable<TableName> tables(String scope) {
         return Page.all(resources.loop(), "", from -> tables.list(scope, from));
@@ -134,6 +139,14 @@ public final class Administration {
     /** Emits a stream's configuration. Fails with {@link NotFoundException} if the stream does not exist. */
     public Single<StreamConfiguration> configuration(StreamName stream) {
         return resources.loop().single(() -> streams.configuration(stream));
+    }
+
+    /**
+     * Emits a stream's identity, which distinguishes it from deleted streams of the same name. Fails with
+     * {@link NotFoundException} if the stream does not exist.
+     */
+    public Single<StreamIdentity> identity(StreamName stream) {
+        return resources.loop().single(() -> resources.streams().identities().of(stream));
     }
 
     /**

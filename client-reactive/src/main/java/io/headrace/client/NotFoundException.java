@@ -4,7 +4,7 @@ package io.headrace.client;
 import org.jspecify.annotations.Nullable;
 
 /** Indicates that the requested scope, stream or other resource does not exist. */
-public final class NotFoundException extends HeadraceException {
+public sealed class NotFoundException extends HeadraceException permits RecreatedException {
     private static final long serialVersionUID = 1L;
 
     public NotFoundException(String message) {

@@ -89,8 +89,8 @@ final class KeyValueTableLifecycle implements Workflow {
         c.reply(
                 replyTo,
                 table == null
-                        ? new Table(TableStatus.TABLE_NOT_FOUND, null)
-                        : new Table(TableStatus.SUCCESS, table.configuration()));
+                        ? new Table(TableStatus.TABLE_NOT_FOUND, null, null)
+                        : new Table(TableStatus.SUCCESS, table.configuration(), Identities.of(c.state(), table)));
     }
 
     void segments(StreamCommand.GetTableSegments command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {

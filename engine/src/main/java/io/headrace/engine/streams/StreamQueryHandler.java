@@ -42,7 +42,10 @@ final class StreamQueryHandler {
             StreamData stream = c.state().stream(query.stream());
             c.reply(
                     replyTo,
-                    stream == null ? notFound(query) : new Configuration(query.stream(), stream.configuration));
+                    stream == null
+                            ? notFound(query)
+                            : new Configuration(
+                                    query.stream(), stream.configuration, Identities.of(c.state(), stream)));
         });
         register(
                 commands,

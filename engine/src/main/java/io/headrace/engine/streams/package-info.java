@@ -53,6 +53,10 @@
  * <p><b>Key-value tables.</b> A key-value table consists of a row and a fixed number of table segments. A recreated
  * table gets new segment numbers, so a client that still has the old table open cannot write to the new one.
  *
+ * <p><b>Identity.</b> Every stream and table has an ID ({@code Identities}), which is returned with its configuration
+ * and its first segment number. Segment numbers are never reused under a name, so a client recognizes a position in a
+ * deleted stream of the same name by its lower segment number.
+ *
  * <p><b>Mirrored streams</b> replicate a stream from another store ({@code MirroredStreamHandler}). A mirror sends the source's
  * changes as idempotent steps, one at a time. Epochs and segment IDs match the source, so its stream cuts, positions
  * and event pointers are valid on the target. Until the stream is released, only the mirror may change it, and

@@ -66,14 +66,17 @@ class KeyValueTableLifecycleTest {
         InMemorySegmentStore.Segment segment = rig.store.get("s/t_kvtable/1.#epoch.0");
         assertThat(segment.keyLength).isEqualTo(7);
         assertThat(segment.rolloverBytes).isEqualTo(77);
+        Table created = (Table) configuration("t");
+        assertThat(created.status()).isEqualTo(TableStatus.SUCCESS);
+        assertThat(created.configuration()).isEqualTo(TWO);
         rig.crash();
-        assertThat(configuration("t")).isEqualTo(new Table(TableStatus.SUCCESS, TWO));
+        assertThat(configuration("t")).isEqualTo(created);
         assertThat(segments("t"))
                 .isEqualTo(new Segments(List.of(new SegmentRange(0, 0, 0.5), new SegmentRange(1, 0.5, 1))));
         assertThat(rig.execute(deleteTable("t"))).isEqualTo(DeleteTableStatus.SUCCESS);
         assertThat(rig.store.segments).isEmpty();
         assertThat(rig.execute(deleteTable("t"))).isEqualTo(DeleteTableStatus.TABLE_NOT_FOUND);
-        assertThat(configuration("t")).isEqualTo(new Table(TableStatus.TABLE_NOT_FOUND, null));
+        assertThat(configuration("t")).isEqualTo(new Table(TableStatus.TABLE_NOT_FOUND, null, null));
         assertNotFound(segments("t"));
     }
 
@@ -93,7 +96,7 @@ class KeyValueTableLifecycleTest {
         assertThat(rig.execute(new StreamCommand.CreateTable("none", "t", TWO)))
                 .isEqualTo(CreateTableStatus.SCOPE_NOT_FOUND);
         assertThat(rig.execute(new StreamCommand.GetTableConfiguration("none", "t")))
-                .isEqualTo(new Table(TableStatus.TABLE_NOT_FOUND, null));
+                .isEqualTo(new Table(TableStatus.TABLE_NOT_FOUND, null, null));
         assertNotFound(rig.execute(new StreamCommand.GetTableSegments("none", "t")));
         assertThat(rig.execute(new StreamCommand.DeleteTable("none", "t")))
                 .isEqualTo(DeleteTableStatus.TABLE_NOT_FOUND);
@@ -126,7 +129,7 @@ class KeyValueTableLifecycleTest {
     void coalescesRetriesWithRunningOperation() {
         StreamsHarness.ReplyCaptor<StreamReply> created = rig.submit(createTable("t"));
         StreamsHarness.ReplyCaptor<StreamReply> again = rig.submit(createTable("t"));
-        assertThat(configuration("t")).isEqualTo(new Table(TableStatus.TABLE_NOT_FOUND, null));
+        assertThat(configuration("t")).isEqualTo(new Table(TableStatus.TABLE_NOT_FOUND, null, null));
         StreamsHarness.ReplyCaptor<StreamReply> deleted = rig.submit(deleteTable("t"));
         rig.runUntilIdle();
         assertThat(created.reply).isEqualTo(CreateTableStatus.SUCCESS);

@@ -18,7 +18,6 @@ import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.Code;
-import io.headrace.engine.streams.api.StreamReply.Configuration;
 import io.headrace.engine.streams.api.StreamReply.CreateStreamStatus;
 import io.headrace.engine.streams.api.StreamReply.Cut;
 import io.headrace.engine.streams.api.StreamReply.DeleteStreamStatus;
@@ -55,7 +54,7 @@ class StreamLifecycleWorkflowsTest {
                         new SegmentRange(0, 0, 1 / 3.0),
                         new SegmentRange(1, 1 / 3.0, 2 / 3.0),
                         new SegmentRange(2, 2 / 3.0, 1));
-        assertThat(rig.execute(new StreamCommand.GetStreamConfiguration(S))).isEqualTo(new Configuration(S, fixed(3)));
+        assertThat(StreamsFixtures.configuration(rig, S)).isEqualTo(fixed(3));
         assertThat(rig.execute(new StreamCommand.CheckStreamExists(S))).isEqualTo(new Exists(true));
         assertThat(rig.execute(new StreamCommand.CheckStreamExists(MISSING))).isEqualTo(new Exists(false));
     }
@@ -102,8 +101,7 @@ class StreamLifecycleWorkflowsTest {
         StreamName stream = new StreamName("s", "one");
         assertThat(rig.execute(new StreamCommand.CreateStream(stream, byEvents(1))))
                 .isEqualTo(CreateStreamStatus.SUCCESS);
-        assertThat(rig.execute(new StreamCommand.GetStreamConfiguration(stream)))
-                .isEqualTo(new StreamReply.Configuration(stream, byEvents(1)));
+        assertThat(StreamsFixtures.configuration(rig, stream)).isEqualTo(byEvents(1));
     }
 
     @Test
@@ -245,7 +243,7 @@ class StreamLifecycleWorkflowsTest {
         assertThat(rig.store.get(segment(8, 3)).scaleType).isEqualTo(1);
         assertThat(rig.store.get(segment(8, 3)).targetRate).isEqualTo(10);
         assertThat(rig.execute(new StreamCommand.UpdateStream(S, fixed(0)))).isEqualTo(UpdateStreamStatus.FAILURE);
-        assertThat(rig.execute(new StreamCommand.GetStreamConfiguration(S))).isEqualTo(new Configuration(S, rate));
+        assertThat(StreamsFixtures.configuration(rig, S)).isEqualTo(rate);
     }
 
     @Test

@@ -5,6 +5,7 @@ import io.headrace.engine.streams.api.ScalingPolicy;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
+import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.Segments;
 import io.headrace.engine.streams.epochs.EpochExamples;
 import java.util.List;
@@ -29,6 +30,12 @@ final class StreamsFixtures {
         rig.execute(new StreamCommand.CreateScope("s"));
         rig.execute(createStream(S, segments));
         return rig;
+    }
+
+    /** Returns a stream's configuration, or the failure. Omits the ID, which differs between runs. */
+    static Object configuration(StreamsHarness rig, StreamName stream) {
+        StreamReply reply = rig.execute(new StreamCommand.GetStreamConfiguration(stream));
+        return reply instanceof StreamReply.Configuration found ? found.configuration() : reply;
     }
 
     static String segment(int number, int epoch) {

@@ -126,7 +126,7 @@ class StreamsMachineCrashTest {
     }
 
     private static void observe(StreamsHarness rig, List<Object> observed) {
-        observed.add(rig.execute(new StreamCommand.GetStreamConfiguration(S)));
+        observed.add(StreamsFixtures.configuration(rig, S));
         observed.add(rig.execute(new StreamCommand.GetCurrentSegments(S)));
         observed.add(rig.execute(new StreamCommand.GetHead(S)));
         observed.add(rig.execute(new StreamCommand.ListStreams("s", "", 100)));

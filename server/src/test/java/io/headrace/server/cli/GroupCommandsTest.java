@@ -142,6 +142,7 @@ final class GroupCommandsTest extends CommandTest {
         ok("scope create " + scope);
         ok("kvt create " + table + " --partitions 2 --key-bytes 8");
         assertThat(ok("kvt list " + scope).out()).isEqualTo("TABLE\n" + table + "\n");
+        assertThat(ok("kvt describe " + table).out()).containsPattern("(?m)^id +[-0-9a-f]{36}\npartitions +2$");
         String version = ok("kvt put -o json " + table + " apple 3").json().getString("version");
         ok("kvt put " + table + " pear 4");
         assertThat(fails("kvt put --if-absent " + table + " apple 5")).contains("nothing was changed");

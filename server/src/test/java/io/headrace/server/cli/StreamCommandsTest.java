@@ -54,6 +54,8 @@ final class StreamCommandsTest extends CommandTest {
         assertThat(ok("stream list " + scope).out()).isEqualTo("STREAM\n" + stream + "\n");
         JsonObject described =
                 ok("stream describe --measure 10ms -o json " + stream).json();
+        assertThat(UUID.fromString(described.getString("id")).version()).isEqualTo(3);
+        assertThat(described.getInteger("firstSegmentNumber")).isZero();
         assertThat(described.getString("state")).isEqualTo("open");
         assertThat(described.getInteger("bytes")).isEqualTo(11 + 3 * 8);
         assertThat(described.getInteger("bytesPerSecond")).isZero();

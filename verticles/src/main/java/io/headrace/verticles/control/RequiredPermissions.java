@@ -129,6 +129,7 @@ final class RequiredPermissions {
                 rule("scale", ScaleRequest.class, request -> update(stream(request.getStreamInfo()))),
                 rule("checkScale", ScaleStatusRequest.class, request -> read(stream(request.getStreamInfo()))),
                 rule("checkStreamExists", StreamInfo.class, request -> read(stream(request))),
+                rule("getStreamIdentity", StreamInfo.class, request -> read(stream(request))),
                 rule("getStreamConfiguration", StreamInfo.class, request -> read(stream(request))),
                 rule(
                         "noteTimestampFromWriter",
@@ -207,6 +208,10 @@ final class RequiredPermissions {
                         request -> read(Resource.table(request.getScope(), request.getKvtName()))),
                 rule(
                         "getKeyValueTableConfiguration",
+                        KeyValueTableInfo.class,
+                        request -> read(Resource.table(request.getScope(), request.getKvtName()))),
+                rule(
+                        "getKeyValueTableIdentity",
                         KeyValueTableInfo.class,
                         request -> read(Resource.table(request.getScope(), request.getKvtName()))),
                 rule(

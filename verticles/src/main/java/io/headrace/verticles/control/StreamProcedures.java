@@ -14,6 +14,7 @@ import io.headrace.codecs.control.ScaleStatusRequest;
 import io.headrace.codecs.control.ScaleStatusResponse;
 import io.headrace.codecs.control.StreamConfig;
 import io.headrace.codecs.control.StreamCut;
+import io.headrace.codecs.control.StreamIdentity;
 import io.headrace.codecs.control.StreamInfo;
 import io.headrace.codecs.control.TimestampFromWriter;
 import io.headrace.codecs.control.TimestampResponse;
@@ -98,6 +99,14 @@ final class StreamProcedures {
                         request -> new StreamCommand.GetStreamConfiguration(FromProto.stream(request)),
                         StreamReply.Configuration.class,
                         (request, reply) -> ToProto.configuration(reply.stream(), reply.configuration())),
+                command(
+                        target,
+                        "getStreamIdentity",
+                        info,
+                        StreamIdentity.getDefaultInstance(),
+                        request -> new StreamCommand.GetStreamConfiguration(FromProto.stream(request)),
+                        StreamReply.Configuration.class,
+                        (request, reply) -> ToProto.identity(reply.identity())),
                 command(
                         target,
                         "scale",

@@ -12,6 +12,7 @@ import io.headrace.codecs.control.KeyValueTableConfig;
 import io.headrace.codecs.control.KeyValueTableConfigResponse;
 import io.headrace.codecs.control.KeyValueTableInfo;
 import io.headrace.codecs.control.SegmentRanges;
+import io.headrace.codecs.control.StreamIdentity;
 import io.headrace.codecs.control.StreamInfo;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
@@ -72,6 +73,14 @@ final class TableProcedures {
                                 .setConfig(
                                         ToProto.table(request.getScope(), request.getKvtName(), reply.configuration()))
                                 .build()),
+                command(
+                        target,
+                        "getKeyValueTableIdentity",
+                        table,
+                        StreamIdentity.getDefaultInstance(),
+                        request -> new StreamCommand.GetTableConfiguration(request.getScope(), request.getKvtName()),
+                        StreamReply.Table.class,
+                        (request, reply) -> ToProto.identity(reply.identity())),
                 command(
                         target,
                         "deleteKeyValueTable",

@@ -8,6 +8,7 @@ import io.headrace.codecs.control.SegmentId;
 import io.headrace.codecs.control.SegmentRanges;
 import io.headrace.codecs.control.SegmentsAtTime;
 import io.headrace.codecs.control.StreamConfig;
+import io.headrace.codecs.control.StreamIdentity;
 import io.headrace.codecs.control.StreamInfo;
 import io.headrace.codecs.control.SuccessorResponse;
 import io.headrace.codecs.control.Tags;
@@ -183,5 +184,14 @@ final class ToProto {
                 .setMessage(problem.message())
                 .setRemedy(problem.remedy()));
         return response.build();
+    }
+
+    static StreamIdentity identity(StreamReply.@Nullable Identity identity) {
+        return identity == null
+                ? StreamIdentity.getDefaultInstance()
+                : StreamIdentity.newBuilder()
+                        .setId(identity.id().toString())
+                        .setFirstSegmentNumber(identity.firstNumber())
+                        .build();
     }
 }

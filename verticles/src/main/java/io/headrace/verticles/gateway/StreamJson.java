@@ -5,6 +5,7 @@ import io.headrace.engine.streams.api.RetentionPolicy;
 import io.headrace.engine.streams.api.ScalingPolicy;
 import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
+import io.headrace.engine.streams.api.StreamReply;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
@@ -35,6 +36,15 @@ final class StreamJson {
     }
 
     private StreamJson() {}
+
+    /** Describes an existing stream. The ID is missing while a node of version 0.2.0 owns the stream. */
+    static JsonObject of(StreamReply.Configuration stream) {
+        JsonObject json = of(stream.stream(), stream.configuration());
+        StreamReply.Identity identity = stream.identity();
+        return identity == null
+                ? json
+                : json.put("id", identity.id().toString()).put("firstSegmentNumber", identity.firstNumber());
+    }
 
     static JsonObject of(StreamName stream, StreamConfiguration configuration) {
         JsonObject json = new JsonObject()

@@ -110,7 +110,7 @@ final class StreamRoutes {
                 }
                 done++;
                 if (found != null) {
-                    JsonObject stream = StreamJson.of(found.stream(), found.configuration());
+                    JsonObject stream = StreamJson.of(found);
                     streams.add(stream);
                     length += stream.encode().length();
                 }
@@ -127,8 +127,8 @@ final class StreamRoutes {
                 .checkQuota(context, stream)
                 .compose(allowed -> partitions.submit(
                         new StreamCommand.CreateStream(stream, configuration), StreamReply.CreateStreamStatus.class))
-                .map(status -> switch (status) {
-                    case SUCCESS -> ApiResponse.created(StreamJson.of(stream, configuration));
+                .compose(status -> switch (status) {
+                    case SUCCESS -> describeChanged(stream, configuration).map(ApiResponse::created);
                     case STREAM_EXISTS -> throw new ProblemException(409, "stream " + stream + " already exists");
                     case SCOPE_NOT_FOUND -> throw ScopeRoutes.notFound(stream.scope());
                     case INVALID_STREAM_NAME ->
@@ -140,7 +140,14 @@ final class StreamRoutes {
     }
 
     private Future<ApiResponse> get(StreamName stream) {
-        return configuration(stream).map(found -> ApiResponse.ok(StreamJson.of(found.stream(), found.configuration())));
+        return configuration(stream).map(found -> ApiResponse.ok(StreamJson.of(found)));
+    }
+
+    /** Describes a stream after a successful change, which a failure to fetch its ID must not turn into an error. */
+    private Future<JsonObject> describeChanged(StreamName stream, StreamConfiguration configuration) {
+        return configuration(stream)
+                .map(found -> StreamJson.of(new StreamReply.Configuration(stream, configuration, found.identity())))
+                .otherwise(failure -> StreamJson.of(stream, configuration));
     }
 
     private Future<ApiResponse> update(RoutingContext context) {
@@ -149,9 +156,9 @@ final class StreamRoutes {
                 StreamJson.read(AdminApi.body(context).allowOnly(StreamJson.FIELDS));
         Future<ApiResponse> done = partitions
                 .submit(new StreamCommand.UpdateStream(stream, configuration), UpdateStreamStatus.class)
-                .map(status -> {
+                .compose(status -> {
                     checkStatus(status, stream);
-                    return ApiResponse.ok(StreamJson.of(stream, configuration));
+                    return describeChanged(stream, configuration).map(ApiResponse::ok);
                 });
         return auditChange(context, "updateStream", stream, done);
     }

@@ -36,7 +36,7 @@ final class RequiredPermissionsTest {
             """
             getDelegationToken getURI checkScale checkStreamExists getStreamConfiguration getSegmentsImmediatelyFollowing
             getSegmentsImmediatlyFollowing getSegmentsBetween isSegmentValid isStreamCutValid getTimesOfCut getEventsFrom
-            checkTransactionState listCompletedTransactions listOpenTransactions
+            checkTransactionState listCompletedTransactions listOpenTransactions getStreamIdentity
             """,
             "READ_UPDATE on prn::/scope:s/stream:t",
             """
@@ -45,7 +45,7 @@ final class RequiredPermissionsTest {
             abortTransactions noteTimestampFromWriter removeWriter listSubscribers updateSubscriberStreamCut
             """,
             "READ on prn::/scope:s/key-value-table:t",
-            "getCurrentSegmentsKeyValueTable getKeyValueTableConfiguration",
+            "getCurrentSegmentsKeyValueTable getKeyValueTableConfiguration getKeyValueTableIdentity",
             "READ_UPDATE on prn::/scope:s/key-value-table:t",
             "deleteKeyValueTable");
 

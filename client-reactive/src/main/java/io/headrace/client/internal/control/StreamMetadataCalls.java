@@ -36,6 +36,7 @@ public final class StreamMetadataCalls {
     private static final String SUCCESSORS_METHOD = "getSegmentsImmediatlyFollowing";
 
     private final ControllerRpcClient controller;
+    private final IdentityCalls identities = new IdentityCalls(this);
 
     public StreamMetadataCalls(ControllerRpcClient controller) {
         this.controller = controller;
@@ -193,6 +194,10 @@ public final class StreamMetadataCalls {
                     default ->
                         Future.failedFuture(ScopeCalls.unspecifiedFailure("record the timestamp of writer " + writer));
                 });
+    }
+
+    public IdentityCalls identities() {
+        return identities;
     }
 
     public ControllerRpcClient controller() {

@@ -111,7 +111,7 @@ public final class TableCalls {
         return new NotFoundException("table " + table + " does not exist");
     }
 
-    private static KeyValueTableInfo info(TableName table) {
+    static KeyValueTableInfo info(TableName table) {
         return KeyValueTableInfo.newBuilder()
                 .setScope(table.scope())
                 .setKvtName(table.name())

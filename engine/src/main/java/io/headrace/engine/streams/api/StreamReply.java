@@ -111,7 +111,22 @@ public sealed interface StreamReply {
      */
     record Mirror(@Nullable UUID mirror, int epoch) implements StreamReply {}
 
-    record Configuration(StreamName stream, StreamConfiguration configuration) implements StreamReply {}
+    /**
+     * Distinguishes a stream or table from others that had the same name before or will have it later.
+     *
+     * @param firstNumber the lowest segment number; segments with lower numbers belong to deleted streams or tables
+     */
+    record Identity(UUID id, int firstNumber) {}
+
+    /**
+     * A stream's configuration.
+     *
+     * @param identity null if the replying node runs version 0.2.0 or earlier
+     */
+    record Configuration(
+            StreamName stream,
+            StreamConfiguration configuration,
+            @Nullable Identity identity) implements StreamReply {}
 
     // ---------------------------------------------------------------------------------------------- segments
 
@@ -404,8 +419,12 @@ public sealed interface StreamReply {
      * A table's configuration.
      *
      * @param configuration null unless SUCCESS
+     * @param identity null unless SUCCESS, and if the replying node runs version 0.2.0 or earlier
      */
-    record Table(TableStatus status, @Nullable TableConfiguration configuration) implements StreamReply {}
+    record Table(
+            TableStatus status,
+            @Nullable TableConfiguration configuration,
+            @Nullable Identity identity) implements StreamReply {}
 
     enum DeleteTableStatus implements StreamReply {
         SUCCESS,

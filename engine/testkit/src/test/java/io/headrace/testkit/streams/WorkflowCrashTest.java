@@ -4,6 +4,7 @@ package io.headrace.testkit.streams;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.testkit.sim.SimulationRunner;
 import io.headrace.testkit.streams.SingleCrashSimulation.Victim;
 import java.util.ArrayList;
@@ -83,7 +84,9 @@ class WorkflowCrashTest {
     private static List<Object> observe(SingleCrashSimulation simulation, UUID transaction) {
         List<Object> observed = new ArrayList<>();
         for (var stream : List.of(WorkflowScript.STREAM, WorkflowScript.OTHER)) {
-            observed.add(simulation.request(new StreamCommand.GetStreamConfiguration(stream)));
+            // The stream's ID differs between runs.
+            Object reply = simulation.request(new StreamCommand.GetStreamConfiguration(stream));
+            observed.add(reply instanceof StreamReply.Configuration found ? found.configuration() : reply);
             observed.add(simulation.request(new StreamCommand.GetCurrentSegments(stream)));
             observed.add(simulation.request(new StreamCommand.GetHead(stream)));
             observed.add(simulation.request(new StreamCommand.GetTransactionState(stream, transaction)));

@@ -6,6 +6,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.SegmentRange;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.codecs.name.SegmentName;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -30,6 +32,7 @@ final class StreamDescription {
     static OutputRow of(HeadraceClient client, StreamName stream, Duration measure) throws InterruptedException {
         StreamConfiguration settings =
                 client.administration().configuration(stream).blockingGet();
+        StreamIdentity identity = client.administration().identity(stream).blockingGet();
         List<StreamSegment> current =
                 client.administration().currentSegments(stream).blockingGet();
         EventReader<byte[]> reader = client.reader(stream, Serializers.bytes());
@@ -41,7 +44,7 @@ final class StreamDescription {
             now = reader.ranges().toList().blockingGet();
         }
         double seconds = (System.nanoTime() - startNanos) / 1e9;
-        return row(stream, settings, current, now, measure.isZero() ? null : rates(before, now, seconds));
+        return row(stream, identity, settings, current, now, measure.isZero() ? null : rates(before, now, seconds));
     }
 
     /** Returns the write rates in bytes per second, keyed by segment ID. */
@@ -56,6 +59,7 @@ final class StreamDescription {
 
     private static OutputRow row(
             StreamName stream,
+            StreamIdentity identity,
             StreamConfiguration settings,
             List<StreamSegment> current,
             List<SegmentRange> ranges,
@@ -68,6 +72,8 @@ final class StreamDescription {
         }
         OutputRow row = new OutputRow()
                 .with("stream", stream)
+                .with("id", identity.id().map(UUID::toString).orElse(null))
+                .withJsonOnly("firstSegmentNumber", identity.firstSegmentNumber())
                 .with("state", current.isEmpty() ? "sealed" : "open")
                 .with("scaling", StreamConfigOptions.format(settings.scaling()))
                 .with("retention", StreamConfigOptions.format(settings.retention()))

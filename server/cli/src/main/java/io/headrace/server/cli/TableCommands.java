@@ -4,6 +4,7 @@ package io.headrace.server.cli;
 import io.headrace.client.ConflictException;
 import io.headrace.client.KeyValueTable;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamIdentity;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableEntry;
 import io.headrace.client.TableKey;
@@ -19,6 +20,7 @@ import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
 import io.reactivex.rxjava3.core.Single;
 import java.nio.charset.StandardCharsets;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -80,6 +82,23 @@ final class TableCommands {
                                 .map(table -> new OutputRow().with("table", table))
                                 .blockingIterable(),
                         "no tables in scope " + scope + "; create one with: headrace kvt create " + scope + "/NAME"));
+    }
+
+    @Command(name = "describe", description = "Shows a table's ID and settings.")
+    static void describe(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE/TABLE") TableName table)
+            throws InterruptedException {
+        connection.run(CommandSubject.table(table), session -> {
+            TableConfiguration settings =
+                    session.administration().configuration(table).blockingGet();
+            StreamIdentity identity = session.administration().identity(table).blockingGet();
+            session.printer()
+                    .show(new OutputRow()
+                            .with("table", table)
+                            .with("id", identity.id().map(UUID::toString).orElse(null))
+                            .with("partitions", settings.partitions())
+                            .with("keyBytes", settings.primaryKeyBytes())
+                            .with("secondaryBytes", settings.secondaryKeyBytes()));
+        });
     }
 
     @Command(name = "delete", description = "Deletes a table and all its entries.")

@@ -68,6 +68,7 @@ final class HttpTablesTest extends GatewayTest {
     void createsListsAndDeletesTables() throws Exception {
         createTable("stock", 5, 0);
         assertThat(get(tables() + "/stock").getInteger("primaryKeyBytes")).isEqualTo(5);
+        assertThat(get(tables() + "/stock").getString("id")).matches("[-0-9a-f]{36}");
         assertThat(get(tables()).getJsonArray("keyValueTables"))
                 .isEqualTo(new JsonArray().add(new JsonObject().put("keyValueTableName", "stock")));
         assertStatus(204, put(entry("stock", "apple"), "12"));

@@ -1,11 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.client.Administration;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyValueTable;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamIdentity;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableEntry;
 import io.headrace.client.TableKey;
@@ -166,8 +168,16 @@ final class TableRoutes {
 
     private Future<?> describe(RoutingContext context) {
         TableName name = table(context);
-        return RxFutureAdapter.toFuture(loop, client.administration().configuration(name))
-                .onSuccess(settings -> HttpResponses.json(context.request(), 200, json(name, settings)));
+        Administration admin = client.administration();
+        return RxFutureAdapter.toFuture(loop, admin.configuration(name).flatMap(settings -> admin.identity(name)
+                        .map(identity -> json(name, settings, identity))))
+                .onSuccess(table -> HttpResponses.json(context.request(), 200, table));
+    }
+
+    private static JsonObject json(TableName name, TableConfiguration settings, StreamIdentity identity) {
+        JsonObject json = json(name, settings);
+        identity.id().ifPresent(id -> json.put("id", id.toString()));
+        return json;
     }
 
     private static JsonObject json(TableName name, TableConfiguration settings) {
