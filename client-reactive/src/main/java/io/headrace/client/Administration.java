@@ -152,6 +152,9 @@ public final class Administration {
     /**
      * Replaces a stream's configuration. The stream is scaled if its segment count does not satisfy the new scaling
      * policy. Fails with {@link NotFoundException} if the stream does not exist.
+     *
+     * <p>The format never changes. A stream of records remains one, and requesting {@link StreamFormat#RECORDS} for a
+     * stream of values fails with {@link RejectedException}.
      */
     public Completable updateStream(StreamName stream, StreamConfiguration settings) {
         return resources.loop().completable(() -> streams.update(stream, settings));

@@ -94,7 +94,8 @@ public final class EventReader<T> {
      * by {@link ReaderOptions#maxBytesAhead}. Completes at the end cut or at the end of a sealed stream.
      *
      * <p>Fails with {@link NotFoundException} if the stream does not exist. Fails with {@link TruncatedException} if
-     * unread data has been truncated, unless {@link ReaderOptions#skipTruncated} is set.
+     * unread data has been truncated, unless {@link ReaderOptions#skipTruncated} is set. Fails with
+     * {@link DeserializationException} at an event that the serializer cannot read.
      */
     public Flowable<Event<T>> events() {
         return Flowable.fromPublisher(subscriber ->
@@ -175,8 +176,19 @@ public final class EventReader<T> {
                 .map(Event::value);
     }
 
-    /** Reads a single event. Fails with {@link NotFoundException} if it has been deleted. */
+    /**
+     * Reads the value of a single event. Fails with {@link NotFoundException} if it has been deleted, or with
+     * {@link IllegalStateException} if it is a tombstone.
+     */
     public Single<T> fetch(EventPointer pointer) {
+        return fetchRecord(pointer).map(StreamRecord::value);
+    }
+
+    /**
+     * Reads a single event with its key, timestamp and headers, if it has any. Fails with {@link NotFoundException} if
+     * it has been deleted.
+     */
+    public Single<StreamRecord<T>> fetchRecord(EventPointer pointer) {
         return StreamSubscription.fetch(resources.get(), pointer, serializer, options);
     }
 }

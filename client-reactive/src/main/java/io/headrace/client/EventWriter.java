@@ -23,6 +23,8 @@ import org.reactivestreams.Publisher;
  * <p>Events are sent immediately, with no linger time. Events written while others are in flight are batched. An event
  * larger than 8 MiB is sent separately and delays subsequent events for the same segment.
  *
+ * <p>A stream with the format {@link StreamFormat#RECORDS} also stores each event's routing key and the writer's time.
+ *
  * <p>Writes fail with {@link NotFoundException} if the stream does not exist, or with {@link SealedException} if it is
  * sealed. Once an event is lost, the writer rejects further events to preserve ordering. They fail with
  * {@link ClosedException}, or with the original error if a new writer would fail in the same way.
@@ -57,6 +59,30 @@ public final class EventWriter<T> {
      */
     public Single<T> write(String routingKey, T event) {
         return SingleWrite.of(writer, routingKey, event, serializer);
+    }
+
+    /**
+     * Writes a record, using its key as the routing key. Fails with {@link IllegalArgumentException} if the stream's format
+     * cannot store the record; the writer remains usable. Otherwise behaves like {@link #write(String, Object)}.
+     */
+    public Single<StreamRecord<T>> writeRecord(StreamRecord<T> record) {
+        return SingleWrite.of(writer, record, serializer);
+    }
+
+    /**
+     * Writes all records from a publisher; see {@link #writeAll(Publisher, Function)} and {@link #writeRecord}. If a
+     * record is rejected, none of the subsequent ones are written.
+     */
+    public Completable writeRecords(Publisher<StreamRecord<T>> records) {
+        return writeRecords(records, new AtomicLong());
+    }
+
+    /**
+     * Writes all records from a publisher and counts the durable ones; see
+     * {@link #writeAll(Publisher, Function, AtomicLong)}.
+     */
+    public Completable writeRecords(Publisher<StreamRecord<T>> records, AtomicLong durable) {
+        return WriteSubscriber.ofRecords(records, serializer, writer, durable);
     }
 
     /**

@@ -4,6 +4,7 @@ package io.headrace.client;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.producer.IdempotentProducer;
+import io.headrace.client.internal.write.PendingEvent;
 import io.headrace.codecs.name.Names;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
@@ -61,7 +62,10 @@ public final class NumberedWriter<T> {
      * @param sequence the previous event's sequence number plus one, from 1 to {@link #MAX_SEQUENCE}
      */
     public Single<Boolean> write(long sequence, String routingKey, T event) {
-        return resources.loop().single(() -> writer.write(sequence, routingKey, serializer.serialize(event)));
+        return resources
+                .loop()
+                .single(() -> writer.write(
+                        sequence, StreamRecord.of(serializer.serialize(event)).withKey(routingKey)));
     }
 
     /**
@@ -69,7 +73,15 @@ public final class NumberedWriter<T> {
      * {@link #write(long, String, Object)}.
      */
     public Single<Boolean> write(long sequence, T event) {
-        return resources.loop().single(() -> writer.write(sequence, null, serializer.serialize(event)));
+        return resources.loop().single(() -> writer.write(sequence, StreamRecord.of(serializer.serialize(event))));
+    }
+
+    /**
+     * Writes a record; see {@link #write(long, String, Object)}. If the stream's format cannot store it, this fails with
+     * {@link IllegalArgumentException}, the sequence number is not used, and the writer remains usable.
+     */
+    public Single<Boolean> writeRecord(long sequence, StreamRecord<T> record) {
+        return resources.loop().single(() -> writer.write(sequence, PendingEvent.serialize(record, serializer)));
     }
 
     /**

@@ -13,7 +13,8 @@ public interface Serializer<T> {
     byte[] serialize(T event);
 
     /**
-     * Deserializes an event.
+     * Deserializes an event. If this method throws an exception or returns null, an event reader fails with
+     * {@link DeserializationException}.
      *
      * @param bytes the complete payload, which may be retained but must not be modified
      */

@@ -15,16 +15,28 @@ import java.util.TreeSet;
  *     zero disables waiting
  * @param rolloverBytes the chunk size in long-term storage, in bytes, or 0 for the server default; values below 1 MiB
  *     are rounded up
+ * @param format what is stored for each event; fixed when the stream is created
  */
 public record StreamConfiguration(
         ScalingPolicy scaling,
         RetentionPolicy retention,
         Set<String> tags,
         Duration timestampTimeout,
-        long rolloverBytes) {
+        long rolloverBytes,
+        StreamFormat format) {
 
     public StreamConfiguration {
         tags = Set.copyOf(tags);
+    }
+
+    /** Creates a configuration with the format {@link StreamFormat#VALUES}. */
+    public StreamConfiguration(
+            ScalingPolicy scaling,
+            RetentionPolicy retention,
+            Set<String> tags,
+            Duration timestampTimeout,
+            long rolloverBytes) {
+        this(scaling, retention, tags, timestampTimeout, rolloverBytes, StreamFormat.VALUES);
     }
 
     /**
@@ -43,17 +55,22 @@ public record StreamConfiguration(
 
     /** Returns a copy with the given scaling policy. */
     public StreamConfiguration withScaling(ScalingPolicy policy) {
-        return new StreamConfiguration(policy, retention, tags, timestampTimeout, rolloverBytes);
+        return new StreamConfiguration(policy, retention, tags, timestampTimeout, rolloverBytes, format);
     }
 
     /** Returns a copy with the given retention policy. */
     public StreamConfiguration withRetention(RetentionPolicy policy) {
-        return new StreamConfiguration(scaling, policy, tags, timestampTimeout, rolloverBytes);
+        return new StreamConfiguration(scaling, policy, tags, timestampTimeout, rolloverBytes, format);
     }
 
     /** Returns a copy with the given timeout, after which idle writers no longer delay watermarks. */
     public StreamConfiguration withTimestampTimeout(Duration timeout) {
-        return new StreamConfiguration(scaling, retention, tags, timeout, rolloverBytes);
+        return new StreamConfiguration(scaling, retention, tags, timeout, rolloverBytes, format);
+    }
+
+    /** Returns a copy with the given format. */
+    public StreamConfiguration withFormat(StreamFormat newFormat) {
+        return new StreamConfiguration(scaling, retention, tags, timestampTimeout, rolloverBytes, newFormat);
     }
 
     /**
@@ -63,6 +80,6 @@ public record StreamConfiguration(
      */
     public StreamConfiguration withTags(String... newTags) {
         return new StreamConfiguration(
-                scaling, retention, new TreeSet<>(Set.of(newTags)), timestampTimeout, rolloverBytes);
+                scaling, retention, new TreeSet<>(Set.of(newTags)), timestampTimeout, rolloverBytes, format);
     }
 }

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.internal.write.PendingEvent;
 import io.headrace.client.internal.write.SingleWrite;
 import io.headrace.client.internal.write.TransactionWriter;
 import io.headrace.client.internal.write.WriteSubscriber;
-import io.headrace.codecs.wire.EventFrames;
+import io.headrace.codecs.name.RoutingKeyHash;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
-import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.UUID;
 import java.util.function.Function;
@@ -18,7 +18,7 @@ import org.reactivestreams.Publisher;
  * segment as one contiguous block, in write order. This object renews the lease while the transaction is open; if the
  * process exits, the transaction is aborted when the lease expires.
  *
- * <p>Events are limited to 8 MiB; larger writes fail with {@link IllegalArgumentException}. Thread-safe.
+ * <p>Events are limited to 8 MiB, including any key and headers; larger writes fail with {@link IllegalArgumentException}. Thread-safe.
  */
 public final class Transaction<T> {
 
@@ -35,10 +35,12 @@ public final class Transaction<T> {
 
     private final TransactionWriter writer;
     private final Serializer<T> serializer;
+    private final double keylessPosition;
 
     Transaction(TransactionWriter writer, Serializer<T> serializer) {
         this.writer = writer;
         this.serializer = serializer;
+        this.keylessPosition = RoutingKeyHash.position(writer.id().toString());
     }
 
     /** Returns the transaction ID, which is unique within the stream; see {@link EventWriter#resume}. */
@@ -47,11 +49,11 @@ public final class Transaction<T> {
     }
 
     /**
-     * Adds an event, using the transaction ID as the routing key. Emits the event once it is durably stored in the
-     * transaction.
+     * Adds an event without a key. Such events are routed by the transaction ID, so they keep their order. Emits the
+     * event once it is durably stored in the transaction.
      */
     public Single<T> write(T event) {
-        return write(id().toString(), event);
+        return Single.defer(() -> writeRecord(StreamRecord.of(event))).map(StreamRecord::value);
     }
 
     /**
@@ -59,7 +61,7 @@ public final class Transaction<T> {
      * durably stored in the transaction. Fails with {@link ConflictException} if the transaction was aborted.
      */
     public Single<T> write(String routingKey, T event) {
-        return SingleWrite.of(writer.events(), routingKey, event, sizeLimitedSerializer());
+        return SingleWrite.of(writer.events(), routingKey, event, serializer);
     }
 
     /**
@@ -67,7 +69,24 @@ public final class Transaction<T> {
      * The publisher must not block the event loop; see {@link EventWriter#writeAll}.
      */
     public Completable writeAll(Publisher<? extends T> events, Function<? super T, String> routingKey) {
-        return WriteSubscriber.of(events, routingKey, sizeLimitedSerializer(), writer.events());
+        return WriteSubscriber.of(events, routingKey, serializer, writer.events());
+    }
+
+    /**
+     * Adds a record, and emits it once it is durably stored in the transaction; see {@link EventWriter#writeRecord}.
+     * Records without a key are routed by the transaction ID.
+     */
+    public Single<StreamRecord<T>> writeRecord(StreamRecord<T> record) {
+        return SingleWrite.of(writer.events(), record, callback -> pending(record, callback));
+    }
+
+    /** Adds all records from a publisher; see {@link #writeAll} and {@link #writeRecord}. */
+    public Completable writeRecords(Publisher<StreamRecord<T>> records) {
+        return WriteSubscriber.<StreamRecord<T>>of(records, this::pending, writer.events());
+    }
+
+    private PendingEvent pending(StreamRecord<T> record, PendingEvent.Callback callback) {
+        return PendingEvent.of(PendingEvent.serialize(record, serializer), keylessPosition, callback);
     }
 
     /**
@@ -140,24 +159,5 @@ public final class Transaction<T> {
      */
     public Single<Status> status() {
         return writer.status();
-    }
-
-    private Serializer<T> sizeLimitedSerializer() {
-        return new Serializer<>() {
-            @Override
-            public byte[] serialize(T event) {
-                byte[] bytes = serializer.serialize(event);
-                if (bytes.length > EventFrames.MAX_EVENT) {
-                    throw new IllegalArgumentException("event size in a transaction must be at most "
-                            + EventFrames.MAX_EVENT + " bytes, got " + bytes.length);
-                }
-                return bytes;
-            }
-
-            @Override
-            public T deserialize(ByteBuffer bytes) {
-                return serializer.deserialize(bytes);
-            }
-        };
     }
 }

@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.codecs.name;
 
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 /**
@@ -19,6 +22,19 @@ public final class RoutingKeyHash {
     /** Returns the position of a routing key in [0, 1). */
     public static double position(String routingKey) {
         return toPosition(Murmur3.hash(routingKey, ROUTING_KEY_SEED).first());
+    }
+
+    /**
+     * Returns the position of a binary routing key in [0, 1). A key in UTF-8 has the position of its text, so that all
+     * clients agree. Any other key is read as ISO 8859-1, which keeps distinct bytes distinct.
+     */
+    public static double position(ByteBuffer routingKey) {
+        CharBuffer text = CharBuffer.allocate(routingKey.remaining());
+        boolean isUtf8 = !StandardCharsets.UTF_8
+                .newDecoder()
+                .decode(routingKey.duplicate(), text, true)
+                .isError();
+        return position((isUtf8 ? text.flip() : StandardCharsets.ISO_8859_1.decode(routingKey.duplicate())).toString());
     }
 
     /**

@@ -41,6 +41,16 @@ public final class EventFrames {
         out.writeBytes(event);
     }
 
+    /** Writes an event that consists of two parts, with its header. */
+    public static void write(ByteBuf out, byte[] value, byte[] trailer) {
+        out.writeInt(TYPE);
+        out.writeInt(value.length + trailer.length);
+        out.writeBytes(value);
+        if (trailer.length > 0) {
+            out.writeBytes(trailer);
+        }
+    }
+
     /**
      * Reads the event at the reader index.
      *

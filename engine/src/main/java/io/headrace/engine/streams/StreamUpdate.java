@@ -15,6 +15,7 @@ import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.engine.streams.api.StreamReply.Code;
 import io.headrace.engine.streams.api.StreamReply.UpdateStreamStatus;
 import io.headrace.engine.streams.epochs.Transition;
 import java.util.ArrayList;
@@ -33,9 +34,16 @@ final class StreamUpdate implements Workflow {
             c.reply(replyTo, UpdateStreamStatus.STREAM_NOT_FOUND);
             return;
         }
-        StreamConfiguration requested = command.configuration();
+        // The format is fixed, because running readers and writers rely on it. The Pravega client never sends it.
+        StreamConfiguration requested = command.configuration().withRecords(stream.configuration.storesRecords());
         if (stream.isSealed()) {
             c.reply(replyTo, UpdateStreamStatus.STREAM_SEALED);
+        } else if (command.configuration().storesRecords() && !requested.storesRecords()) {
+            c.fail(
+                    replyTo,
+                    Code.INVALID_ARGUMENT,
+                    "the format of stream " + stream.name()
+                            + " is values and cannot be changed; create a new stream with the format records");
         } else if (!requested.isValid()) {
             c.reply(replyTo, UpdateStreamStatus.FAILURE);
         } else if (stream.work instanceof UpdateStream || stream.work instanceof ResplitStream) {

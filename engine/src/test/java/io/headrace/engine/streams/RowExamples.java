@@ -70,7 +70,8 @@ final class RowExamples {
             new RetentionPolicy(RetentionPolicy.Type.SIZE, 5, Long.MAX_VALUE),
             60_000,
             new TreeSet<>(List.of("blue", "ä")),
-            4096);
+            4096,
+            true);
     private static final ReaderGroupConfiguration GROUP = new ReaderGroupConfiguration(
             3000,
             30_000,

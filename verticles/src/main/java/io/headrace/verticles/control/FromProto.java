@@ -46,7 +46,13 @@ final class FromProto {
                 retention(config.getRetentionPolicy()),
                 config.getTimestampAggregationTimeout(),
                 new TreeSet<>(config.getTags().getTagList()),
-                config.getRolloverSizeBytes());
+                config.getRolloverSizeBytes(),
+                switch (config.getFormat()) {
+                    case FORMAT_VALUES -> false;
+                    case FORMAT_RECORDS -> true;
+                    case UNRECOGNIZED ->
+                        throw new IllegalArgumentException("unknown stream format " + config.getFormatValue());
+                });
     }
 
     private static ScalingPolicy scaling(io.headrace.codecs.control.ScalingPolicy policy) {

@@ -105,7 +105,11 @@ final class ToProto {
                 .setScalingPolicy(scaling(configuration.scaling()))
                 .setTags(Tags.newBuilder().addAllTag(configuration.tags()))
                 .setTimestampAggregationTimeout(configuration.timestampAggregationTimeoutMillis())
-                .setRolloverSizeBytes(configuration.rolloverBytes());
+                .setRolloverSizeBytes(configuration.rolloverBytes())
+                .setFormat(
+                        configuration.storesRecords()
+                                ? StreamConfig.Format.FORMAT_RECORDS
+                                : StreamConfig.Format.FORMAT_VALUES);
         RetentionPolicy retention = configuration.retention();
         if (retention != null) {
             config.setRetentionPolicy(retention(retention));

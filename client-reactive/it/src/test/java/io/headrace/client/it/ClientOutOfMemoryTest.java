@@ -7,6 +7,7 @@ import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
 import io.headrace.client.internal.LoopResources;
@@ -105,8 +106,9 @@ final class ClientOutOfMemoryTest extends ClientTest {
         AtomicInteger last = new AtomicInteger();
         assertBothAreStored(
                 stream,
-                event -> loop.single(
-                        () -> producer.write(last.incrementAndGet(), "k", event.getBytes(StandardCharsets.UTF_8))));
+                event -> loop.single(() -> producer.write(
+                        last.incrementAndGet(),
+                        StreamRecord.of(event.getBytes(StandardCharsets.UTF_8)).withKey("k"))));
     }
 
     private void assertBothAreStored(StreamName stream, Function<String, Single<?>> write) {

@@ -11,6 +11,7 @@ import io.headrace.client.RejectedException;
 import io.headrace.client.SealedException;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.codecs.control.CreateStreamStatus;
@@ -55,7 +56,7 @@ public final class AdminCalls {
                         StreamConfigConverter.toProto(stream, settings),
                         CreateStreamStatus.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
-                    case SUCCESS -> Future.succeededFuture(true);
+                    case SUCCESS -> checkFormat(stream, settings).map(true);
                     case STREAM_EXISTS -> Future.succeededFuture(false);
                     case SCOPE_NOT_FOUND ->
                         Future.failedFuture(new NotFoundException("scope " + stream.scope() + " does not exist"));
@@ -66,7 +67,23 @@ public final class AdminCalls {
     }
 
     public Future<Void> update(StreamName stream, StreamConfiguration settings) {
-        return callUpdate("updateStream", StreamConfigConverter.toProto(stream, settings), stream);
+        return callUpdate("updateStream", StreamConfigConverter.toProto(stream, settings), stream)
+                .compose(updated -> checkFormat(stream, settings));
+    }
+
+    /** Detects a server that has ignored the format, as Pravega and earlier versions do. */
+    private Future<Void> checkFormat(StreamName stream, StreamConfiguration settings) {
+        if (settings.format() == StreamFormat.VALUES) {
+            return Future.succeededFuture();
+        }
+        return new StreamMetadataCalls(controller)
+                .format(stream)
+                .compose(format -> format == settings.format()
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(new RejectedException(
+                                "the server does not support the format records, so stream " + stream
+                                        + " has the format values; upgrade the server, then delete and recreate the stream",
+                                new UnsupportedOperationException("format"))));
     }
 
     public Future<Void> truncate(StreamCut cut) {

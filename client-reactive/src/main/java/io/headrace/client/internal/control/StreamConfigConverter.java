@@ -1,9 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.control;
 
+import io.headrace.client.ProtocolException;
 import io.headrace.client.RetentionPolicy;
 import io.headrace.client.ScalingPolicy;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.control.RetentionPolicy.RetentionPolicyType;
 import io.headrace.codecs.control.ScalingPolicy.ScalingPolicyType;
@@ -25,6 +27,11 @@ public final class StreamConfigConverter {
                 .setTags(Tags.newBuilder().addAllTag(new TreeSet<>(settings.tags())))
                 .setTimestampAggregationTimeout(settings.timestampTimeout().toMillis())
                 .setRolloverSizeBytes(settings.rolloverBytes())
+                .setFormat(
+                        switch (settings.format()) {
+                            case VALUES -> StreamConfig.Format.FORMAT_VALUES;
+                            case RECORDS -> StreamConfig.Format.FORMAT_RECORDS;
+                        })
                 .build();
     }
 
@@ -34,7 +41,18 @@ public final class StreamConfigConverter {
                 fromProto(config.getRetentionPolicy()),
                 Set.copyOf(config.getTags().getTagList()),
                 Duration.ofMillis(config.getTimestampAggregationTimeout()),
-                config.getRolloverSizeBytes());
+                config.getRolloverSizeBytes(),
+                formatOf(config));
+    }
+
+    static StreamFormat formatOf(StreamConfig config) {
+        return switch (config.getFormat()) {
+            case FORMAT_VALUES -> StreamFormat.VALUES;
+            case FORMAT_RECORDS -> StreamFormat.RECORDS;
+            case UNRECOGNIZED ->
+                throw new ProtocolException("stream " + config.getStreamInfo().getStream() + " has the unknown format "
+                        + config.getFormatValue() + "; upgrade the client");
+        };
     }
 
     private static io.headrace.codecs.control.ScalingPolicy toProto(ScalingPolicy policy) {

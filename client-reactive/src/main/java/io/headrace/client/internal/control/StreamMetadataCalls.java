@@ -3,6 +3,7 @@ package io.headrace.client.internal.control;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
@@ -14,6 +15,7 @@ import io.headrace.codecs.control.SegmentId;
 import io.headrace.codecs.control.SegmentRange;
 import io.headrace.codecs.control.SegmentRanges;
 import io.headrace.codecs.control.SegmentsAtTime;
+import io.headrace.codecs.control.StreamConfig;
 import io.headrace.codecs.control.StreamCutRange;
 import io.headrace.codecs.control.StreamCutRangeResponse;
 import io.headrace.codecs.control.StreamInfo;
@@ -48,6 +50,16 @@ public final class StreamMetadataCalls {
                 .call("getCurrentSegments", toProto(stream), SegmentRanges.getDefaultInstance())
                 .map(ranges -> segments(ranges.getSegmentRangesList()))
                 .recover(cause -> translateNotFound(cause, stream));
+    }
+
+    /** Fetches a stream's format. Servers that do not know formats store only values. */
+    public Future<StreamFormat> format(StreamName stream) {
+        return controller
+                .call("getStreamConfiguration", toProto(stream), StreamConfig.getDefaultInstance())
+                .map(StreamConfigConverter::formatOf)
+                .recover(cause -> cause.getCause() instanceof UnsupportedOperationException
+                        ? Future.succeededFuture(StreamFormat.VALUES)
+                        : translateNotFound(cause, stream));
     }
 
     /** Fetches the segments of an epoch. */

@@ -4,6 +4,7 @@ package io.headrace.client.internal.producer;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.OverloadedException;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.internal.write.PendingEvent;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -20,8 +21,8 @@ final class EventSequence {
         final PendingEvent event;
         private final Promise<Void> stored = Promise.promise();
 
-        NumberedEvent(String routingKey, byte[] payload) {
-            event = PendingEvent.of(routingKey, payload, this);
+        NumberedEvent(StreamRecord<byte[]> record, double keylessPosition) {
+            event = PendingEvent.of(record, keylessPosition, this);
             event.markAccepted(System.nanoTime());
         }
 

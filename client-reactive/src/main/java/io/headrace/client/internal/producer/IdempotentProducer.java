@@ -4,13 +4,17 @@ package io.headrace.client.internal.producer;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.OverloadedException;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.control.StreamMetadataCalls;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.producer.EventSequence.NumberedEvent;
+import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
 import io.vertx.core.Future;
 import java.util.Map;
@@ -42,6 +46,14 @@ public final class IdempotentProducer {
     private final Map<Map.Entry<StreamName, String>, Runnable> loopProducers;
     private final Runnable onFenced;
 
+    /** All keyless events go to one segment, since writes to different segments are serialized. */
+    private final double keylessPosition;
+
+    private final StreamMetadataCalls streams;
+
+    /** Valid once the writer has opened. */
+    private StreamFormat format = StreamFormat.VALUES;
+
     private @Nullable Future<Void> openFuture;
 
     /** The total size of events submitted before the writer opened. Their processing is deferred until then. */
@@ -68,6 +80,8 @@ public final class IdempotentProducer {
         this.stream = stream;
         this.options = options;
         this.producer = producer;
+        this.keylessPosition = RoutingKeyHash.position(producer);
+        this.streams = resources.streams();
         this.entry = new ProducerEntry(resources, stream, producer);
         this.fencer = new ProducerFencer(resources, stream, entry);
         this.events = new EventSequence(options.maxBytesInFlight());
@@ -83,20 +97,19 @@ public final class IdempotentProducer {
     }
 
     /** Writes an event. Completes with true once it is durable, or with false if it is a duplicate. */
-    public Future<Boolean> write(long sequence, @Nullable String key, byte[] payload) {
+    public Future<Boolean> write(long sequence, StreamRecord<byte[]> record) {
         if (sequence < 1 || sequence > NumberedWriter.MAX_SEQUENCE) {
             return Future.failedFuture(new IllegalArgumentException(
                     "sequence must be between 1 and " + NumberedWriter.MAX_SEQUENCE + ", got " + sequence));
         }
-        if (payload.length > EventFrames.MAX_EVENT) {
+        if (!record.isTombstone() && record.value().length > EventFrames.MAX_EVENT) {
             return Future.failedFuture(new IllegalArgumentException(
-                    "event size must be at most 8 MiB for a numbered writer, got " + payload.length + " bytes"));
+                    "event size must be at most 8 MiB for a numbered writer, got " + record.value().length + " bytes"));
         }
         if (closeFuture != null) {
             return Future.failedFuture(ClientLoop.closedError());
         }
-        // Route all keyless events to one segment, since writes to different segments are serialized.
-        NumberedEvent event = new NumberedEvent(key == null ? producer : key, payload);
+        NumberedEvent event = new NumberedEvent(record, keylessPosition);
         Future<Void> opened = open();
         if (!opened.isComplete()) {
             OverloadedException error = events.checkCapacity(waitingBytes, event);
@@ -112,6 +125,10 @@ public final class IdempotentProducer {
         HeadraceException error = terminalError;
         if (error != null) {
             return Future.failedFuture(error);
+        }
+        IllegalArgumentException rejection = event.event.applyFormat(stream, format, EventFrames.MAX_EVENT);
+        if (rejection != null) {
+            return Future.failedFuture(rejection);
         }
         long before = events.accepted();
         Future<Boolean> stored = events.accept(sequence, event);
@@ -186,7 +203,11 @@ public final class IdempotentProducer {
                     () -> fail(new UnavailableException("timed out after " + options.deadline()
                             + " while claiming producer " + producer + " on stream " + stream)));
             result = sender.withRetries(entry::claim)
-                    .compose(claimed -> fencer.recoverLastSequence())
+                    .compose(claimed -> streams.format(stream))
+                    .compose(found -> {
+                        format = found;
+                        return fencer.recoverLastSequence();
+                    })
                     .onSuccess(events::beginAfter)
                     .onFailure(cause -> fail(ClientErrors.of(cause)))
                     .onComplete(done -> timeout.cancel())

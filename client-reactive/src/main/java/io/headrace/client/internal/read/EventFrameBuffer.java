@@ -23,6 +23,9 @@ public final class EventFrameBuffer {
     /** The partially assembled event, or null if the next piece starts at an event boundary. */
     private @Nullable ByteBuf partialEvent;
 
+    /** The payload passed to {@link #unread}. */
+    private @Nullable ByteBuf unreadEvent;
+
     private long bufferedBytes;
 
     public EventFrameBuffer(int maxEventBytes) {
@@ -49,7 +52,14 @@ public final class EventFrameBuffer {
     public void clear() {
         pieces.clear();
         partialEvent = null;
+        unreadEvent = null;
         bufferedBytes = 0;
+    }
+
+    /** Puts back the payload that {@link #next} has just returned. */
+    void unread(ByteBuf payload) {
+        unreadEvent = payload;
+        bufferedBytes += EventFrames.sizeOf(payload);
     }
 
     /**
@@ -58,6 +68,12 @@ public final class EventFrameBuffer {
      * @throws ProtocolException if the event is malformed or too large
      */
     public @Nullable ByteBuf next() {
+        ByteBuf unread = unreadEvent;
+        if (unread != null) {
+            unreadEvent = null;
+            bufferedBytes -= EventFrames.sizeOf(unread);
+            return unread;
+        }
         for (ByteBuf piece = pieces.peek(); piece != null; piece = pieces.peek()) {
             ByteBuf partial = partialEvent;
             if (partial != null) {

@@ -6,10 +6,10 @@ import io.headrace.client.EventPointer;
 import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.Serializer;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.loop.LoopSubscription;
-import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Collections;
@@ -217,14 +217,20 @@ public final class LaneScheduler<T> {
         return options.maxBytesAhead() / Math.max(1, bySegment.size());
     }
 
-    T deserialize(ByteBuf payload) {
-        return serializer.deserialize(payload.nioBuffer());
+    Serializer<T> serializer() {
+        return serializer;
     }
 
     /** Creates the next event to emit and advances the reader's position to {@code offset}. */
     Event<T> createEvent(@Nullable T value, EventPointer pointer, long offset) {
         log.advance(pointer.segment(), offset);
         return new Event<>(value, pointer, log.snapshot()::position);
+    }
+
+    /** Like {@link #createEvent}, for a record. */
+    Event<T> createRecordEvent(StreamRecord<T> record, EventPointer pointer, long offset) {
+        log.advance(pointer.segment(), offset);
+        return Event.of(record, pointer, log.snapshot()::position);
     }
 
     void updatePosition(SegmentLane<T> lane) {

@@ -5,11 +5,17 @@ import io.headrace.client.DamagedDataException;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceException;
+import io.headrace.client.NotFoundException;
 import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ProtocolException;
+import io.headrace.client.StreamFormat;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.TruncatedException;
+import io.headrace.client.internal.ClientErrors;
+import io.headrace.codecs.record.RecordTrailer;
 import io.headrace.codecs.wire.EventFrames;
 import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +39,11 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
     private boolean isDataDeleted;
     private boolean isReady;
     private boolean isPaused;
+
+    /** Null until an event ends like a record; see {@link EventDecoder}. */
+    private @Nullable StreamFormat format;
+
+    private boolean isAwaitingFormat;
 
     /** Set if the next data to fetch has been deleted. Handled after all buffered events have been emitted. */
     private @Nullable TruncatedException truncated;
@@ -117,7 +128,7 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
             return;
         }
         isPaused = false;
-        if (isReady) {
+        if (isReady && !isAwaitingFormat) {
             scheduler.markReady(this);
         } else {
             scheduler.requestFetch(this);
@@ -142,7 +153,13 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
     boolean emitNext(Consumer<Event<T>> emitter) {
         ByteBuf payload = isStopped ? null : frames.next();
         if (payload != null) {
-            Event<T> event = event(payload);
+            ByteBuffer bytes = payload.nioBuffer();
+            if (format == null && RecordTrailer.hasMagic(bytes)) {
+                frames.unread(payload);
+                lookUpFormat();
+                return false;
+            }
+            Event<T> event = event(bytes);
             scheduler.release(this);
             if (mayRead() && frames.bufferedBytes() < scheduler.lowWaterMarkBytes()) {
                 scheduler.requestFetch(this);
@@ -176,12 +193,40 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
         emitter.accept(scheduler.createEvent(null, pointer, offset));
     }
 
-    private Event<T> event(ByteBuf payload) {
-        int length = EventFrames.sizeOf(payload);
+    private Event<T> event(ByteBuffer payload) {
+        int length = EventFrames.HEADER_BYTES + payload.remaining();
         EventPointer pointer = new EventPointer(segment(), offset, length);
-        T value = scheduler.deserialize(payload);
+        if (format == StreamFormat.RECORDS) {
+            StreamRecord<T> record = EventDecoder.record(scheduler.serializer(), pointer, payload);
+            offset += length;
+            return scheduler.createRecordEvent(record, pointer, offset);
+        }
+        T value = EventDecoder.value(scheduler.serializer(), pointer, payload);
         offset += length;
         return scheduler.createEvent(value, pointer, offset);
+    }
+
+    /** Suspends the lane until the format is known. It stays marked as ready, so that new data does not schedule it. */
+    private void lookUpFormat() {
+        isAwaitingFormat = true;
+        EventDecoder.formatOf(scheduler.resources(), segment()).onComplete(result -> {
+            isAwaitingFormat = false;
+            if (isStopped) {
+                return;
+            }
+            if (result.succeeded()) {
+                format = result.result();
+                scheduler.markReady(this);
+            } else if (result.cause() instanceof NotFoundException) {
+                // Without its format, the buffered data of a deleted stream cannot be decoded.
+                isReady = false;
+                fetcher.close();
+                discardBuffered();
+                onTruncated(-1);
+            } else {
+                scheduler.fail(ClientErrors.of(result.cause()));
+            }
+        });
     }
 
     /** Called when no complete event is buffered. */

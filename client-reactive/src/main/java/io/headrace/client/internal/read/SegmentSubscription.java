@@ -120,9 +120,13 @@ public final class SegmentSubscription<T> extends LoopSubscription<SegmentEvent<
             return;
         }
         List<Event<T>> events = new ArrayList<>();
-        lanes.emitBatch(BATCH_BYTES, events::add);
-        if (!events.isEmpty()) {
-            emit(new SegmentEvent.Read<>(events.get(0).pointer().segment(), events));
+        try {
+            lanes.emitBatch(BATCH_BYTES, events::add);
+        } finally {
+            // Also emit the events that precede one that cannot be deserialized.
+            if (!events.isEmpty()) {
+                emit(new SegmentEvent.Read<>(events.get(0).pointer().segment(), events));
+            }
         }
     }
 

@@ -9,7 +9,9 @@ import io.headrace.client.ReadFrom;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.Serializer;
 import io.headrace.client.StreamCut;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
 import io.headrace.client.TruncatedException;
@@ -18,8 +20,10 @@ import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.LoopSubscription;
+import io.headrace.codecs.record.RecordTrailer;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Future;
+import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
@@ -81,7 +85,7 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
     }
 
     /** Fetches the event at {@code pointer}. */
-    public static <T> Single<T> fetch(
+    public static <T> Single<StreamRecord<T>> fetch(
             LoopResources resources, EventPointer pointer, Serializer<T> serializer, ReaderOptions options) {
         return resources.loop().single(() -> SegmentPage.read(
                         resources,
@@ -94,11 +98,17 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
                         cause instanceof TruncatedException
                                 ? new NotFoundException("event at " + pointer + " was deleted", cause)
                                 : cause))
-                .map(page -> {
+                .compose(page -> {
                     if (page.events().isEmpty()) {
                         throw new NotFoundException("no event found at " + pointer);
                     }
-                    return serializer.deserialize(page.events().get(0).payload().nioBuffer());
+                    ByteBuffer payload = page.events().get(0).payload().nioBuffer();
+                    Future<StreamFormat> format = RecordTrailer.hasMagic(payload)
+                            ? EventDecoder.formatOf(resources, pointer.segment())
+                            : Future.succeededFuture(StreamFormat.VALUES);
+                    return format.map(found -> found == StreamFormat.RECORDS
+                            ? EventDecoder.record(serializer, pointer, payload)
+                            : StreamRecord.of(EventDecoder.value(serializer, pointer, payload)));
                 }));
     }
 

@@ -23,7 +23,6 @@ import io.headrace.codecs.wire.SegmentRequest.CreateTransientSegment;
 import io.headrace.codecs.wire.SegmentRequest.DeleteSegment;
 import io.headrace.codecs.wire.SegmentRequest.MergeSegments;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
@@ -59,9 +58,7 @@ final class LargeEventAppender {
     LargeEventAppender(LoopResources resources, String parent, PendingEvent event) {
         this.resources = resources;
         this.parent = parent;
-        this.framed = Unpooled.wrappedBuffer(
-                Unpooled.buffer(EventFrames.HEADER_BYTES).writeInt(0).writeInt(event.payload().length),
-                Unpooled.wrappedBuffer(event.payload()));
+        this.framed = event.storedForm();
     }
 
     /**

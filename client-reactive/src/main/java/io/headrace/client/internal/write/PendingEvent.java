@@ -1,11 +1,19 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.write;
 
+import io.headrace.client.Header;
 import io.headrace.client.HeadraceException;
+import io.headrace.client.RejectedException;
+import io.headrace.client.Serializer;
+import io.headrace.client.StreamFormat;
+import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -27,9 +35,31 @@ public final class PendingEvent {
         void onDurable(long heldBytes);
 
         void onFailed(HeadraceException cause);
+
+        /** Called instead of {@link #onFailed} if the stream's format cannot store the event. */
+        default void onRejected(IllegalArgumentException cause) {
+            onFailed(new RejectedException(String.valueOf(cause.getMessage()), cause));
+        }
+
+        /** Returns true if an earlier event with this callback has failed, so that this one would leave a gap. */
+        default boolean hasFailed() {
+            return false;
+        }
     }
 
+    private static final byte[] NO_BYTES = {};
+
     private final byte[] payload;
+
+    /** The key and other metadata: either the routing key alone, or a record whose value is {@link #payload}. */
+    private final @Nullable String routingKey;
+
+    private final @Nullable StreamRecord<byte[]> record;
+
+    private final long heldBytes;
+
+    /** The encoded metadata, which follows the payload in a stream of records. Accessed only on the event loop. */
+    private byte[] trailer = NO_BYTES;
 
     /** Whether the payload is stored with an event header. */
     private final boolean framed;
@@ -43,7 +73,20 @@ public final class PendingEvent {
     /** The link used by {@link PendingEventQueue}. */
     private @Nullable PendingEvent next;
 
-    private PendingEvent(byte[] payload, boolean framed, double position, Callback callback) {
+    private PendingEvent(
+            byte[] payload,
+            @Nullable String routingKey,
+            @Nullable StreamRecord<byte[]> record,
+            boolean framed,
+            double position,
+            Callback callback) {
+        this.routingKey = routingKey;
+        this.record = record;
+        this.heldBytes = (framed ? EventFrames.HEADER_BYTES : 0)
+                + OVERHEAD_BYTES
+                + (long) payload.length
+                + (routingKey == null ? 0 : routingKey.length())
+                + (record == null ? 0 : metadataBytes(record));
         this.payload = payload;
         this.framed = framed;
         this.position = position;
@@ -54,16 +97,78 @@ public final class PendingEvent {
     public static PendingEvent of(@Nullable String routingKey, byte[] payload, Callback callback) {
         double position =
                 routingKey == null ? ThreadLocalRandom.current().nextDouble() : RoutingKeyHash.position(routingKey);
-        return new PendingEvent(payload, true, position, callback);
+        return new PendingEvent(payload, routingKey, null, true, position, callback);
+    }
+
+    /** Creates an event from a record. Without a key, it is routed to a random segment. */
+    public static <T> PendingEvent of(StreamRecord<T> record, Serializer<T> serializer, Callback callback) {
+        return of(serialize(record, serializer), ThreadLocalRandom.current().nextDouble(), callback);
+    }
+
+    /** Creates an event from a record. Without a key, it is routed to {@code keylessPosition} in the key space. */
+    public static PendingEvent of(StreamRecord<byte[]> record, double keylessPosition, Callback callback) {
+        double position = record.keyBytes().map(RoutingKeyHash::position).orElse(keylessPosition);
+        return new PendingEvent(
+                record.isTombstone() ? NO_BYTES : record.value(), null, record, true, position, callback);
+    }
+
+    /** Serializes a record's value, if it has one. */
+    @SuppressWarnings("unchecked") // a tombstone has no value of either type
+    public static <T> StreamRecord<byte[]> serialize(StreamRecord<T> record, Serializer<T> serializer) {
+        return record.isTombstone()
+                ? (StreamRecord<byte[]>) record
+                : record.withValue(serializer.serialize(record.value()));
+    }
+
+    private static long metadataBytes(StreamRecord<?> record) {
+        long bytes = record.keyBytes().map(ByteBuffer::remaining).orElse(0);
+        for (Header header : record.headers()) {
+            bytes += OVERHEAD_BYTES + header.name().length() + header.size();
+        }
+        return bytes;
     }
 
     /** Creates a byte stream piece of at most {@link EventFrames#MAX_EVENT} bytes, which is stored without a header. */
     public static PendingEvent piece(byte[] bytes, Callback callback) {
-        return new PendingEvent(bytes, false, 0, callback);
+        return new PendingEvent(bytes, null, null, false, 0, callback);
     }
 
-    byte[] payload() {
-        return payload;
+    /**
+     * Encodes the metadata as the stream's format requires. Must be called once, before the event is routed.
+     *
+     * @param maxBytes the maximum size of the value and metadata
+     * @return the reason why the event must not be stored, or null
+     */
+    public @Nullable IllegalArgumentException applyFormat(StreamName stream, StreamFormat format, int maxBytes) {
+        if (callback.hasFailed()) {
+            return new IllegalArgumentException("an earlier event for stream " + stream + " has failed");
+        }
+        try {
+            if (format == StreamFormat.RECORDS) {
+                trailer = record == null ? RecordEncoder.trailer(routingKey) : RecordEncoder.trailer(record);
+            } else if (record != null) {
+                RecordEncoder.checkBareValue(record);
+            }
+        } catch (IllegalArgumentException e) {
+            return new IllegalArgumentException("cannot write to stream " + stream + ": " + e.getMessage());
+        }
+        return eventBytes() <= maxBytes
+                ? null
+                : new IllegalArgumentException(
+                        "cannot write to stream " + stream + ": the event with its key and headers"
+                                + " must be at most " + maxBytes + " bytes, got " + eventBytes());
+    }
+
+    private long eventBytes() {
+        return (long) payload.length + trailer.length;
+    }
+
+    /** Returns the event in its stored form, without copying it. */
+    ByteBuf storedForm() {
+        return Unpooled.wrappedBuffer(
+                Unpooled.buffer(EventFrames.HEADER_BYTES).writeInt(0).writeInt((int) eventBytes()),
+                Unpooled.wrappedBuffer(payload),
+                Unpooled.wrappedBuffer(trailer));
     }
 
     /** Returns the event's position in the key space. */
@@ -100,15 +205,19 @@ public final class PendingEvent {
         ClientLoop.invokeSafely(target -> target.onFailed(cause), callback);
     }
 
+    void onRejected(IllegalArgumentException cause) {
+        ClientLoop.invokeSafely(target -> target.onRejected(cause), callback);
+    }
+
     /** Returns the event's size in the segment. */
     long storedBytes() {
-        return framed ? EventFrames.HEADER_BYTES + (long) payload.length : payload.length;
+        return framed ? EventFrames.HEADER_BYTES + eventBytes() : payload.length;
     }
 
     /** Writes the event in its stored form. */
     void write(ByteBuf out) {
         if (framed) {
-            EventFrames.write(out, payload);
+            EventFrames.write(out, payload, trailer);
         } else {
             out.writeBytes(payload);
         }
@@ -116,10 +225,10 @@ public final class PendingEvent {
 
     /** Returns the event's approximate memory footprint in bytes. */
     public long heldBytes() {
-        return storedBytes() + OVERHEAD_BYTES;
+        return heldBytes;
     }
 
     boolean isLarge() {
-        return payload.length > EventFrames.MAX_EVENT;
+        return eventBytes() > EventFrames.MAX_EVENT;
     }
 }

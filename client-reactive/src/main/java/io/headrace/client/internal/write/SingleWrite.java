@@ -3,12 +3,14 @@ package io.headrace.client.internal.write;
 
 import io.headrace.client.HeadraceException;
 import io.headrace.client.Serializer;
+import io.headrace.client.StreamRecord;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.core.SingleObserver;
 import io.reactivex.rxjava3.disposables.Disposable;
 import io.reactivex.rxjava3.exceptions.Exceptions;
 import io.reactivex.rxjava3.plugins.RxJavaPlugins;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,21 +19,32 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SingleWrite<T> extends Single<T> {
     private final StreamWriter writer;
-    private final @Nullable String routingKey;
     private final T event;
-    private final Serializer<T> serializer;
+    private final Function<PendingEvent.Callback, PendingEvent> factory;
 
-    private SingleWrite(StreamWriter writer, @Nullable String routingKey, T event, Serializer<T> serializer) {
+    private SingleWrite(StreamWriter writer, T event, Function<PendingEvent.Callback, PendingEvent> factory) {
         this.writer = writer;
-        this.routingKey = routingKey;
         this.event = event;
-        this.serializer = serializer;
+        this.factory = factory;
     }
 
     /** Creates a write for one event. Without a routing key, the event may go to any segment. */
     public static <T> Single<T> of(
             StreamWriter writer, @Nullable String routingKey, T event, Serializer<T> serializer) {
-        return RxJavaPlugins.onAssembly(new SingleWrite<>(writer, routingKey, event, serializer));
+        return RxJavaPlugins.onAssembly(new SingleWrite<>(
+                writer, event, callback -> PendingEvent.of(routingKey, serializer.serialize(event), callback)));
+    }
+
+    /** Creates a write for one record. */
+    public static <T> Single<StreamRecord<T>> of(
+            StreamWriter writer, StreamRecord<T> record, Serializer<T> serializer) {
+        return of(writer, record, callback -> PendingEvent.of(record, serializer, callback));
+    }
+
+    /** Creates a write that stores the event from {@code factory} and then emits {@code result}. */
+    public static <T> Single<T> of(
+            StreamWriter writer, T result, Function<PendingEvent.Callback, PendingEvent> factory) {
+        return RxJavaPlugins.onAssembly(new SingleWrite<>(writer, result, factory));
     }
 
     @Override
@@ -43,7 +56,7 @@ public final class SingleWrite<T> extends Single<T> {
         }
         PendingEvent pending;
         try {
-            pending = PendingEvent.of(routingKey, serializer.serialize(event), callback);
+            pending = factory.apply(callback);
         } catch (Throwable e) {
             Exceptions.throwIfFatal(e);
             callback.error(e);
@@ -73,6 +86,11 @@ public final class SingleWrite<T> extends Single<T> {
 
         @Override
         public void onFailed(HeadraceException cause) {
+            error(cause);
+        }
+
+        @Override
+        public void onRejected(IllegalArgumentException cause) {
             error(cause);
         }
 

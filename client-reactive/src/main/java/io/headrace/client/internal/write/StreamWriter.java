@@ -4,6 +4,7 @@ package io.headrace.client.internal.write;
 import io.headrace.client.ClosedException;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.OverloadedException;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.UnavailableException;
@@ -51,6 +52,9 @@ public final class StreamWriter implements SegmentWriter.Owner {
     private @Nullable KeyRangeMap<SegmentWriter> keySpace;
 
     private @Nullable Future<KeyRangeMap<SegmentWriter>> segmentLookup;
+
+    /** Valid once the segments have been fetched. */
+    private StreamFormat format = StreamFormat.VALUES;
 
     private boolean started;
     private final Deque<PendingEvent> unrouted = new ArrayDeque<>();
@@ -177,7 +181,12 @@ public final class StreamWriter implements SegmentWriter.Owner {
         }
         Future<KeyRangeMap<SegmentWriter>> lookup = segmentLookup;
         if (lookup == null || lookup.isComplete()) {
-            lookup = target.segments().map(this::initRoutes);
+            Future<StreamFormat> formatLookup = target.format();
+            lookup = target.segments()
+                    .compose(current -> formatLookup.map(found -> {
+                        format = found;
+                        return initRoutes(current);
+                    }));
             segmentLookup = lookup;
         }
         return lookup;
@@ -190,9 +199,11 @@ public final class StreamWriter implements SegmentWriter.Owner {
         }
         KeyRangeMap<SegmentWriter> routes = KeyRangeMap.of(current, segment -> writer(segment.id()));
         keySpace = routes;
-        unrouted.forEach(this::route);
-        unrouted.clear();
+        for (PendingEvent event = unrouted.poll(); event != null; event = unrouted.poll()) {
+            accept(event);
+        }
         flushDirtyWriters();
+        checkDrained(); // all waiting events may have been rejected
         return routes;
     }
 
@@ -210,7 +221,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
                 heldBytes.addAndGet(-event.heldBytes());
                 event.onFailed(error);
             } else {
-                route(event);
+                accept(event);
             }
             if (++count == MAX_EVENTS_PER_TURN) {
                 break;
@@ -222,6 +233,18 @@ public final class StreamWriter implements SegmentWriter.Owner {
         flushDirtyWriters();
         scheduleTimeoutCheck();
         return count < MAX_EVENTS_PER_TURN;
+    }
+
+    /** Routes a new event. If the stream's format cannot store it, only that event fails. */
+    private void accept(PendingEvent event) {
+        IllegalArgumentException error =
+                keySpace == null ? null : event.applyFormat(stream, format, target.maxEventBytes());
+        if (error == null) {
+            route(event);
+        } else {
+            heldBytes.addAndGet(-event.heldBytes());
+            event.onRejected(error);
+        }
     }
 
     private void route(PendingEvent event) {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.write;
 
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriterOptions;
@@ -36,14 +37,15 @@ public final class TransactionWriter {
             TransactionCalls calls,
             StreamName stream,
             StartedTransaction started,
+            StreamFormat format,
             WriterOptions options) {
         this.resources = resources;
         this.calls = calls;
         this.stream = stream;
         this.id = started.id();
         this.options = options;
-        this.events =
-                new StreamWriter(resources, stream, WriteTarget.transaction(stream, id, started.segments()), options);
+        this.events = new StreamWriter(
+                resources, stream, WriteTarget.transaction(stream, id, started.segments(), format), options);
         schedulePing();
     }
 
@@ -52,8 +54,12 @@ public final class TransactionWriter {
         TransactionCalls calls = new TransactionCalls(resources.controller());
         return openWriter(
                 resources,
-                () -> calls.begin(stream, options.lease())
-                        .map(started -> new TransactionWriter(resources, calls, stream, started, options)),
+                () -> {
+                    Future<StreamFormat> format = resources.streams().format(stream);
+                    return calls.begin(stream, options.lease())
+                            .compose(started -> format.map(
+                                    found -> new TransactionWriter(resources, calls, stream, started, found, options)));
+                },
                 TransactionWriter::abandon);
     }
 
@@ -66,8 +72,16 @@ public final class TransactionWriter {
                 resources,
                 () -> calls.status(stream, id)
                         .compose(status -> resources.streams().epochSegments(stream, epoch))
-                        .map(segments -> new TransactionWriter(
-                                resources, calls, stream, new StartedTransaction(id, segments), options)),
+                        .compose(segments -> resources
+                                .streams()
+                                .format(stream)
+                                .map(format -> new TransactionWriter(
+                                        resources,
+                                        calls,
+                                        stream,
+                                        new StartedTransaction(id, segments),
+                                        format,
+                                        options))),
                 TransactionWriter::stopPinging);
     }
 

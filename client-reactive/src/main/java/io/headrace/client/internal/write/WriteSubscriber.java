@@ -3,6 +3,7 @@ package io.headrace.client.internal.write;
 
 import io.headrace.client.HeadraceException;
 import io.headrace.client.Serializer;
+import io.headrace.client.StreamRecord;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.CompletableEmitter;
 import io.reactivex.rxjava3.core.Flowable;
@@ -50,6 +51,8 @@ public final class WriteSubscriber<T> implements FlowableSubscriber<T>, PendingE
 
     /** Whether the upstream has terminated or an item could not be written. Further items are ignored. */
     private volatile boolean upstreamEnded;
+
+    private volatile boolean hasFailed;
 
     private final AtomicReference<@Nullable Throwable> upstreamError = new AtomicReference<>();
 
@@ -100,6 +103,15 @@ public final class WriteSubscriber<T> implements FlowableSubscriber<T>, PendingE
     public static <T> Completable of(
             Publisher<? extends T> events, EventFactory<? super T> factory, StreamWriter writer) {
         return of(events, factory, writer, new AtomicLong());
+    }
+
+    /** Returns a {@link Completable} that writes the records on subscription and counts the durable ones. */
+    public static <T> Completable ofRecords(
+            Publisher<StreamRecord<T>> records,
+            Serializer<T> serializer,
+            StreamWriter writer,
+            AtomicLong durableCount) {
+        return of(records, (record, outcome) -> PendingEvent.of(record, serializer, outcome), writer, durableCount);
     }
 
     private static <T> Completable of(
@@ -214,8 +226,23 @@ public final class WriteSubscriber<T> implements FlowableSubscriber<T>, PendingE
 
     @Override
     public void onFailed(HeadraceException cause) {
+        fail(cause);
+    }
+
+    @Override
+    public void onRejected(IllegalArgumentException cause) {
+        fail(cause);
+    }
+
+    private void fail(RuntimeException cause) {
+        hasFailed = true;
         cancel();
         emitter.tryOnError(cause);
+    }
+
+    @Override
+    public boolean hasFailed() {
+        return hasFailed;
     }
 
     private void finish(long amount) {

@@ -4,12 +4,14 @@ package io.headrace.client.internal.write;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.SealedException;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.codecs.wire.EventFrames;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.UUID;
@@ -19,6 +21,16 @@ interface WriteTarget {
 
     /** Fetches the initial segments. The result is empty if the target no longer accepts writes. */
     Future<List<StreamSegment>> segments();
+
+    /** Fetches the format in which events are stored. */
+    default Future<StreamFormat> format() {
+        return Future.succeededFuture(StreamFormat.VALUES);
+    }
+
+    /** Returns the maximum size of an event's value and metadata, in bytes. */
+    default int maxEventBytes() {
+        return Integer.MAX_VALUE - EventFrames.HEADER_BYTES;
+    }
 
     /** Returns the qualified name of the segment with the given ID. */
     String nameOf(long segmentId);
@@ -34,6 +46,11 @@ interface WriteTarget {
             @Override
             public Future<List<StreamSegment>> segments() {
                 return resources.streams().currentSegments(stream);
+            }
+
+            @Override
+            public Future<StreamFormat> format() {
+                return resources.streams().format(stream);
             }
 
             @Override
@@ -88,11 +105,21 @@ interface WriteTarget {
      * Creates a target for a transaction. Its segments never change, so a sealed or deleted segment means that the
      * transaction is no longer open.
      */
-    static WriteTarget transaction(StreamName stream, UUID id, List<StreamSegment> segments) {
+    static WriteTarget transaction(StreamName stream, UUID id, List<StreamSegment> segments, StreamFormat format) {
         return new WriteTarget() {
             @Override
             public Future<List<StreamSegment>> segments() {
                 return Future.succeededFuture(segments);
+            }
+
+            @Override
+            public Future<StreamFormat> format() {
+                return Future.succeededFuture(format);
+            }
+
+            @Override
+            public int maxEventBytes() {
+                return EventFrames.MAX_EVENT;
             }
 
             @Override

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.OverloadedException;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.producer.EventSequence.NumberedEvent;
 import io.vertx.core.Future;
@@ -14,7 +15,7 @@ final class EventSequenceTest {
     private final EventSequence events = new EventSequence(1000);
 
     private Future<Boolean> accept(long number) {
-        return events.accept(number, new NumberedEvent("key", new byte[10]));
+        return events.accept(number, new NumberedEvent(StreamRecord.of(new byte[10]), 0));
     }
 
     @Test
@@ -42,7 +43,7 @@ final class EventSequenceTest {
 
     @Test
     void limitsBytesInFlightButAcceptsOneOversizedEvent() {
-        NumberedEvent large = new NumberedEvent("key", new byte[2000]);
+        NumberedEvent large = new NumberedEvent(StreamRecord.of(new byte[2000]), 0);
         assertThat(events.accept(1, large).isComplete()).isFalse();
         assertThat(accept(2).cause()).isInstanceOf(OverloadedException.class);
         events.acknowledge(1);

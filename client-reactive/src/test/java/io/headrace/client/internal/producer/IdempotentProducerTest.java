@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.OverloadedException;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.WriterOptions;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.loop.ClientLoop;
@@ -46,7 +47,7 @@ final class IdempotentProducerTest {
     }
 
     private TestObserver<Boolean> write(long sequence, int bytes) {
-        return loop.single(() -> producer.write(sequence, null, new byte[bytes]))
+        return loop.single(() -> producer.write(sequence, StreamRecord.of(new byte[bytes])))
                 .test();
     }
 }

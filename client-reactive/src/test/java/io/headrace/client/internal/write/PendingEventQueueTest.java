@@ -75,10 +75,10 @@ final class PendingEventQueueTest {
     }
 
     private static int thread(PendingEvent event) {
-        return ByteBuffer.wrap(event.payload()).getInt();
+        return event.storedForm().getInt(8);
     }
 
     private static int number(PendingEvent event) {
-        return ByteBuffer.wrap(event.payload()).getInt(4);
+        return event.storedForm().getInt(12);
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams.api;
 
+import io.headrace.engine.codec.Since;
 import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -12,13 +13,15 @@ import org.jspecify.annotations.Nullable;
  * @param retention the retention policy, or null to retain all data
  * @param timestampAggregationTimeoutMillis how long an idle writer holds back watermarks
  * @param rolloverBytes the chunk size in long-term storage, or 0 for the store's default
+ * @param storesRecords whether clients store a key, timestamp and headers with each event; fixed at creation
  */
 public record StreamConfiguration(
         ScalingPolicy scaling,
         @Nullable RetentionPolicy retention,
         long timestampAggregationTimeoutMillis,
         SortedSet<String> tags,
-        long rolloverBytes) {
+        long rolloverBytes,
+        @Since(3) boolean storesRecords) {
 
     /** Maximum number of tags per stream. */
     public static final int MAX_TAGS = 127;
@@ -28,6 +31,16 @@ public record StreamConfiguration(
 
     public StreamConfiguration {
         tags = Collections.unmodifiableSortedSet(new TreeSet<>(tags));
+    }
+
+    /** Creates the configuration of a stream that stores bare values. */
+    public StreamConfiguration(
+            ScalingPolicy scaling,
+            @Nullable RetentionPolicy retention,
+            long timestampAggregationTimeoutMillis,
+            SortedSet<String> tags,
+            long rolloverBytes) {
+        this(scaling, retention, timestampAggregationTimeoutMillis, tags, rolloverBytes, false);
     }
 
     public static StreamConfiguration of(ScalingPolicy scaling) {
@@ -49,6 +62,12 @@ public record StreamConfiguration(
     }
 
     public StreamConfiguration withTags(SortedSet<String> newTags) {
-        return new StreamConfiguration(scaling, retention, timestampAggregationTimeoutMillis, newTags, rolloverBytes);
+        return new StreamConfiguration(
+                scaling, retention, timestampAggregationTimeoutMillis, newTags, rolloverBytes, storesRecords);
+    }
+
+    public StreamConfiguration withRecords(boolean isEnabled) {
+        return new StreamConfiguration(
+                scaling, retention, timestampAggregationTimeoutMillis, tags, rolloverBytes, isEnabled);
     }
 }

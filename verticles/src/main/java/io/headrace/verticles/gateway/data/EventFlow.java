@@ -157,7 +157,7 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
     @Override
     public void onNext(Event<byte[]> event) {
         remaining--;
-        if (!event.hasValue()) {
+        if (!event.hasValue() && !event.isTombstone()) {
             // The event exceeds the batch size, so it ends this batch.
             context.runOnContext(nothing -> fetch(event));
             return;

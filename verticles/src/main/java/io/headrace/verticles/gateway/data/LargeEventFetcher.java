@@ -45,7 +45,7 @@ final class LargeEventFetcher {
                 context,
                 client.reader(stream, Serializers.bytes())
                         .with(EventFlow.DEFAULT_READER_OPTIONS)
-                        .fetch(pointer)
-                        .map(value -> encoder.apply(new Event<>(value, pointer, event::position))));
+                        .fetchRecord(pointer)
+                        .map(record -> encoder.apply(Event.of(record, pointer, event::position))));
     }
 }

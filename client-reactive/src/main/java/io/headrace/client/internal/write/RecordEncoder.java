@@ -1,0 +1,49 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.write;
+
+import io.headrace.client.Header;
+import io.headrace.client.StreamRecord;
+import io.headrace.codecs.record.RecordTrailer;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Encodes the metadata of records. Methods throw {@link IllegalArgumentException} if it cannot be stored. */
+final class RecordEncoder {
+    private RecordEncoder() {}
+
+    /** Encodes a routing key and the current time. */
+    static byte[] trailer(@Nullable String routingKey) {
+        ByteBuffer key = routingKey == null ? null : ByteBuffer.wrap(routingKey.getBytes(StandardCharsets.UTF_8));
+        return new RecordTrailer(false, System.currentTimeMillis(), key, List.of()).encode();
+    }
+
+    static byte[] trailer(StreamRecord<?> record) {
+        List<RecordTrailer.Header> headers = new ArrayList<>();
+        for (Header header : record.headers()) {
+            headers.add(
+                    new RecordTrailer.Header(header.name(), header.isNull() ? null : ByteBuffer.wrap(header.value())));
+        }
+        long millis = record.timestamp().map(Instant::toEpochMilli).orElseGet(System::currentTimeMillis);
+        return new RecordTrailer(record.isTombstone(), millis, record.keyBytes().orElse(null), headers).encode();
+    }
+
+    /** Checks that a stream of values would drop no part of the record other than its key. */
+    static void checkBareValue(StreamRecord<?> record) {
+        if (!record.headers().isEmpty()) {
+            throw unsupported("headers");
+        } else if (record.timestamp().isPresent()) {
+            throw unsupported("timestamps");
+        } else if (record.isTombstone()) {
+            throw unsupported("null values");
+        }
+    }
+
+    private static IllegalArgumentException unsupported(String part) {
+        return new IllegalArgumentException(
+                "its format is values, which does not store " + part + "; use a stream with the format records");
+    }
+}
