@@ -43,19 +43,19 @@ public class Finding {
     public static void main(String[] args) throws Exception {
         ServerConfiguration bookie = startZooKeeper();
         String data = Files.createTempDirectory("data").toString();
-        boolean asFound = starts(bookie, data + "/bookie")
-                & starts(bookie, data + "/bookie")
-                & !starts(bookie, data + "/./bookie");
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        boolean reproduced = tryStart(bookie, data + "/bookie")
+                & tryStart(bookie, data + "/bookie")
+                & !tryStart(bookie, data + "/./bookie");
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
-    static boolean starts(ServerConfiguration bookie, String directory) {
+    static boolean tryStart(ServerConfiguration bookie, String directory) {
         bookie.setJournalDirName(directory).setLedgerDirNames(new String[] {directory});
         try (LifecycleComponentStack server =
                 EmbeddedServer.builder(new BookieConfiguration(bookie)).build().getLifecycleComponentStack()) {
             server.start();
-            System.out.println(directory + ": starts");
+            System.out.println(directory + ": started");
             return true;
         } catch (Exception e) {
             System.out.println(directory + ": " + e.getClass().getSimpleName());

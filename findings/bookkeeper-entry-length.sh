@@ -57,16 +57,16 @@ public class Finding {
         for (int i = 0; i < 3; i++) {
             ledger.append(new byte[100]);
         }
-        boolean asFound = true;
+        boolean reproduced = true;
         try (LedgerEntries entries = ledger.read(0, 2)) {
             for (LedgerEntry entry : entries) {
                 int bytes = entry.getEntryBuffer().readableBytes();
                 System.out.println("entry " + entry.getEntryId() + " of " + bytes + " bytes: getLength() = " + entry.getLength());
-                asFound &= bytes == 100 && entry.getLength() == 100 * (entry.getEntryId() + 1);
+                reproduced &= bytes == 100 && entry.getLength() == 100 * (entry.getEntryId() + 1);
             }
         }
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
     /** Starts ZooKeeper in this process and returns the settings of a bookie that uses it. */

@@ -59,14 +59,14 @@ public class Finding {
                 .execute().get();
         writer.append(new byte[100]);
         newOwner.newOpenLedgerOp().withLedgerId(writer.getId()).withPassword(PASSWORD).withRecovery(true).execute().get();
-        System.out.println("another client has fenced the ledger and closed it");
+        System.out.println("a second client fenced and closed the ledger");
 
         String append = outcome(() -> writer.append(new byte[100]));
         String close = outcome(writer::close);
-        System.out.println("the old writer: append() " + append + ", then close() " + close);
-        boolean asFound = append.startsWith("fails") && close.equals("succeeds");
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        System.out.println("fenced writer: append() " + append + ", then close() " + close);
+        boolean reproduced = append.startsWith("fails") && close.equals("succeeds");
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
     interface Call {

@@ -51,19 +51,19 @@ public class Finding {
         lookUp(client).get();
 
         zooKeeper.shutdown();
-        long away = System.nanoTime();
+        long outageStart = System.nanoTime();
         CompletableFuture<Void> first = lookUp(client);
         TimeUnit.MILLISECONDS.sleep(2_500); // the client attempts to reconnect at least every two seconds
         start(port);
         TimeUnit.MILLISECONDS.sleep(2_500);
         lookUp(client).get(60, TimeUnit.SECONDS);
-        double later = secondsSince(away);
+        double secondRequestSeconds = secondsSince(outageStart);
         first.get(60, TimeUnit.SECONDS);
-        double answered = secondsSince(away);
-        System.out.printf("a later request is answered after %.1f s, the first one after %.1f s%n", later, answered);
-        boolean asFound = later < 10 && answered >= 15;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        double firstRequestSeconds = secondsSince(outageStart);
+        System.out.printf("the second request completed after %.1f s, the first after %.1f s%n", secondRequestSeconds, firstRequestSeconds);
+        boolean reproduced = secondRequestSeconds < 10 && firstRequestSeconds >= 15;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
     /** Completes when ZooKeeper reports that the ledger does not exist. */

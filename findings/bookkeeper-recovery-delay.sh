@@ -45,9 +45,9 @@ public class Finding {
         int first = delayInEffect(conf);
         conf.setLostBookieRecoveryDelay(600);
         int second = delayInEffect(conf);
-        boolean asFound = first == 0 && second == 0;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        boolean reproduced = first == 0 && second == 0;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
     static int delayInEffect(ServerConfiguration conf) throws Exception {

@@ -34,11 +34,11 @@ public class Finding {
         configuration.setMetadataServiceUri(uri);
         String used = configuration.getMetadataServiceUri();
         String path = ZKMetadataDriverBase.resolveZkLedgersRootPath(configuration);
-        System.out.println("set:  " + uri);
-        System.out.println("used: " + used + ", path '" + path + "'");
-        boolean asFound = used.equals("zk+hierarchical://one:2181") && path.isEmpty();
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        System.out.println("configured URI: " + uri);
+        System.out.println("effective URI:  " + used + ", path '" + path + "'");
+        boolean reproduced = used.equals("zk+hierarchical://one:2181") && path.isEmpty();
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 }
 JAVA

@@ -39,18 +39,18 @@ public class Finding {
         TestingServer server = new TestingServer();
         CuratorFramework first = connect(server);
         CuratorFramework second = connect(server);
-        boolean firstHasIt = claims(first, "first");
-        boolean secondHasIt = claims(second, "second");
+        boolean firstClaimed = tryClaim(first, "first");
+        boolean secondClaimed = tryClaim(second, "second");
         Stat node = new Stat();
         String data = new String(first.getData().storingStatIn(node).forPath("/servers/a"));
-        boolean ofFirst = node.getEphemeralOwner()
+        boolean ownedByFirst = node.getEphemeralOwner()
                 == first.getZookeeperClient().getZooKeeper().getSessionId();
-        System.out.println("the first has it: " + firstHasIt + ", the second has it: " + secondHasIt);
-        System.out.println("the node belongs to the " + (ofFirst ? "first" : "second") + ", and its data is of the " + data);
+        System.out.println("first claim succeeded: " + firstClaimed + ", second claim succeeded: " + secondClaimed);
+        System.out.println("node owner: " + (ownedByFirst ? "first" : "second") + " client; node data: " + data + " client");
 
-        boolean asFound = firstHasIt && secondHasIt && ofFirst && data.equals("second");
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        Runtime.getRuntime().halt(asFound ? 0 : 1);
+        boolean reproduced = firstClaimed && secondClaimed && ownedByFirst && data.equals("second");
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        Runtime.getRuntime().halt(reproduced ? 0 : 1);
     }
 
     static CuratorFramework connect(TestingServer server) {
@@ -59,7 +59,7 @@ public class Finding {
         return client;
     }
 
-    static boolean claims(CuratorFramework client, String data) throws Exception {
+    static boolean tryClaim(CuratorFramework client, String data) throws Exception {
         PersistentNode node = new PersistentNode(client, CreateMode.EPHEMERAL, false, "/servers/a", data.getBytes());
         node.start();
         return node.waitForInitialCreate(10, TimeUnit.SECONDS);

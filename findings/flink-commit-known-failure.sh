@@ -43,22 +43,22 @@ import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 public class Finding {
     public static void main(String[] args) {
-        boolean known = succeeds(CommitRequest::signalFailedWithKnownReason);
-        boolean unknown = succeeds(CommitRequest::signalFailedWithUnknownReason);
-        System.out.println("nothing was committed, for a known reason: the job " + (known ? "succeeds" : "fails"));
-        System.out.println("nothing was committed, for an unknown reason: the job " + (unknown ? "succeeds" : "fails"));
+        boolean known = jobSucceeds(CommitRequest::signalFailedWithKnownReason);
+        boolean unknown = jobSucceeds(CommitRequest::signalFailedWithUnknownReason);
+        System.out.println("commit failed with a known reason: the job " + (known ? "succeeds" : "fails"));
+        System.out.println("commit failed with an unknown reason: the job " + (unknown ? "succeeds" : "fails"));
 
-        boolean asFound = known && !unknown;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        Runtime.getRuntime().halt(asFound ? 0 : 1);
+        boolean reproduced = known && !unknown;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        Runtime.getRuntime().halt(reproduced ? 0 : 1);
     }
 
-    static boolean succeeds(Signal signal) {
+    static boolean jobSucceeds(Signal signal) {
         Configuration once = new Configuration();
         once.set(RestartStrategyOptions.RESTART_STRATEGY, "none");
         StreamExecutionEnvironment job = StreamExecutionEnvironment.createLocalEnvironment(1, once);
         job.enableCheckpointing(100);
-        job.fromSequence(1, 10).sinkTo(new FullSink(signal));
+        job.fromSequence(1, 10).sinkTo(new DiskFullSink(signal));
         try {
             job.execute();
             return true;
@@ -70,10 +70,10 @@ public class Finding {
     interface Signal extends BiConsumer<CommitRequest<String>, Throwable>, Serializable {}
 
     /** Simulates a full store: nothing can be committed. */
-    static class FullSink implements Sink<Long>, SupportsCommitter<String> {
+    static class DiskFullSink implements Sink<Long>, SupportsCommitter<String> {
         private final Signal signal;
 
-        FullSink(Signal signal) {
+        DiskFullSink(Signal signal) {
             this.signal = signal;
         }
 

@@ -41,32 +41,32 @@ import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 public class Finding {
     static final AtomicInteger ATTEMPTS = new AtomicInteger();
-    static final AtomicLong FIRST = new AtomicLong();
-    static final AtomicLong LAST = new AtomicLong();
+    static final AtomicLong FIRST_ATTEMPT = new AtomicLong();
+    static final AtomicLong LAST_ATTEMPT = new AtomicLong();
 
     public static void main(String[] args) {
         Configuration once = new Configuration();
         once.set(RestartStrategyOptions.RESTART_STRATEGY, "none");
         StreamExecutionEnvironment job = StreamExecutionEnvironment.createLocalEnvironment(1, once);
         job.enableCheckpointing(100);
-        job.fromSequence(1, 10).sinkTo(new AwaySink());
+        job.fromSequence(1, 10).sinkTo(new UnavailableSink());
         String end;
         try {
             job.execute();
-            end = "finishes";
+            end = "finished";
         } catch (Exception e) {
-            end = "fails";
+            end = "failed";
         }
-        long millis = (LAST.get() - FIRST.get()) / 1_000_000;
+        long millis = (LAST_ATTEMPT.get() - FIRST_ATTEMPT.get()) / 1_000_000;
         System.out.println("attempts: " + ATTEMPTS + ", all within " + millis + " ms; then the job " + end);
 
-        boolean asFound = ATTEMPTS.get() == 11 && millis < 5_000 && end.equals("fails");
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        Runtime.getRuntime().halt(asFound ? 0 : 1);
+        boolean reproduced = ATTEMPTS.get() == 11 && millis < 5_000 && end.equals("failed");
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        Runtime.getRuntime().halt(reproduced ? 0 : 1);
     }
 
     /** Simulates an unavailable store: nothing can be committed yet. */
-    static class AwaySink implements Sink<Long>, SupportsCommitter<String> {
+    static class UnavailableSink implements Sink<Long>, SupportsCommitter<String> {
         @Override
         public CommittingSinkWriter<Long, String> createWriter(WriterInitContext context) {
             return new CommittingSinkWriter<>() {
@@ -91,8 +91,8 @@ public class Finding {
             return new Committer<>() {
                 @Override
                 public void commit(Collection<CommitRequest<String>> requests) {
-                    FIRST.compareAndSet(0, System.nanoTime());
-                    LAST.set(System.nanoTime());
+                    FIRST_ATTEMPT.compareAndSet(0, System.nanoTime());
+                    LAST_ATTEMPT.set(System.nanoTime());
                     ATTEMPTS.incrementAndGet();
                     requests.forEach(CommitRequest::retryLater);
                 }

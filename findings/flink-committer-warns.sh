@@ -39,12 +39,12 @@ import org.apache.flink.core.io.SimpleVersionedSerializer;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 public class Finding {
-    static final Logger ALL = Logger.getLogger("");
+    static final Logger ROOT_LOGGER = Logger.getLogger("");
     static final AtomicInteger WARNINGS = new AtomicInteger();
     static final AtomicInteger COMMITS = new AtomicInteger();
 
     public static void main(String[] args) throws Exception {
-        ALL.getHandlers()[0].setFilter(line -> {
+        ROOT_LOGGER.getHandlers()[0].setFilter(line -> {
             if (line.getLevel() == Level.WARNING && line.getMessage().matches("Name collision.*'pendingCommittables'.*")) {
                 WARNINGS.incrementAndGet();
             }
@@ -57,11 +57,11 @@ public class Finding {
         while (COMMITS.get() < 20) {
             Thread.sleep(10);
         }
-        System.out.println("after 20 checkpoints there are " + WARNINGS + " such warnings");
+        System.out.println("name collision warnings after 20 checkpoints: " + WARNINGS);
 
-        boolean asFound = WARNINGS.get() >= 20;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        Runtime.getRuntime().halt(asFound ? 0 : 1);
+        boolean reproduced = WARNINGS.get() >= 20;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        Runtime.getRuntime().halt(reproduced ? 0 : 1);
     }
 
     /** Commits once for each checkpoint. */

@@ -48,28 +48,28 @@ public class Finding {
     static final AtomicInteger ENUMERATORS_RESTORED = new AtomicInteger();
 
     /** The enumerator's request count when the reader is restored; -1 until then. */
-    static volatile int remembered = -1;
+    static volatile int retainedRequests = -1;
 
     static volatile boolean requested;
 
     public static void main(String[] args) throws Exception {
         StreamExecutionEnvironment job = StreamExecutionEnvironment.createLocalEnvironment(1);
         job.enableCheckpointing(100);
-        job.fromSource(new OneSplit(), WatermarkStrategy.noWatermarks(), "source").sinkTo(new DiscardingSink<>());
+        job.fromSource(new SingleSplitSource(), WatermarkStrategy.noWatermarks(), "source").sinkTo(new DiscardingSink<>());
         job.execute();
-        System.out.println("after the failure of a task, restored from the checkpoint: " + READERS_RESTORED + " reader, "
+        System.out.println("restored from the checkpoint after a task failure: " + READERS_RESTORED + " reader, "
                 + ENUMERATORS_RESTORED + " enumerators");
-        System.out.println("what the enumerator noted behind the checkpoint is " + (remembered > 0 ? "still there" : "forgotten"));
+        System.out.println("enumerator state changed after the checkpoint was " + (retainedRequests > 0 ? "retained" : "rolled back"));
 
-        boolean asFound = READERS_RESTORED.get() == 1 && ENUMERATORS_RESTORED.get() == 0 && remembered > 0;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        Runtime.getRuntime().halt(asFound ? 0 : 1);
+        boolean reproduced = READERS_RESTORED.get() == 1 && ENUMERATORS_RESTORED.get() == 0 && retainedRequests > 0;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        Runtime.getRuntime().halt(reproduced ? 0 : 1);
     }
 
     record Split(String splitId) implements SourceSplit {}
 
     /** A single task that fails once after a checkpoint and ends the job once restored. */
-    static class OneSplit implements Source<Long, Split, Integer> {
+    static class SingleSplitSource implements Source<Long, Split, Integer> {
         @Override
         public Boundedness getBoundedness() {
             return Boundedness.BOUNDED;
@@ -154,7 +154,7 @@ public class Finding {
         @Override
         public void addReader(int subtask) {
             if (assigned) {
-                remembered = requests;
+                retainedRequests = requests;
             } else {
                 context.assignSplit(new Split("a"), subtask);
                 assigned = true;
@@ -189,11 +189,11 @@ public class Finding {
 
         @Override
         public InputStatus pollNext(ReaderOutput<Long> output) throws Exception {
-            if (restored && remembered >= 0) {
+            if (restored && retainedRequests >= 0) {
                 return InputStatus.END_OF_INPUT;
             }
             if (requested && !restored) {
-                throw new Exception("a task fails");
+                throw new Exception("injected task failure");
             }
             Thread.sleep(1);
             return InputStatus.MORE_AVAILABLE;

@@ -36,11 +36,11 @@ import org.apache.hadoop.fs.Path;
 public class Finding {
     public static void main(String[] args) throws Exception {
         LocalFileSystem local = FileSystem.getLocal(new Configuration());
-        long checked = lengthAfterSync(local, "LocalFileSystem, which file:// stands for");
+        long checked = lengthAfterSync(local, "LocalFileSystem (the default for file://)");
         long raw = lengthAfterSync(local.getRawFileSystem(), "RawLocalFileSystem");
-        boolean asFound = checked == 0 && raw == 100;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        boolean reproduced = checked == 0 && raw == 100;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
     static long lengthAfterSync(FileSystem files, String name) throws Exception {
@@ -49,7 +49,7 @@ public class Finding {
             log.write(new byte[100]);
             log.hsync();
             long length = Files.size(file);
-            System.out.println(name + ": 100 bytes written and synced, " + length + " in the file");
+            System.out.println(name + ": 100 bytes written and synced, file length " + length);
             return length;
         }
     }

@@ -30,22 +30,22 @@ import com.hazelcast.map.IMap;
 
 public class Finding {
     public static void main(String[] args) {
-        IMap<String, String> map = startAlone().getMap("map");
+        IMap<String, String> map = startSingleMember().getMap("map");
         map.put("free", "old");
         map.put("locked", "old");
         map.lock("locked");
         map.clear();
-        System.out.println("after clear() by the thread with the lock: " + map.entrySet());
-        boolean asFound = map.size() == 1 && map.containsKey("locked");
+        System.out.println("after clear() by the lock holder: " + map.entrySet());
+        boolean reproduced = map.size() == 1 && map.containsKey("locked");
 
         map.remove("locked");
         System.out.println("after remove() by the same thread: " + map.entrySet());
-        asFound &= map.isEmpty();
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        reproduced &= map.isEmpty();
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
-    static HazelcastInstance startAlone() {
+    static HazelcastInstance startSingleMember() {
         System.setProperty("hazelcast.logging.type", "none");
         Config config = new Config().setProperty("hazelcast.phone.home.enabled", "false");
         config.getNetworkConfig().getJoin().getAutoDetectionConfig().setEnabled(false);

@@ -33,25 +33,25 @@ import java.util.concurrent.TimeUnit;
 
 public class Finding {
     public static void main(String[] args) {
-        IMap<String, Integer> map = startAlone().getMap("map");
+        IMap<String, Integer> map = startSingleMember().getMap("map");
         map.put("untouched", 1, 1, TimeUnit.HOURS);
         map.put("replaced", 1, 1, TimeUnit.HOURS);
         map.put("processed", 1, 1, TimeUnit.HOURS);
         map.replace("replaced", 1, 2);
         map.executeOnKey("processed", (EntryProcessor<String, Integer, Object>) entry -> entry.setValue(2));
 
-        boolean asFound = !isForEver(map, "untouched") & isForEver(map, "replaced") & isForEver(map, "processed");
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        boolean reproduced = !neverExpires(map, "untouched") & neverExpires(map, "replaced") & neverExpires(map, "processed");
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
-    static boolean isForEver(IMap<String, Integer> map, String key) {
+    static boolean neverExpires(IMap<String, Integer> map, String key) {
         long millis = map.getEntryView(key).getTtl();
-        System.out.println(key + ": time to live " + (millis == Long.MAX_VALUE ? "for ever" : millis + " ms"));
+        System.out.println(key + ": TTL " + (millis == Long.MAX_VALUE ? "unlimited" : millis + " ms"));
         return millis == Long.MAX_VALUE;
     }
 
-    static HazelcastInstance startAlone() {
+    static HazelcastInstance startSingleMember() {
         System.setProperty("hazelcast.logging.type", "none");
         Config config = new Config().setProperty("hazelcast.phone.home.enabled", "false");
         config.getNetworkConfig().getJoin().getAutoDetectionConfig().setEnabled(false);

@@ -54,10 +54,10 @@ public class Finding {
         log.close();
         String second = read(hdfs, inSnapshot);
 
-        System.out.println("log in the snapshot, at once: '" + first + "', later: '" + second + "'");
-        boolean asFound = first.equals("before ") && second.equals("before after");
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        System.out.println("file contents when the snapshot was taken: '" + first + "', after a later append: '" + second + "'");
+        boolean reproduced = first.equals("before ") && second.equals("before after");
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
     static String read(DistributedFileSystem hdfs, Path file) throws Exception {

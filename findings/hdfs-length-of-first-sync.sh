@@ -43,20 +43,20 @@ public class Finding {
 
         Path file = new Path("/log");
         FSDataOutputStream log = hdfs.create(file);
-        boolean asFound = true;
+        boolean reproduced = true;
         for (int synced = 100; synced <= 300; synced += 100) {
             log.write(new byte[100]);
             log.hsync();
-            long told = hdfs.getFileStatus(file).getLen();
+            long reported = hdfs.getFileStatus(file).getLen();
             int read;
             try (InputStream bytes = hdfs.open(file)) {
                 read = bytes.readAllBytes().length;
             }
-            System.out.println("synced " + synced + ", length told " + told + ", bytes read " + read);
-            asFound &= told == 100 && read == synced;
+            System.out.println("bytes synced " + synced + ", reported length " + reported + ", bytes read " + read);
+            reproduced &= reported == 100 && read == synced;
         }
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 }
 JAVA

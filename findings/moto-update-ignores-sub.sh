@@ -29,14 +29,14 @@ template = json.dumps({
         for name, value in values.items()}})
 
 
-def stack(key):
+def stack_arguments(key):
     return {"StackName": "one", "TemplateBody": template, "Parameters": [{"ParameterKey": "Key", "ParameterValue": key}]}
 
 
 with mock_aws():
     stacks = boto3.client("cloudformation")
-    stacks.create_stack(**stack("old"))
-    stacks.update_stack(**stack("new"))
+    stacks.create_stack(**stack_arguments("old"))
+    stacks.update_stack(**stack_arguments("new"))
     print(stacks.describe_stacks(StackName="one")["Stacks"][0]["StackStatus"])
     for name in values:
         versions = boto3.client("ec2").describe_launch_template_versions(LaunchTemplateName=name, Versions=["$Latest"])
@@ -46,6 +46,6 @@ END
 echo "moto $version"
 echo "$seen"
 [ "$seen" = $'UPDATE_COMPLETE\nByRef: new\nBySub: old' ] || {
-  echo "NOT as found"
+  echo "NOT reproduced: the behavior has changed."
   exit 1
 }

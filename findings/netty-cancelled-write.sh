@@ -40,7 +40,7 @@ public class Finding {
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
         CompletableFuture<String> received = new CompletableFuture<>();
         Channel server = new ServerBootstrap().group(loops).channel(NioServerSocketChannel.class)
-                .childHandler(new UntilClosed(received)).bind("127.0.0.1", 0).sync().channel();
+                .childHandler(new CollectingHandler(received)).bind("127.0.0.1", 0).sync().channel();
         Channel client = new Bootstrap().group(loops).channel(NioSocketChannel.class)
                 .handler(new ChannelInboundHandlerAdapter()).connect(server.localAddress()).sync().channel();
 
@@ -51,11 +51,11 @@ public class Finding {
 
         System.out.println("written:  [header 1][body 1][header 2][body 2]");
         System.out.println("received: " + received.get());
-        System.out.println("cancel() of [body 1] said " + cancelled);
-        boolean asFound = cancelled && received.get().equals("[header 1][header 2][body 2]");
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
+        System.out.println("cancel() of [body 1] returned " + cancelled);
+        boolean reproduced = cancelled && received.get().equals("[header 1][header 2][body 2]");
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
         loops.shutdownGracefully();
-        System.exit(asFound ? 0 : 1);
+        System.exit(reproduced ? 0 : 1);
     }
 
     static ByteBuf bytes(String text) {
@@ -63,11 +63,11 @@ public class Finding {
     }
 
     /** Collects received data until the peer closes the connection. */
-    static class UntilClosed extends SimpleChannelInboundHandler<ByteBuf> {
+    static class CollectingHandler extends SimpleChannelInboundHandler<ByteBuf> {
         final StringBuilder text = new StringBuilder();
         final CompletableFuture<String> whole;
 
-        UntilClosed(CompletableFuture<String> whole) {
+        CollectingHandler(CompletableFuture<String> whole) {
             this.whole = whole;
         }
 

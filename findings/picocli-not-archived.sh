@@ -43,7 +43,8 @@ javac -proc:none -d classes -cp lib/picocli-$version.jar Finding.java
 classes=finding.jar:lib/picocli-$version.jar
 archive=(-Xlog:cds=off -Xlog:cds+dynamic=off)
 
-shared() { # options ...: counts picocli classes loaded from the archive and from the jar
+# count_classes [JVM_OPTION]...   counts the picocli classes loaded from the archive and from the jar
+count_classes() {
   java "$@" "${archive[@]}" -Xlog:class+load -cp "$classes" Finding >log
   echo "$(grep 'picocli\.' log | grep -c 'shared objects file' || true) archived, $(grep 'picocli\.' log | grep -c 'picocli-.*jar' || true) parsed"
 }
@@ -51,14 +52,14 @@ shared() { # options ...: counts picocli classes loaded from the archive and fro
 java -XX:ArchiveClassesAtExit=atexit.jsa "${archive[@]}" -cp "$classes" Finding
 java -Xshare:off -XX:DumpLoadedClassList=list -cp "$classes" Finding
 java -Xshare:dump -XX:SharedClassListFile=list -XX:SharedArchiveFile=fromlist.jsa -Xlog:disable -cp "$classes" >dump 2>&1
-atexit=$(shared -XX:SharedArchiveFile=atexit.jsa)
-fromlist=$(shared -XX:SharedArchiveFile=fromlist.jsa)
+atexit=$(count_classes -XX:SharedArchiveFile=atexit.jsa)
+fromlist=$(count_classes -XX:SharedArchiveFile=fromlist.jsa)
 echo "picocli $version, $(java -version 2>&1 | head -n 1)"
-echo "archive written at exit:   classes of picocli: $atexit"
-echo "archive made from a list:  classes of picocli: $fromlist"
+echo "picocli classes with a dynamic archive: $atexit"
+echo "picocli classes with a static archive:  $fromlist"
 if [[ $atexit == 0\ archived* && $fromlist != 0\ archived* ]]; then
-  echo "As found."
+  echo "Reproduced."
 else
-  echo "NOT as found: the behaviour has changed."
+  echo "NOT reproduced: the behavior has changed."
   exit 1
 fi

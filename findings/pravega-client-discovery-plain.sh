@@ -58,17 +58,17 @@ public class Finding {
         Server controller = start();
         port = controller.getPort();
         String address = "localhost:" + port;
-        boolean direct = answers("tls://" + address);
-        boolean discovered = answers("pravegas://" + address);
-        System.out.println("tls://: " + (direct ? "answered" : "no answer in 20 s"));
-        System.out.println("pravegas://: " + (discovered ? "answered" : "no answer in 20 s"));
+        boolean direct = receivesResponse("tls://" + address);
+        boolean discovered = receivesResponse("pravegas://" + address);
+        System.out.println("tls://: " + (direct ? "response received" : "no response within 20 s"));
+        System.out.println("pravegas://: " + (discovered ? "response received" : "no response within 20 s"));
 
-        boolean asFound = direct && !discovered;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        Runtime.getRuntime().halt(asFound ? 0 : 1);
+        boolean reproduced = direct && !discovered;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        Runtime.getRuntime().halt(reproduced ? 0 : 1);
     }
 
-    static boolean answers(String controllers) throws Exception {
+    static boolean receivesResponse(String controllers) throws Exception {
         ClientConfig config =
                 ClientConfig.builder().controllerURI(URI.create(controllers)).trustStore("server.pem").build();
         try {

@@ -50,18 +50,18 @@ public class Finding {
         }
 
         new ReaderGroupState.SegmentCompleted("reader", left, Map.of(merged, List.of(0L, 1L))).update(group);
-        boolean before = show(group, merged, "orders/0 is read");
+        boolean before = reportAssignable(group, merged, "after orders/0 is finished");
         new ReaderGroupState.SegmentCompleted("reader", unrelated, Map.of()).update(group);
-        boolean after = show(group, merged, "clicks/1 is read, orders/1 is not");
-        boolean asFound = !before && after;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        boolean after = reportAssignable(group, merged, "after clicks/1 is finished, but orders/1 is not");
+        boolean reproduced = !before && after;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
-    static boolean show(ReaderGroupState group, SegmentWithRange merged, String when) {
-        boolean isFree = group.getUnassignedSegments().containsKey(merged);
-        System.out.println(when + ": the merged segment of orders " + (isFree ? "may be read" : "waits"));
-        return isFree;
+    static boolean reportAssignable(ReaderGroupState group, SegmentWithRange merged, String when) {
+        boolean assignable = group.getUnassignedSegments().containsKey(merged);
+        System.out.println(when + ": the merged segment of orders " + (assignable ? "is assignable" : "is blocked"));
+        return assignable;
     }
 
     static SegmentWithRange segment(String stream, long id, double low, double high) {
@@ -70,5 +70,5 @@ public class Finding {
 }
 JAVA
 javac -proc:none -cp 'lib/*' -d classes Finding.java
-echo "Pravega's client $version"
+echo "Pravega client $version"
 timeout 120 java -cp 'classes:lib/*' io.pravega.client.stream.impl.Finding

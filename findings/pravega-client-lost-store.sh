@@ -62,11 +62,11 @@ public class Finding {
         next.setSoTimeout(100_000);
         next.accept();
         long seconds = (System.nanoTime() - begin) / 1_000_000_000;
-        System.out.println("the writer comes to the next store after " + seconds + " s");
+        System.out.println("the writer connected to the new segment store after " + seconds + " s");
 
-        boolean asFound = seconds > 30;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        Runtime.getRuntime().halt(asFound ? 0 : 1);
+        boolean reproduced = seconds > 30;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        Runtime.getRuntime().halt(reproduced ? 0 : 1);
     }
 
     /** A stub controller with one segment. Only the first lookup returns a dead store. */

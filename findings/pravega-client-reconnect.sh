@@ -48,18 +48,18 @@ public class Finding {
         controller.shutdownNow().awaitTermination();
 
         StreamManager client = StreamManager.create(address);
-        long away = System.nanoTime();
+        long outageStart = System.nanoTime();
         CompletableFuture<Boolean> call = CompletableFuture.supplyAsync(() -> client.createScope("meanwhile"));
         TimeUnit.SECONDS.sleep(2);
         start(port);
-        System.out.printf("controller back after %.1f s%n", secondsSince(away));
+        System.out.printf("controller restarted after %.1f s%n", secondsSince(outageStart));
         call.get(60, TimeUnit.SECONDS);
-        double answered = secondsSince(away);
-        System.out.printf("call answered after %.1f s%n", answered);
+        double callSeconds = secondsSince(outageStart);
+        System.out.printf("call completed after %.1f s%n", callSeconds);
 
-        boolean asFound = answered > 10;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        boolean reproduced = callSeconds > 10;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
     static double secondsSince(long start) {

@@ -51,17 +51,17 @@ public class Finding {
     public static void main(String[] args) throws Exception {
         Server controller = start();
         String one = "localhost:" + controller.getPort();
-        boolean withOne = answers("tls://" + one);
-        boolean withList = answers("tls://" + one + "," + one);
-        System.out.println("one address: " + (withOne ? "answered" : "no answer in 20 s"));
-        System.out.println("the same address twice: " + (withList ? "answered" : "no answer in 20 s"));
+        boolean withOne = receivesResponse("tls://" + one);
+        boolean withList = receivesResponse("tls://" + one + "," + one);
+        System.out.println("one address: " + (withOne ? "response received" : "no response within 20 s"));
+        System.out.println("the same address twice: " + (withList ? "response received" : "no response within 20 s"));
 
-        boolean asFound = withOne && !withList;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        Runtime.getRuntime().halt(asFound ? 0 : 1);
+        boolean reproduced = withOne && !withList;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        Runtime.getRuntime().halt(reproduced ? 0 : 1);
     }
 
-    static boolean answers(String controllers) throws Exception {
+    static boolean receivesResponse(String controllers) throws Exception {
         ClientConfig config =
                 ClientConfig.builder().controllerURI(URI.create(controllers)).trustStore("server.pem").build();
         try {

@@ -36,21 +36,21 @@ public class Finding {
 }
 JAVA
 mkdir temporary
-left() {
+count_libraries() {
   find temporary -name 'librocksdbjni*' | wc -l
 }
 timeout 60 java -Djava.io.tmpdir=temporary -cp 'lib/*' Finding.java
-ended=$(left)
+ended=$(count_libraries)
 for _ in 1 2 3; do
   timeout 60 java -Djava.io.tmpdir=temporary -cp 'lib/*' Finding.java killed || true
 done
-killed=$(left)
+killed=$(count_libraries)
 echo "RocksDB $version"
-echo "libraries left by a process that has ended: $ended"
-echo "libraries left by three that were killed:   $killed, $(du -sm temporary | cut -f 1) MB"
+echo "extracted libraries after a clean exit: $ended"
+echo "extracted libraries after three kills:  $killed, $(du -sm temporary | cut -f 1) MB"
 if [ "$ended" = 0 ] && [ "$killed" = 3 ]; then
-  echo "As found."
+  echo "Reproduced."
 else
-  echo "NOT as found: the behaviour has changed."
+  echo "NOT reproduced: the behavior has changed."
   exit 1
 fi

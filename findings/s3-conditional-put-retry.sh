@@ -65,10 +65,10 @@ public class Finding {
         } catch (S3Exception e) {
             status = e.statusCode();
         }
-        System.out.println("the only writer there is was told: " + status);
-        boolean asFound = stored && status == 412;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        System.out.println("status returned to the only writer: " + status);
+        boolean reproduced = stored && status == 412;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
     static void put(HttpExchange exchange) throws IOException {
@@ -78,7 +78,7 @@ public class Finding {
         int status = exists ? 412 : 500;
         System.out.println("PUT, If-None-Match: " + exchange.getRequestHeaders().getFirst("If-None-Match") + ", "
                 + exchange.getRequestHeaders().getFirst("amz-sdk-request") + ": "
-                + (exists ? "object exists" : "object stored") + ", answer " + status);
+                + (exists ? "object exists" : "object stored") + ", status " + status);
         byte[] answer = (exists ? EXISTS : "").getBytes(StandardCharsets.UTF_8);
         exchange.sendResponseHeaders(status, answer.length == 0 ? -1 : answer.length);
         exchange.getResponseBody().write(answer);

@@ -59,13 +59,13 @@ public class Finding {
         boolean socketEnded = closed.await(45, TimeUnit.SECONDS);
         boolean webSocketEnded = webClosed.await(5, TimeUnit.SECONDS);
         boolean keptEnded = keptClosed.await(1, TimeUnit.SECONDS);
-        System.out.println("45 s after a collection, of clients that are forgotten: NetSocket " + state(socketEnded)
-                + ", WebSocket " + state(webSocketEnded) + "; of clients that are kept: " + state(keptEnded));
-        boolean asFound = socketEnded && webSocketEnded && !keptEnded;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
+        System.out.println("45 s after garbage collection, unreferenced clients: NetSocket " + state(socketEnded)
+                + ", WebSocket " + state(webSocketEnded) + "; referenced client: " + state(keptEnded));
+        boolean reproduced = socketEnded && webSocketEnded && !keptEnded;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
         keptClient.close();
         keptWebClient.close();
-        System.exit(asFound ? 0 : 1);
+        System.exit(reproduced ? 0 : 1);
     }
 
     static String state(boolean ended) {

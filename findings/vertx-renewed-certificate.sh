@@ -43,7 +43,7 @@ import java.security.cert.X509Certificate;
 public class Finding {
     public static void main(String[] args) throws Exception {
         Vertx vertx = Vertx.vertx();
-        use("old.p12");
+        installKeyStore("old.p12");
         NetServer server = vertx.createNetServer(new NetServerOptions()
                         .setHost("127.0.0.1")
                         .setPort(0)
@@ -55,21 +55,21 @@ public class Finding {
                 .setSsl(true)
                 .setTrustAll(true)
                 .setHostnameVerificationAlgorithm(""));
-        System.out.println("at the start: " + certificate(client, server));
-        use("new.p12");
+        System.out.println("initial certificate: " + certificate(client, server));
+        installKeyStore("new.p12");
         boolean updated = server.updateSSLOptions(options()).await();
         String after = certificate(client, server);
-        System.out.println("after an update (which answers " + updated + "): " + after);
+        System.out.println("after an update (returned " + updated + "): " + after);
         boolean forced = server.updateSSLOptions(options(), true).await();
         String last = certificate(client, server);
-        System.out.println("after a forced one (which answers " + forced + "): " + last);
+        System.out.println("after a forced update (returned " + forced + "): " + last);
 
-        boolean asFound = !updated && after.equals("CN=old") && last.equals("CN=new");
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        Runtime.getRuntime().halt(asFound ? 0 : 1);
+        boolean reproduced = !updated && after.equals("CN=old") && last.equals("CN=new");
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        Runtime.getRuntime().halt(reproduced ? 0 : 1);
     }
 
-    static void use(String file) throws Exception {
+    static void installKeyStore(String file) throws Exception {
         Files.copy(Path.of(file), Path.of("server.p12"), StandardCopyOption.REPLACE_EXISTING);
     }
 

@@ -38,11 +38,11 @@ public class Finding {
         JsonObject strict = new JsonObject(open).put("additionalProperties", false);
         String whenOpen = lastError(new JsonObject(open));
         String whenStrict = lastError(strict);
-        System.out.println("other properties allowed:     " + whenOpen);
-        System.out.println("other properties not allowed: " + whenStrict);
-        boolean asFound = whenOpen.contains("Expected string") && whenStrict.contains("additional properties");
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        System.out.println("additionalProperties unset: " + whenOpen);
+        System.out.println("additionalProperties false: " + whenStrict);
+        boolean reproduced = whenOpen.contains("Expected string") && whenStrict.contains("additional properties");
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
     static String lastError(JsonObject schema) {

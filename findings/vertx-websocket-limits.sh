@@ -42,22 +42,22 @@ public class Finding {
                 .listen(0, "127.0.0.1").await().actualPort();
         WebSocketClient client = vertx.createWebSocketClient();
 
-        System.out.println("limits: 1000 bytes a frame, 2000 a message");
+        System.out.println("limits: 1000 bytes per frame, 2000 bytes per message");
         WebSocket first = client.connect(port, "127.0.0.1", "/").await();
         first.writeFrame(frame(1500, true));
-        boolean frameCloses = next("one frame of 1500 bytes").equals("closed, status 1006");
+        boolean frameCloses = awaitServerEvent("one frame of 1500 bytes").equals("closed, status 1006");
 
         WebSocket second = client.connect(port, "127.0.0.1", "/").await();
         second.writeBinaryMessage(Buffer.buffer(new byte[1])).await();
-        boolean asFound = frameCloses && next("message 1, of 1 byte").equals("received 1");
+        boolean reproduced = frameCloses && awaitServerEvent("a 1-byte message").equals("received 1");
         second.writeFrame(frame(900, false)).await();
         second.writeFrame(WebSocketFrame.continuationFrame(Buffer.buffer(new byte[900]), false)).await();
         second.writeFrame(WebSocketFrame.continuationFrame(Buffer.buffer(new byte[900]), true)).await();
         second.writeBinaryMessage(Buffer.buffer(new byte[3])).await();
-        asFound &= next("message 2, of 2700 bytes in three frames, then message 3, of 3 bytes").equals("received 3");
+        reproduced &= awaitServerEvent("a 2700-byte message in three frames, then a 3-byte message").equals("received 3");
 
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
     static WebSocketFrame frame(int length, boolean isFinal) {
@@ -70,7 +70,7 @@ public class Finding {
         socket.closeHandler(end -> server.add("closed, status " + socket.closeStatusCode()));
     }
 
-    static String next(String sent) throws InterruptedException {
+    static String awaitServerEvent(String sent) throws InterruptedException {
         String event = String.valueOf(server.poll(30, TimeUnit.SECONDS));
         System.out.println(sent + ": " + event);
         return event;

@@ -42,10 +42,10 @@ public class Finding {
                 .map(Finding::writeUntilFull);
         int mib = written.await();
 
-        System.out.println("bound of the write queue: 1 KiB; writeQueueFull() after " + mib + " MiB");
-        boolean asFound = mib >= 15;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        System.out.println("write queue limit: 1 KiB; writeQueueFull() after " + mib + " MiB");
+        boolean reproduced = mib >= 15;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
     /** Runs on the event loop of the socket, as handlers do. */

@@ -51,9 +51,9 @@ public class Finding {
         boolean byFile = isReloaded(tls, secret.resolve("third/own.p12"), secret.resolve("own.p12"));
         System.out.println("reloaded within 15 s after the file was replaced: " + byFile);
 
-        boolean asFound = !byLink && byFile;
-        System.out.println(asFound ? "As found." : "NOT as found: the behaviour has changed.");
-        System.exit(asFound ? 0 : 1);
+        boolean reproduced = !byLink && byFile;
+        System.out.println(reproduced ? "Reproduced." : "NOT reproduced: the behavior has changed.");
+        System.exit(reproduced ? 0 : 1);
     }
 
     static boolean isReloaded(QuorumX509Util tls, Path from, Path to) throws Exception {
