@@ -391,7 +391,7 @@ class PermissionsTest extends SecuredServerTestBase {
             assertThat(next(reader)).isEqualTo("a");
             longTtlServer.putUser("leaving");
 
-            admin.write("t", "not for him");
+            admin.write("t", "restricted event");
             assertThatThrownBy(() -> FailureAssertions.failOnReturn(next(reader)))
                     .isNotInstanceOf(AssertionError.class);
             // The segment store rechecks writers once per second.

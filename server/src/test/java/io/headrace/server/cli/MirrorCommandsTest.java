@@ -132,14 +132,14 @@ final class MirrorCommandsTest extends CommandTest {
         String stream = createStream("numbers", 1, numbers(0, 10));
         ok("stream create " + scope + "/gone");
         ok("reader-group create " + scope + "/readers " + stream);
-        ok("mirror" + mirrorArgs(primary(), backup("anew")));
+        ok("mirror" + mirrorArgs(primary(), backup("recreated")));
         ok("stream delete --force " + scope + "/gone");
         ok("reader-group delete " + scope + "/readers");
         ok("stream delete --force " + stream);
         createStream("numbers", 2, numbers(10, 15));
         ok("reader-group create " + scope + "/readers " + stream);
-        ok("mirror" + mirrorArgs(primary(), backup("anew")));
-        ok("mirror release" + mirrorArgs(backup("anew"), secondary()));
+        ok("mirror" + mirrorArgs(primary(), backup("recreated")));
+        ok("mirror release" + mirrorArgs(backup("recreated"), secondary()));
         assertThat(read(stream, secondary())).containsExactly(numbers(10, 15));
         assertThat(ok("stream list " + scope + " --controller " + secondary()).out())
                 .contains("numbers")

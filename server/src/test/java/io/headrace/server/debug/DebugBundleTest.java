@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class DebugBundleTest {
     private static final String SECRET = "hunter2";
-    private static final String EVENT = "what somebody has written";
+    private static final String EVENT = "confidential event payload";
 
     @TempDir
     static Path temporary;
