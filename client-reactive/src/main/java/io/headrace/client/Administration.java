@@ -192,7 +192,7 @@ public final class Administration {
     /**
      * Emits the successors of a fully read segment, or an empty list at the end of a sealed stream. To preserve per-key
      * order, read all predecessors of a successor before reading the successor. Fails with {@link NotFoundException} if
-     * the stream was deleted, even if it has since been recreated.
+     * the segment's stream was deleted, or with its subclass {@link RecreatedException} if another has taken its name.
      *
      * @param segment the segment ID
      */

@@ -26,9 +26,7 @@ import org.reactivestreams.Publisher;
  * {@link ReaderOptions#skipTruncated} suppresses the error for truncated events, but not for deleted streams. If all
  * streams have been deleted, readers fail with {@link NotFoundException}.
  *
- * <p>If a fully read stream is recreated, the next reader to join detects it. If the new stream is already sealed, it
- * is detected only while the last checkpoint still includes the previous stream, that is, until the group makes
- * progress on other streams. In that case, reset the group or use a dedicated group for the stream.
+ * <p>If a fully read stream is recreated, the next reader to join adds the new stream to the group.
  */
 public final class GroupReader<T> {
     private final Supplier<LoopResources> resources;

@@ -5,6 +5,7 @@ import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.internal.control.MirrorCalls.Epoch;
+import io.headrace.client.spi.SegmentBounds;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

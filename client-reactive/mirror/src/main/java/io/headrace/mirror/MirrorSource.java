@@ -3,12 +3,14 @@ package io.headrace.mirror;
 
 import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
 import io.headrace.client.internal.group.GroupConfig;
+import io.headrace.client.spi.SegmentBounds;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Future;
@@ -26,7 +28,9 @@ public interface MirrorSource {
 
     Future<StreamConfiguration> configuration(StreamName stream);
 
-    /** Returns a stream's initial segments. A recreated stream has different segment IDs. */
+    Future<StreamIdentity> identity(StreamName stream);
+
+    /** Returns the segments of a stream's first epoch. */
     Future<List<StreamSegment>> firstSegments(StreamName stream);
 
     /** Returns the segments of the current epoch, or an empty list if the stream is sealed. */
@@ -65,7 +69,9 @@ public interface MirrorSource {
 
     Future<TableConfiguration> configuration(TableName table);
 
-    /** Returns a table's segment IDs, ordered by key range. A recreated table has different IDs. */
+    Future<StreamIdentity> identity(TableName table);
+
+    /** Returns a table's segment IDs, ordered by key range. */
     Future<List<Long>> segments(TableName table);
 
     /** Returns a value that changes whenever the table segment is modified. */

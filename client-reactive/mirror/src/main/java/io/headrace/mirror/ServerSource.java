@@ -6,6 +6,7 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.SealedException;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
@@ -22,6 +23,7 @@ import io.headrace.client.internal.control.TableCalls;
 import io.headrace.client.internal.group.GroupConfig;
 import io.headrace.client.internal.read.SegmentFetcher;
 import io.headrace.client.internal.revision.RevisionLog;
+import io.headrace.client.spi.SegmentBounds;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.TableReply.TableEntriesRead;
@@ -83,6 +85,11 @@ public final class ServerSource implements MirrorSource {
     @Override
     public Future<StreamConfiguration> configuration(StreamName stream) {
         return administration.configuration(stream);
+    }
+
+    @Override
+    public Future<StreamIdentity> identity(StreamName stream) {
+        return resources.streams().identities().of(stream);
     }
 
     @Override
@@ -190,6 +197,11 @@ public final class ServerSource implements MirrorSource {
     @Override
     public Future<TableConfiguration> configuration(TableName table) {
         return tables.configuration(table);
+    }
+
+    @Override
+    public Future<StreamIdentity> identity(TableName table) {
+        return resources.streams().identities().of(table);
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.headrace.mirror;
 
 import io.headrace.client.Successor;
+import io.headrace.client.spi.SegmentBounds;
 import java.util.List;
 import java.util.Map;
 

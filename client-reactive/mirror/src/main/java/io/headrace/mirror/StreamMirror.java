@@ -3,9 +3,12 @@ package io.headrace.mirror;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
+import io.headrace.client.RecreatedException;
+import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.internal.control.MirrorCalls.Epoch;
+import io.headrace.client.spi.SegmentBounds;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.EventFrames;
@@ -41,6 +44,9 @@ final class StreamMirror {
      * could overwrite state that the step has since updated.
      */
     private @Nullable Future<TargetSnapshot> stateFetch;
+
+    /** The identity of the source stream that {@link #cachedState} was compared with. */
+    private @Nullable StreamIdentity sourceIdentity;
 
     private long missing;
 
@@ -100,21 +106,22 @@ final class StreamMirror {
      */
     Future<SourceSnapshot> pollSource() {
         return targetState()
-                .compose(state -> (state.isSealed() ? verifyStillSealed() : pollSource(state))
-                        .recover(cause -> cause instanceof NotFoundException
-                                ? diagnoseNotFound(cause)
-                                : Future.failedFuture(cause)))
+                .compose(state -> state.isSealed() ? verifyStillSealed() : pollSource(state))
                 .onFailure(cause -> cachedState = null);
     }
 
-    /** Determines why the source lacks state that the target has: the stream was either recreated or rolled back. */
-    private Future<SourceSnapshot> diagnoseNotFound(Throwable missing) {
-        return hasSameInitialSegments()
-                .compose(isSameStream -> Future.failedFuture(
-                        isSameStream
-                                ? divergedError(
-                                        "stream " + stream + " is scaled or sealed on the target but not on the source")
-                                : missing));
+    private Future<Void> verifyNotRecreated() {
+        return source.identity(stream)
+                .compose(identity -> identity.equals(sourceIdentity)
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(new RecreatedException(stream)));
+    }
+
+    /** Fails because the source lacks state that the target has: the stream was deleted, recreated or rolled back. */
+    private Future<SourceSnapshot> failOnMissingState() {
+        return verifyNotRecreated()
+                .compose(same -> Future.failedFuture(divergedError(
+                        "stream " + stream + " is scaled or sealed on the target but not on the source")));
     }
 
     private static ConflictException divergedError(String difference) {
@@ -122,14 +129,11 @@ final class StreamMirror {
     }
 
     private Future<SourceSnapshot> verifyStillSealed() {
-        return source.currentSegments(stream)
+        return verifyNotRecreated()
+                .compose(same -> source.currentSegments(stream))
                 .compose(open -> open.isEmpty() || keepsOpen
                         ? Future.succeededFuture(new SourceSnapshot(Map.of(), Map.of()))
-                        : Future.failedFuture(recreatedError()));
-    }
-
-    private NotFoundException recreatedError() {
-        return new NotFoundException("stream " + stream + " was recreated on the source");
+                        : failOnMissingState());
     }
 
     private Future<SourceSnapshot> pollSource(TargetSnapshot state) {
@@ -139,10 +143,14 @@ final class StreamMirror {
             return allOpen
                     ? Future.succeededFuture(new SourceSnapshot(allBounds, Map.of()))
                     : EpochHistory.successors(source, stream, state.epoch())
-                            .compose(next -> allBounds.isEmpty()
-                                            && next.values().stream().allMatch(List::isEmpty)
-                                    ? Future.failedFuture(recreatedError())
-                                    : Future.succeededFuture(new SourceSnapshot(allBounds, next)));
+                            .compose(
+                                    next -> allBounds.isEmpty()
+                                                    && next.values().stream().allMatch(List::isEmpty)
+                                            ? failOnMissingState()
+                                            : Future.succeededFuture(new SourceSnapshot(allBounds, next)),
+                                    cause -> cause instanceof NotFoundException
+                                            ? failOnMissingState()
+                                            : Future.failedFuture(cause));
         });
     }
 
@@ -167,7 +175,10 @@ final class StreamMirror {
         Future<TargetSnapshot> fetch = stateFetch;
         if (fetch == null || fetch.isComplete()) {
             fetch = target.epoch(stream)
-                    .compose(epoch -> epoch.isPresent() ? resume(epoch.get()) : createOnTarget())
+                    .compose(epoch -> source.identity(stream).compose(identity -> {
+                        sourceIdentity = identity;
+                        return epoch.isPresent() ? resume(epoch.get()) : createOnTarget();
+                    }))
                     .andThen(found -> cachedState = found.result());
             stateFetch = fetch;
         }
@@ -190,7 +201,7 @@ final class StreamMirror {
                         : target.delete(stream).compose(deleted -> createOnTarget()));
     }
 
-    /** Returns false if the stream was deleted and recreated on the source. */
+    /** Returns false if the target is a copy of a deleted stream. Copies have their own IDs, but the same segments. */
     private Future<Boolean> hasSameInitialSegments() {
         return source.firstSegments(stream)
                 .compose(first -> target.contents().firstSegments(stream).map(copied -> ids(first)

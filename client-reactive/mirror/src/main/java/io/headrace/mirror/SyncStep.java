@@ -4,6 +4,9 @@ package io.headrace.mirror;
 import io.headrace.client.ConflictException;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.internal.control.MirrorCalls.Epoch;
+import io.headrace.client.spi.ReadFrontier;
+import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.SegmentStatus;
 import io.headrace.codecs.name.SegmentName;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,11 +66,12 @@ sealed interface SyncStep {
                         + " on the source: the target was copied from a different source, or the source has lost"
                         + " data");
             }
-            if (bounds.start() > length) {
-                return new Skip(id, bounds.start());
+            SegmentStatus status = ReadFrontier.inspect(length, Optional.of(bounds));
+            if (status instanceof SegmentStatus.DataLost lost) {
+                return new Skip(id, lost.resumeOffset());
             }
-            if (bounds.end() > length) {
-                missing.add(new ByteRange(id, length, bounds.end()));
+            if (status instanceof SegmentStatus.Ready ready) {
+                missing.add(new ByteRange(id, ready.from(), ready.to()));
             }
             sealed += bounds.isSealed() ? 1 : 0;
         }
@@ -84,8 +88,10 @@ sealed interface SyncStep {
     }
 
     private static boolean isComplete(long segment, TargetSnapshot target, SourceSnapshot source) {
-        SegmentBounds bounds = source.allBounds().get(segment);
-        return bounds == null
-                || (bounds.isSealed() && bounds.end() == target.lengths().getOrDefault(segment, 0L));
+        SegmentStatus status = ReadFrontier.inspect(
+                target.lengths().getOrDefault(segment, 0L),
+                Optional.ofNullable(source.allBounds().get(segment)));
+        return status instanceof SegmentStatus.End
+                || (status instanceof SegmentStatus.DataLost lost && lost.isSegmentDeleted());
     }
 }

@@ -2,13 +2,14 @@
 package io.headrace.mirror;
 
 import io.headrace.client.NotFoundException;
+import io.headrace.client.StreamIdentity;
 import io.headrace.client.TableName;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Synchronizes a table with the source in repeated passes, skipping unchanged segments. Confined to the event loop. */
 final class TableMirror {
@@ -25,6 +26,9 @@ final class TableMirror {
      */
     private final Map<Long, Long> targetSegments = new HashMap<>();
 
+    /** The identity of the source table to which the maps refer. */
+    private @Nullable StreamIdentity sourceIdentity;
+
     TableMirror(TableName table, MirrorSource source, MirrorTarget target) {
         this.table = table;
         this.source = source;
@@ -38,8 +42,8 @@ final class TableMirror {
     /** Runs one pass and returns true if any entries differed. */
     Future<Boolean> sync() {
         boolean[] differed = new boolean[1];
-        return source.segments(table)
-                .compose(this::ensureTargetTable)
+        return source.identity(table)
+                .compose(identity -> source.segments(table).compose(segments -> ensureTargetTable(identity, segments)))
                 .compose(result -> BoundedFanOut.forEach(
                         targetSegments.keySet(), segment -> sync(segment).map(changed -> {
                             differed[0] |= changed;
@@ -59,10 +63,12 @@ final class TableMirror {
                         : Future.failedFuture(cause));
     }
 
-    private Future<Void> ensureTargetTable(List<Long> segments) {
-        if (targetSegments.keySet().equals(Set.copyOf(segments))) {
+    private Future<Void> ensureTargetTable(StreamIdentity identity, List<Long> segments) {
+        // The identity of a Pravega table never changes, even if it is recreated with more partitions.
+        if (identity.equals(sourceIdentity) && targetSegments.size() == segments.size()) {
             return Future.succeededFuture();
         }
+        sourceIdentity = identity;
         targetSegments.clear();
         syncedVersions.clear();
         return source.configuration(table)

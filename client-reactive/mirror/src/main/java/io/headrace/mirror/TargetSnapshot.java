@@ -3,6 +3,7 @@ package io.headrace.mirror;
 
 import io.headrace.client.StreamSegment;
 import io.headrace.client.internal.control.MirrorCalls.Epoch;
+import io.headrace.client.spi.SegmentBounds;
 import java.util.Map;
 import java.util.TreeMap;
 

@@ -5,6 +5,7 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.internal.control.MirrorCalls.Epoch;
+import io.headrace.client.spi.SegmentBounds;
 import io.headrace.codecs.name.SegmentName;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;

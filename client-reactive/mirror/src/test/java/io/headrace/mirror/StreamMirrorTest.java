@@ -4,11 +4,13 @@ package io.headrace.mirror;
 import static io.headrace.mirror.SimulatedStream.resultOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.RecreatedException;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.control.MirrorCalls.Epoch;
+import io.headrace.client.spi.SegmentBounds;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.mirror.archive.ArchiveTarget;
@@ -24,6 +26,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Mirrors a stream between two in-memory archives while messages to the target are dropped, delayed and duplicated. */
 final class StreamMirrorTest {
@@ -75,6 +79,29 @@ final class StreamMirrorTest {
         MirrorTarget late = archive();
         assertThat(resultOf(mirror(origin, late).step())).isTrue();
         assertThat(resultOf(late.epoch(STREAM))).contains(epochs);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void replacesCopyOfRecreatedStream(boolean isCopySealed, boolean isNewStreamSealed) {
+        MirrorTarget origin = archive();
+        MirrorTarget target = archive();
+        StreamMirror mirror = mirror(origin, target);
+        resultOf(origin.createStream(STREAM, StreamConfiguration.fixed(1), List.of(epoch(0))));
+        if (isCopySealed) {
+            resultOf(origin.seal(STREAM));
+        }
+        assertThat(resultOf(mirror.step())).isTrue();
+
+        resultOf(origin.delete(STREAM));
+        Epoch first = new Epoch(0, 2, List.of(new StreamSegment(1, 0, 1)));
+        resultOf(origin.createStream(STREAM, StreamConfiguration.fixed(1), List.of(first)));
+        if (isNewStreamSealed) {
+            resultOf(origin.seal(STREAM));
+        }
+        assertThat(mirror.step().cause()).isInstanceOf(RecreatedException.class);
+        assertThat(resultOf(mirror.step())).isTrue();
+        assertThat(resultOf(target.contents().firstSegments(STREAM))).isEqualTo(first.segments());
     }
 
     private static Epoch epoch(int number) {

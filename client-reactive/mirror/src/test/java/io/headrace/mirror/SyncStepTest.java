@@ -8,6 +8,7 @@ import io.headrace.client.ConflictException;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
 import io.headrace.client.internal.control.MirrorCalls.Epoch;
+import io.headrace.client.spi.SegmentBounds;
 import io.headrace.codecs.name.SegmentName;
 import java.util.List;
 import java.util.Map;

@@ -48,6 +48,8 @@
  *   <li>A member completes any reset that is still unfinished after ten seconds.
  *   <li>A member that encounters deleted data advances the group past all missing data as it leaves
  *       ({@code DeletedDataSkipper}), so the loss is reported only once.
+ *   <li>The state keeps one segment ID of each stream ({@code StreamMarkers}), so that a joining member recognizes a
+ *       recreated stream even after the group has finished the deleted one.
  *   <li>The state identifies members by name. A membership therefore ends permanently with the record that removed it
  *       ({@code GroupMembership}), even if another member reuses the name.
  * </ul>

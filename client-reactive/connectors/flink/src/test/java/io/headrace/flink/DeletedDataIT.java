@@ -109,7 +109,7 @@ final class DeletedDataIT extends FlinkSourceTestBase {
             JobClient failing = start(source(stream).failOnDataLoss(failOnDataLoss), 1, savepoint);
             assertThatThrownBy(() -> failing.getJobExecutionResult().get())
                     .rootCause()
-                    .hasMessageContaining("was deleted, and possibly recreated, after the job read from it")
+                    .hasMessageContaining("was deleted and recreated after the job read from it")
                     .hasMessageContaining("a new uid");
         }
     }
@@ -141,7 +141,7 @@ final class DeletedDataIT extends FlinkSourceTestBase {
         JobClient failing = start(source, 1, savepoint);
         assertThatThrownBy(() -> failing.getJobExecutionResult().get(TIMEOUT_SECONDS, TimeUnit.SECONDS))
                 .rootCause()
-                .hasMessageContaining(stream + " was deleted, and possibly recreated, after the job read from it")
+                .hasMessageContaining(stream + " was deleted and recreated after the job read from it")
                 .hasMessageContaining("a new uid");
     }
 

@@ -2,9 +2,11 @@
 package io.headrace.spark;
 
 import io.headrace.client.Successor;
+import io.headrace.client.spi.ReadFrontier;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -18,6 +20,7 @@ import java.util.TreeSet;
 final class BatchEndCalculator {
     private final SortedMap<Long, Long> target;
     private final SegmentGraph graph;
+    private final ReadFrontier frontier;
 
     /** Offsets by segment ID. */
     private final SortedMap<Long, Long> offsets;
@@ -30,6 +33,7 @@ final class BatchEndCalculator {
     private BatchEndCalculator(SortedMap<Long, Long> start, SortedMap<Long, Long> target, SegmentGraph graph) {
         this.target = target;
         this.graph = graph;
+        this.frontier = ReadFrontier.blocking(graph::successors, Map.of());
         this.offsets = new TreeMap<>(start);
         this.open = new ArrayDeque<>(start.keySet());
     }
@@ -71,12 +75,13 @@ final class BatchEndCalculator {
             if (!replaced.add(current)) {
                 continue;
             }
-            for (Successor successor : graph.successors(current)) {
+            for (Successor successor : ReadFrontier.resultOf(frontier.successors(current, offsets.keySet()))) {
                 successors.add(successor.segment().id());
+                boolean isStarted = offsets.containsKey(successor.segment().id());
                 for (long predecessor : successor.predecessors()) {
                     if (finished.contains(predecessor)) {
                         queue.add(predecessor);
-                    } else if (offsets.containsKey(predecessor) || isDescendant(predecessor)) {
+                    } else if (offsets.containsKey(predecessor) || !isStarted) {
                         return;
                     }
                     // Otherwise the predecessor is before the starting position.
@@ -91,21 +96,5 @@ final class BatchEndCalculator {
                 }
             }
         }
-    }
-
-    /** Returns whether a segment is a direct or indirect successor of a segment being read. */
-    private boolean isDescendant(long segment) {
-        SortedSet<Long> frontier = new TreeSet<>(offsets.keySet());
-        while (!frontier.isEmpty() && frontier.first() < segment) {
-            long oldest = frontier.first();
-            frontier.remove(oldest);
-            for (Successor successor : graph.successors(oldest)) {
-                frontier.add(successor.segment().id());
-            }
-            if (frontier.contains(segment)) {
-                return true;
-            }
-        }
-        return false;
     }
 }

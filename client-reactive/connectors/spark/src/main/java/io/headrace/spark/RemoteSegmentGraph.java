@@ -36,7 +36,7 @@ final class RemoteSegmentGraph implements SegmentGraph {
         if (length.isPresent()) {
             return length;
         }
-        // Throws a more specific error if the stream was recreated.
+        // Fails regardless of the policy if the stream itself was deleted or recreated.
         successors(segment);
         loss.reportDeletedSegment(stream.toString(), segment);
         return OptionalLong.empty();

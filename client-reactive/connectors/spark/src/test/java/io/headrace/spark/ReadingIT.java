@@ -195,7 +195,7 @@ final class ReadingIT extends SparkTest {
         write(createStream("again", 1), 0, 2);
         DataStreamReader reader = streamingReader(stream).option("failOnDataLoss", false);
         assertThatThrownBy(() -> readAvailable(reader, checkpoint))
-                .hasStackTraceContaining("shop/again was deleted and may have been recreated");
+                .hasStackTraceContaining("shop/again was deleted and recreated");
     }
 
     @Test
@@ -208,7 +208,7 @@ final class ReadingIT extends SparkTest {
         ADMIN.deleteStream(stream).ignoreElement().blockingAwait();
         write(createStream("ended", 1), 0, 2);
         assertThatThrownBy(() -> readAvailable(streamingReader(stream), checkpoint))
-                .hasStackTraceContaining("shop/ended was deleted and may have been recreated");
+                .hasStackTraceContaining("shop/ended was deleted and recreated");
     }
 
     @Test

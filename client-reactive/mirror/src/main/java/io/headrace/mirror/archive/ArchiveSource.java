@@ -6,18 +6,20 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.ProtocolException;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
 import io.headrace.client.internal.group.GroupConfig;
+import io.headrace.client.spi.SegmentBounds;
 import io.headrace.codecs.control.archive.ArchivedEntry;
 import io.headrace.codecs.name.Names;
+import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.codecs.wire.TableRequest.TableKey;
 import io.headrace.mirror.MirrorSource;
-import io.headrace.mirror.SegmentBounds;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.claim.GuardedStorage;
@@ -79,6 +81,17 @@ public final class ArchiveSource implements MirrorSource {
     @Override
     public Future<StreamConfiguration> configuration(StreamName stream) {
         return lookup(contents.streams, stream).map(StreamManifest::settings);
+    }
+
+    @Override
+    public Future<StreamIdentity> identity(StreamName stream) {
+        return firstSegments(stream)
+                .map(first -> new StreamIdentity(
+                        Optional.empty(),
+                        first.stream()
+                                .mapToInt(segment -> SegmentName.numberOf(segment.id()))
+                                .min()
+                                .orElseThrow()));
     }
 
     @Override
@@ -162,6 +175,11 @@ public final class ArchiveSource implements MirrorSource {
     @Override
     public Future<TableConfiguration> configuration(TableName table) {
         return lookup(contents.tables, table).map(TableManifest::settings);
+    }
+
+    @Override
+    public Future<StreamIdentity> identity(TableName table) {
+        return lookup(contents.tables, table).map(new StreamIdentity(Optional.empty(), 0));
     }
 
     @Override

@@ -2,7 +2,7 @@
 package io.headrace.mirror.archive;
 
 import io.headrace.client.StreamSegment;
-import io.headrace.mirror.SegmentBounds;
+import io.headrace.client.spi.SegmentBounds;
 import java.util.ArrayList;
 import java.util.List;
 

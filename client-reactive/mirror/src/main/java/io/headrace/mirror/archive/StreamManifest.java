@@ -6,7 +6,7 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
 import io.headrace.client.internal.control.MirrorCalls.Epoch;
-import io.headrace.mirror.SegmentBounds;
+import io.headrace.client.spi.SegmentBounds;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

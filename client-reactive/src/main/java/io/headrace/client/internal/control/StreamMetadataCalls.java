@@ -140,8 +140,8 @@ public final class StreamMetadataCalls {
     }
 
     /**
-     * Fetches the successors of a sealed segment. The result is empty if the stream is sealed. Fails with
-     * {@link NotFoundException} if the stream was deleted, even if it has since been recreated.
+     * Fetches the successors of a sealed segment. The result is empty if the stream is sealed. Fails as
+     * {@link IdentityCalls#verify} does if the segment's stream was deleted.
      */
     public Future<List<Successor>> successors(StreamName stream, long segmentId) {
         return controller
@@ -149,11 +149,17 @@ public final class StreamMetadataCalls {
                 .map(response -> response.getSegmentsList().stream()
                         .map(entry -> new Successor(segment(entry.getSegment()), entry.getValueList()))
                         .toList())
-                .recover(cause -> Future.failedFuture(
-                        cause instanceof NotFoundException
-                                ? new NotFoundException(
-                                        "stream " + stream + " was deleted and may have been recreated", cause)
-                                : cause));
+                .transform(result -> {
+                    // Pravega answers for an unknown segment as it does for the last segment of a sealed stream.
+                    boolean mayBeUnknown = result.failed()
+                            ? result.cause() instanceof NotFoundException
+                            : result.result().isEmpty() && !identities.hasReceivedId();
+                    Future<Void> verified =
+                            mayBeUnknown ? identities.verify(stream, segmentId) : Future.succeededFuture();
+                    return verified.compose(exists -> result.failed()
+                            ? Future.failedFuture(result.cause())
+                            : Future.succeededFuture(result.result()));
+                });
     }
 
     /** Looks up the segment store that owns a stream or table segment. */

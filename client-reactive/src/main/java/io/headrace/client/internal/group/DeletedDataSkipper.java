@@ -5,6 +5,7 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ReaderGroupConfiguration.Bounds;
+import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamLag.Deleted;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
@@ -13,16 +14,20 @@ import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.group.GroupRecord.AcquireSegment;
 import io.headrace.client.internal.group.GroupRecord.AddReader;
 import io.headrace.client.internal.group.GroupRecord.CompleteSegment;
+import io.headrace.client.internal.group.GroupRecord.FutureSegment;
 import io.headrace.client.internal.group.GroupRecord.ReleaseSegment;
 import io.headrace.client.internal.group.GroupRecord.RemoveReader;
+import io.headrace.client.spi.ReadFrontier;
+import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.SegmentStatus;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -49,7 +54,7 @@ final class DeletedDataSkipper {
         this.resources = resources;
         this.successors = new GroupSuccessorResolver(resources);
         this.checkpoint = new TreeMap<>(state.checkpoints().last());
-        this.state = state.apply(new AddReader(SYNTHETIC_READER));
+        this.state = StreamMarkers.addMissing(state).apply(new AddReader(SYNTHETIC_READER));
     }
 
     /**
@@ -99,7 +104,7 @@ final class DeletedDataSkipper {
 
     /**
      * Like {@link #skip}, but only for streams in which the group has no segments. Deletions in other streams are
-     * detected and reported by their readers.
+     * detected and reported by their readers. Also adds missing {@link StreamMarkers}.
      */
     static Future<SkipResult> resolveMissingStreams(LoopResources resources, GroupState state) {
         return skip(resources, state, stream -> !hasSegments(state, stream));
@@ -119,23 +124,17 @@ final class DeletedDataSkipper {
     }
 
     /**
-     * Returns whether any unbounded stream has no current or future segments in the group, because it was fully read or
-     * deleted.
+     * Returns whether a joining member must call {@link #resolveMissingStreams}: an unbounded stream has no marker yet,
+     * or has no current or future segments in the group because it was fully read or deleted.
      */
     static boolean isStreamMissing(GroupState state) {
-        return state.config().settings().streams().entrySet().stream()
-                .anyMatch(stream -> stream.getValue().to().isEmpty() && !hasSegments(state, stream.getKey()));
+        return !StreamMarkers.missing(state).isEmpty()
+                || state.config().settings().streams().entrySet().stream()
+                        .anyMatch(stream -> stream.getValue().to().isEmpty() && !hasSegments(state, stream.getKey()));
     }
 
     private static boolean hasSegments(GroupState state, String stream) {
-        return containsSegmentOf(stream, state.unassigned().keySet())
-                || containsSegmentOf(stream, state.future().keySet())
-                || state.assigned().values().stream()
-                        .anyMatch(segments -> containsSegmentOf(stream, segments.keySet()));
-    }
-
-    private static boolean containsSegmentOf(String stream, Set<String> segments) {
-        return segments.stream().anyMatch(segment -> isSegmentOf(stream, segment));
+        return !state.segmentIds(StreamName.of(stream)).isEmpty();
     }
 
     private static boolean isSegmentOf(String stream, String segment) {
@@ -160,21 +159,34 @@ final class DeletedDataSkipper {
                 .compose(head -> isFullyRead
                         ? restartIfRecreated(stream, head)
                         : advanceToHead(stream, head).map(passed -> {
-                            if (deletions.get(name) == Deleted.FORMER_STREAM
-                                    && !isBounded
-                                    && !hasSegments(state, name)) {
-                                startAtHead(stream, head);
+                            if (deletions.get(name) == Deleted.FORMER_STREAM) {
+                                dropUnreachableSegments(name);
+                                if (!isBounded && !hasSegments(state, name)) {
+                                    startAtHead(stream, head);
+                                }
                             }
                             return null;
                         }))
                 .recover(cause -> {
                     if (cause instanceof NotFoundException) {
                         unassignedSegments(name).forEach(segment -> complete(segment, Map.of()));
+                        dropUnreachableSegments(name);
                         deletions.put(name, Deleted.STREAM);
                         return Future.succeededFuture();
                     }
                     return Future.failedFuture(cause);
                 });
+    }
+
+    /**
+     * Removes a deleted stream's future segments once no other segment of it is left. They wait for predecessors that
+     * the group can no longer discover.
+     */
+    private void dropUnreachableSegments(String stream) {
+        GroupState without = state.withoutFutureSegments(stream);
+        if (!hasSegments(without, stream)) {
+            state = without;
+        }
     }
 
     /** Returns a stream's unassigned segments, oldest first. */
@@ -185,36 +197,8 @@ final class DeletedDataSkipper {
                 .toList();
     }
 
-    /**
-     * Checks whether a fully read stream has been recreated, meaning that it is writable or never contained the last
-     * checkpoint's segments. The state holds no other stream identity, so a sealed stream is assumed to be the original
-     * if the last checkpoint does not reference it.
-     */
-    static Future<Boolean> isRecreated(LoopResources resources, StreamName stream, GroupState state) {
-        // The highest segment number belongs to the newest incarnation of the stream, regardless of epoch.
-        Optional<Long> read = state.checkpoints().last().keySet().stream()
-                .filter(segment -> isSegmentOf(stream.toString(), segment))
-                .map(DeletedDataSkipper::id)
-                .max(Comparator.comparingInt(SegmentName::numberOf));
-        return resources
-                .streams()
-                .currentSegments(stream)
-                .compose(current -> current.isEmpty() && read.isPresent()
-                        ? isUnknownSegment(resources, stream, read.get())
-                        : Future.succeededFuture(!current.isEmpty()));
-    }
-
-    private static Future<Boolean> isUnknownSegment(LoopResources resources, StreamName stream, long segmentId) {
-        return resources
-                .streams()
-                .successors(stream, segmentId)
-                .map(false)
-                .recover(cause ->
-                        cause instanceof NotFoundException ? Future.succeededFuture(true) : Future.failedFuture(cause));
-    }
-
     private Future<Void> restartIfRecreated(StreamName stream, SortedMap<Long, Long> head) {
-        return isRecreated(resources, stream, state).map(recreated -> {
+        return StreamMarkers.isRecreated(resources, stream, state).map(recreated -> {
             if (recreated) {
                 startAtHead(stream, head);
             }
@@ -225,51 +209,66 @@ final class DeletedDataSkipper {
     private void startAtHead(StreamName stream, SortedMap<Long, Long> head) {
         SortedMap<String, Long> segments = new TreeMap<>();
         head.forEach((id, offset) -> segments.put(SegmentOperations.nameOf(stream, id), offset));
-        state = state.withSegments(segments);
+        state = StreamMarkers.renew(state.withSegments(segments), stream);
         checkpoint.putAll(segments);
     }
 
     private Future<Void> advanceToHead(StreamName stream, SortedMap<Long, Long> head) {
-        return resources
+        return resources.streams().identities().of(stream).compose(identity -> resources
                 .streams()
                 .segmentsBetween(stream, head, Map.of())
-                .compose(retained -> skipDeletedSegments(stream, head, Set.copyOf(retained)));
+                .compose(retained -> {
+                    Map<Long, Long> starts = new HashMap<>();
+                    retained.forEach(id -> starts.put(id, Math.max(0, head.getOrDefault(id, 0L))));
+                    return skipLostData(stream.toString(), identity, starts);
+                }));
     }
 
-    /** Skips deleted segments recursively, oldest first. */
-    private Future<Void> skipDeletedSegments(StreamName stream, SortedMap<Long, Long> head, Set<Long> retained) {
-        String name = stream.toString();
-        Optional<String> deleted = unassignedSegments(name).stream()
-                .filter(segment -> !retained.contains(id(segment)))
-                .findFirst();
-        if (deleted.isEmpty()) {
-            unassignedSegments(name)
-                    .forEach(segment -> advanceToStart(name, segment, head.getOrDefault(id(segment), 0L)));
-            return Future.succeededFuture();
+    /**
+     * Skips lost data recursively, oldest segment first.
+     *
+     * @param starts the first retained offset of each retained segment
+     */
+    private Future<Void> skipLostData(String stream, StreamIdentity identity, Map<Long, Long> starts) {
+        for (String segment : unassignedSegments(stream)) {
+            Optional<SegmentBounds> bounds = SegmentBounds.retainedFrom(starts.getOrDefault(id(segment), -1L));
+            long offset = state.unassigned().getOrDefault(segment, SegmentPosition.FINISHED);
+            SegmentStatus status = ReadFrontier.inspect(identity, id(segment), offset, bounds);
+            if (status instanceof SegmentStatus.DataLost lost) {
+                deletions.putIfAbsent(stream, Deleted.EVENTS);
+                if (!lost.isSegmentDeleted()) {
+                    advanceTo(segment, lost.resumeOffset());
+                }
+            }
+            if (bounds.isEmpty()) {
+                return successorsOfDeleted(stream, segment, status).compose(nextSegments -> {
+                    complete(segment, nextSegments);
+                    return skipLostData(stream, identity, starts);
+                });
+            }
         }
-        String segment = deleted.get();
+        return Future.succeededFuture();
+    }
+
+    private Future<Map<String, FutureSegment>> successorsOfDeleted(
+            String stream, String segment, SegmentStatus status) {
+        if (status instanceof SegmentStatus.Recreated) {
+            return leaveFormerStream(stream);
+        }
+        // The stream may have been recreated since its identity was fetched, or restored to a state without the
+        // segment.
         return successors
                 .resolve(segment, state)
-                .map(nextSegments -> {
-                    if (state.unassigned().getOrDefault(segment, SegmentPosition.FINISHED) >= 0) {
-                        deletions.putIfAbsent(name, Deleted.EVENTS);
-                    }
-                    return nextSegments;
-                })
-                .recover(cause -> {
-                    if (cause instanceof NotFoundException) {
-                        deletions.put(name, Deleted.FORMER_STREAM);
-                        return Future.succeededFuture(Map.of());
-                    }
-                    return Future.failedFuture(cause);
-                })
-                .compose(nextSegments -> {
-                    complete(segment, nextSegments);
-                    return skipDeletedSegments(stream, head, retained);
-                });
+                .recover(cause ->
+                        cause instanceof NotFoundException ? leaveFormerStream(stream) : Future.failedFuture(cause));
     }
 
-    private void complete(String segment, Map<String, GroupRecord.FutureSegment> nextSegments) {
+    private Future<Map<String, FutureSegment>> leaveFormerStream(String stream) {
+        deletions.put(stream, Deleted.FORMER_STREAM);
+        return Future.succeededFuture(Map.of());
+    }
+
+    private void complete(String segment, Map<String, FutureSegment> nextSegments) {
         checkpoint.remove(segment);
         state = state.apply(new AcquireSegment(SYNTHETIC_READER, segment))
                 .withCompletedSegment(new CompleteSegment(
@@ -279,19 +278,15 @@ final class DeletedDataSkipper {
                         nextSegments));
     }
 
-    /** Advances the position in a truncated segment to its start offset. */
-    private void advanceToStart(String stream, String segment, long start) {
-        long offset = state.unassigned().getOrDefault(segment, SegmentPosition.FINISHED);
-        if (offset >= 0 && offset < start) {
-            deletions.putIfAbsent(stream, Deleted.EVENTS);
-            checkpoint.put(segment, start);
-            state = state.apply(new AcquireSegment(SYNTHETIC_READER, segment))
-                    .apply(new ReleaseSegment(SYNTHETIC_READER, segment, start));
-        }
+    private void advanceTo(String segment, long offset) {
+        checkpoint.put(segment, offset);
+        state = state.apply(new AcquireSegment(SYNTHETIC_READER, segment))
+                .apply(new ReleaseSegment(SYNTHETIC_READER, segment, offset));
     }
 
     private GroupState result(GroupState before) {
         GroupState after = state.apply(new RemoveReader(SYNTHETIC_READER, Map.of()));
-        return after.equals(before) ? before : after.withCheckpoint(checkpoint);
+        boolean hasMoved = !after.withEnds(before.ends()).equals(before);
+        return hasMoved ? after.withCheckpoint(checkpoint) : after;
     }
 }

@@ -10,17 +10,17 @@ import io.headrace.client.StreamLag.Deleted;
 import io.headrace.client.StreamName;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
-import io.headrace.codecs.name.SegmentName;
+import io.headrace.client.spi.ReadFrontier;
+import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.SegmentStatus;
 import io.vertx.core.Future;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -45,17 +45,12 @@ final class GroupLagCalculator {
      */
     static Future<StreamLag> compute(
             LoopResources resources, StreamName stream, Map<Long, Long> offsets, GroupState state) {
-        SortedMap<Long, Long> streamEnds = new TreeMap<>();
-        state.ends().forEach((segment, offset) -> SegmentName.parse(segment)
-                .filter(name -> name.scopedStream().equals(stream.toString()))
-                .ifPresent(name ->
-                        streamEnds.put(name.id(), offset == Long.MAX_VALUE ? StreamCut.END_OF_SEGMENT : offset)));
-        GroupLagCalculator calculator = new GroupLagCalculator(resources, stream, streamEnds);
+        GroupLagCalculator calculator = new GroupLagCalculator(resources, stream, state.endsOf(stream));
         return resources
                 .streams()
                 .head(stream)
                 .compose(head ->
-                        offsets.isEmpty() ? calculator.lagAfterEnd(head, state) : calculator.lagAfter(offsets, head))
+                        offsets.isEmpty() ? calculator.lagAfterEnd(head, state) : calculator.lagAt(offsets, head))
                 .recover(cause -> cause instanceof NotFoundException
                         ? Future.succeededFuture(new StreamLag(List.of(), Deleted.STREAM, Optional.empty()))
                         : Future.failedFuture(cause));
@@ -87,7 +82,7 @@ final class GroupLagCalculator {
     /** Computes the lag on a fully read stream, which may since have been recreated. */
     private Future<StreamLag> lagAfterEnd(SortedMap<Long, Long> head, GroupState state) {
         return ends.isEmpty()
-                ? DeletedDataSkipper.isRecreated(resources, stream, state)
+                ? StreamMarkers.isRecreated(resources, stream, state)
                         .compose(recreated -> recreated ? recreatedStreamLag(head) : noLag())
                 : noLag();
     }
@@ -104,6 +99,16 @@ final class GroupLagCalculator {
                 .map(ranges -> new StreamLag(ranges, Deleted.FORMER_STREAM, Optional.empty()));
     }
 
+    private Future<StreamLag> lagAt(Map<Long, Long> offsets, SortedMap<Long, Long> head) {
+        return resources
+                .streams()
+                .identities()
+                .of(stream)
+                .compose(identity -> offsets.keySet().stream().anyMatch(identity::isFormerSegment)
+                        ? recreatedStreamLag(head)
+                        : lagAfter(offsets, head));
+    }
+
     private Future<StreamLag> lagAfter(Map<Long, Long> offsets, SortedMap<Long, Long> head) {
         return resources
                 .streams()
@@ -111,30 +116,22 @@ final class GroupLagCalculator {
                 .compose(ids -> ranges(offsets, ids))
                 .map(ranges -> new StreamLag(
                         ranges, isDeleted(offsets, ranges) ? Deleted.EVENTS : Deleted.NOTHING, Optional.empty()))
-                .recover(cause -> cause instanceof RejectedException
-                        ? onOffsetsRejected(offsets, head)
-                        : Future.failedFuture(cause));
-    }
-
-    /**
-     * Handles offsets rejected by the controller. They are either past the group's end cut or belong to a previous
-     * incarnation of the stream.
-     */
-    private Future<StreamLag> onOffsetsRejected(Map<Long, Long> offsets, SortedMap<Long, Long> head) {
-        return resources
-                .streams()
-                .successors(stream, Collections.min(offsets.keySet()))
-                .compose(known -> noLag())
-                .recover(cause ->
-                        cause instanceof NotFoundException ? recreatedStreamLag(head) : Future.failedFuture(cause));
+                // The controller rejects offsets that are past the end cut or that the stream never had.
+                .recover(cause -> {
+                    if (cause instanceof RejectedException) {
+                        return ends.isEmpty() ? recreatedStreamLag(head) : noLag();
+                    }
+                    return Future.failedFuture(cause);
+                });
     }
 
     private static boolean isDeleted(Map<Long, Long> offsets, List<SegmentRange> retained) {
-        Set<Long> intact = new HashSet<>();
-        retained.stream()
-                .filter(range -> range.fromOffset() <= offsets.getOrDefault(range.segmentId(), 0L))
-                .forEach(range -> intact.add(range.segmentId()));
-        return offsets.entrySet().stream().anyMatch(entry -> entry.getValue() >= 0 && !intact.contains(entry.getKey()));
+        Map<Long, Long> starts = new HashMap<>();
+        retained.forEach(range -> starts.put(range.segmentId(), range.fromOffset()));
+        return offsets.entrySet().stream()
+                .map(position -> ReadFrontier.inspect(
+                        position.getValue(), SegmentBounds.retainedFrom(starts.getOrDefault(position.getKey(), -1L))))
+                .anyMatch(SegmentStatus.DataLost.class::isInstance);
     }
 
     private Future<List<SegmentRange>> ranges(Map<Long, Long> offsets, List<Long> ids) {

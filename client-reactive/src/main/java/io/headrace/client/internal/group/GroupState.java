@@ -3,6 +3,8 @@ package io.headrace.client.internal.group;
 
 import io.headrace.client.KeyRange;
 import io.headrace.client.Position.SegmentPosition;
+import io.headrace.client.StreamCut;
+import io.headrace.client.StreamName;
 import io.headrace.client.internal.group.GroupRecord.AcquireSegment;
 import io.headrace.client.internal.group.GroupRecord.AddReader;
 import io.headrace.client.internal.group.GroupRecord.ClearCheckpointsBefore;
@@ -18,6 +20,7 @@ import io.headrace.client.internal.group.GroupRecord.SetUpdating;
 import io.headrace.client.internal.group.GroupRecord.Start;
 import io.headrace.client.internal.group.GroupRecord.UpdateDistance;
 import io.headrace.codecs.name.SegmentName;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -100,6 +103,39 @@ public record GroupState(
 
     public SegmentPosition position(String segment, long offset) {
         return new SegmentPosition(offset, Optional.ofNullable(ranges.get(segment)));
+    }
+
+    /** Returns the IDs of a stream's assigned, unassigned and future segments. */
+    SortedSet<Long> segmentIds(StreamName stream) {
+        List<String> names = new ArrayList<>(unassigned.keySet());
+        assigned.values().forEach(offsets -> names.addAll(offsets.keySet()));
+        names.addAll(future.keySet());
+        return new TreeSet<>(StreamMarkers.ids(names, stream.toString()).toList());
+    }
+
+    /** Returns a stream's end offsets by segment ID, or an empty map if the stream is unbounded. */
+    SortedMap<Long, Long> endsOf(StreamName stream) {
+        SortedMap<Long, Long> offsets = new TreeMap<>();
+        ends.forEach((segment, offset) -> SegmentName.parse(segment)
+                .filter(name -> name.scopedStream().equals(stream.toString()))
+                .ifPresent(
+                        name -> offsets.put(name.id(), offset == Long.MAX_VALUE ? StreamCut.END_OF_SEGMENT : offset)));
+        return offsets;
+    }
+
+    /** Returns a copy with different end offsets. */
+    GroupState withEnds(Map<String, Long> offsets) {
+        Builder builder = new Builder(this);
+        builder.ends.clear();
+        builder.ends.putAll(offsets);
+        return builder.build();
+    }
+
+    /** Returns a copy without the future segments of a {@code scope/stream}. */
+    GroupState withoutFutureSegments(String stream) {
+        Builder builder = new Builder(this);
+        builder.future.keySet().removeIf(segment -> segment.startsWith(stream + '/'));
+        return builder.build();
     }
 
     /** Returns a copy with additional unassigned segments at the given offsets. */

@@ -2,26 +2,33 @@
 package io.headrace.client.internal.group;
 
 import io.headrace.client.StreamName;
+import io.headrace.client.Successor;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.group.GroupRecord.FutureSegment;
-import io.headrace.client.internal.read.SuccessorSearch;
+import io.headrace.client.spi.ReadFrontier;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.BiFunction;
 
-/** Resolves the segments that a group reads after a finished segment. Confined to the event loop. */
+/** Translates between a group's state and the {@link ReadFrontier} of each stream. Confined to the event loop. */
 final class GroupSuccessorResolver {
-    private final LoopResources resources;
-    private final Map<StreamName, SuccessorSearch> byStream = new HashMap<>();
+    private record Bounded(StreamName stream, Map<Long, Long> ends) {}
+
+    private final BiFunction<StreamName, Long, Future<List<Successor>>> history;
+    private final Map<Bounded, ReadFrontier> frontiers = new HashMap<>();
 
     GroupSuccessorResolver(LoopResources resources) {
-        this.resources = resources;
+        this(resources.streams()::successors);
+    }
+
+    GroupSuccessorResolver(BiFunction<StreamName, Long, Future<List<Successor>>> history) {
+        this.history = history;
     }
 
     /**
@@ -32,17 +39,17 @@ final class GroupSuccessorResolver {
      * @param state the group state, which may be slightly stale
      */
     Future<Map<String, FutureSegment>> resolve(String segment, GroupState state) {
-        if (state.ends().getOrDefault(segment, Long.MAX_VALUE) != Long.MAX_VALUE) {
-            return Future.succeededFuture(Map.of());
-        }
         SegmentName name = SegmentName.parse(segment).orElseThrow();
         StreamName stream = new StreamName(name.scope(), name.stream());
-        Set<Long> known = knownSegmentIds(state, stream);
-        return byStream.computeIfAbsent(stream, this::search)
-                .findSuccessors(name.id(), known, ids(state.ends().keySet(), stream))
+        Set<Long> known = state.segmentIds(stream);
+        Bounded key = new Bounded(stream, state.endsOf(stream));
+        return frontiers
+                .computeIfAbsent(key, absent -> new ReadFrontier(id -> history.apply(stream, id), key.ends()))
+                .successors(name.id(), known)
+                .onFailure(cause -> frontiers.remove(key))
                 .map(successors -> {
                     Map<String, FutureSegment> byName = new TreeMap<>();
-                    for (io.headrace.client.Successor successor : successors) {
+                    for (Successor successor : successors) {
                         long id = successor.segment().id();
                         if (!known.contains(id)) {
                             byName.put(
@@ -54,25 +61,5 @@ final class GroupSuccessorResolver {
                     }
                     return byName;
                 });
-    }
-
-    private SuccessorSearch search(StreamName stream) {
-        return new SuccessorSearch(segment -> resources.streams().successors(stream, segment));
-    }
-
-    /** Returns the IDs of the group's assigned, unassigned and future segments. */
-    private static Set<Long> knownSegmentIds(GroupState state, StreamName stream) {
-        Set<String> names = new HashSet<>(state.unassigned().keySet());
-        state.assigned().values().forEach(offsets -> names.addAll(offsets.keySet()));
-        names.addAll(state.future().keySet());
-        return ids(names, stream);
-    }
-
-    private static Set<Long> ids(Set<String> segments, StreamName stream) {
-        Set<Long> ids = new TreeSet<>();
-        segments.forEach(segment -> SegmentName.parse(segment)
-                .filter(name -> name.scopedStream().equals(stream.toString()))
-                .ifPresent(name -> ids.add(name.id())));
-        return ids;
     }
 }

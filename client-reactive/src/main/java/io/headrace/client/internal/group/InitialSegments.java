@@ -13,7 +13,7 @@ import io.headrace.client.internal.group.GroupRecord.CompleteSegment;
 import io.headrace.client.internal.group.GroupRecord.RemoveReader;
 import io.headrace.client.internal.group.GroupRecord.Replace;
 import io.headrace.client.internal.group.GroupRecord.Start;
-import io.headrace.client.internal.read.SuccessorSearch;
+import io.headrace.client.spi.ReadFrontier;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -22,7 +22,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -53,23 +52,23 @@ record InitialSegments(Map<String, SegmentPosition> starts, Map<String, Long> en
                             ends.put(segment, offset == StreamCut.END_OF_SEGMENT ? Long.MAX_VALUE : offset)));
         });
         return Future.all(requests)
-                .compose(all -> complete(resources, GroupState.of(new Start(config, starts, ends))))
+                .compose(all -> {
+                    ends.putAll(StreamMarkers.missing(GroupState.of(new Start(config, starts, ends))));
+                    return complete(resources, GroupState.of(new Start(config, starts, ends)));
+                })
                 .map(completions -> new InitialSegments(starts, ends, completions));
     }
 
     /** Resolves the start offsets by segment ID. The result is empty if the start is past the end cut. */
-    private static Future<Map<Long, Long>> startOffsets(LoopResources resources, StreamName stream, Bounds bounds) {
+    private static Future<SortedMap<Long, Long>> startOffsets(
+            LoopResources resources, StreamName stream, Bounds bounds) {
         Future<SortedMap<Long, Long>> start = bounds.from().isPresent()
                 ? Future.succeededFuture(bounds.from().get().offsets())
                 : resources.streams().head(stream);
-        Set<Long> ends = bounds.to().map(cut -> cut.offsets().keySet()).orElse(Set.of());
-        SuccessorSearch search =
-                new SuccessorSearch(segment -> resources.streams().successors(stream, segment));
-        return start.compose(offsets -> search.excludePastEnd(offsets, ends).map(within -> {
-            Map<Long, Long> all = new TreeMap<>(offsets);
-            all.keySet().retainAll(within);
-            return all;
-        }));
+        ReadFrontier frontier = new ReadFrontier(
+                segment -> resources.streams().successors(stream, segment),
+                bounds.to().<Map<Long, Long>>map(StreamCut::offsets).orElse(Map.of()));
+        return start.compose(frontier::initialOffsets);
     }
 
     private static Future<List<GroupRecord>> complete(LoopResources resources, GroupState start) {

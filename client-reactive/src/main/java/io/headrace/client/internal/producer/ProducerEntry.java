@@ -3,8 +3,8 @@ package io.headrace.client.internal.producer;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
+import io.headrace.client.RecreatedException;
 import io.headrace.client.StreamName;
-import io.headrace.client.StreamSegment;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.LoopResources;
@@ -77,12 +77,14 @@ final class ProducerEntry {
 
     private final LoopResources resources;
     private final StreamName stream;
+    private final StreamName markStream;
     private final String producer;
     private final UUID numberId;
     private final UUID sessionId;
 
     // Initialized when the producer is claimed.
     private String segment = "";
+    private long segmentId;
     private Session session = Session.of(ABSENT);
     private long number;
 
@@ -91,6 +93,7 @@ final class ProducerEntry {
     ProducerEntry(LoopResources resources, StreamName stream, String producer) {
         this.resources = resources;
         this.stream = stream;
+        this.markStream = new StreamName(stream.scope(), Names.markStream(stream.name()));
         this.producer = producer;
         this.numberId = id("number", producer);
         this.sessionId = id("session", producer);
@@ -108,14 +111,14 @@ final class ProducerEntry {
      * Fetches the producer's last sequence number in a segment, which may be sealed. Fails with
      * {@link TruncatedException} if the segment was deleted.
      */
-    Future<Long> lastSequenceIn(long segmentId) {
-        String name = SegmentOperations.nameOf(stream, segmentId);
+    Future<Long> lastSequenceIn(long id) {
+        String name = SegmentOperations.nameOf(stream, id);
         return SegmentOperations.attribute(resources, name, writerId(name))
                 .recover(cause -> Future.failedFuture(
                         cause instanceof NotFoundException
                                 ? new TruncatedException(
                                         "cannot determine which events after sequence number " + number
-                                                + " were stored: segment " + SegmentName.numberOf(segmentId)
+                                                + " were stored: segment " + SegmentName.numberOf(id)
                                                 + " of stream " + stream + " has been deleted",
                                         -1)
                                 : cause));
@@ -137,7 +140,6 @@ final class ProducerEntry {
 
     /** Fences all other writers by incrementing the generation. Other session fields are unchanged. */
     Future<Void> claim() {
-        StreamName markStream = new StreamName(stream.scope(), Names.markStream(stream.name()));
         return resources
                 .streams()
                 .currentSegments(markStream)
@@ -149,8 +151,8 @@ final class ProducerEntry {
                     if (current.isEmpty()) {
                         return Future.failedFuture(new NotFoundException("stream " + stream + " is being deleted"));
                     }
-                    StreamSegment markSegment = current.get(0);
-                    segment = SegmentOperations.nameOf(markStream, markSegment.id());
+                    segmentId = current.get(0).id();
+                    segment = SegmentOperations.nameOf(markStream, segmentId);
                     return incrementGeneration(MAX_ATTEMPTS);
                 })
                 .compose(claimed -> readNumber());
@@ -191,18 +193,19 @@ final class ProducerEntry {
     }
 
     /**
-     * Fails with {@link NotFoundException} if the stream was deleted. This also detects a recreated stream, which has a
-     * different mark segment. Uses a no-op write like {@link #checkNotFenced}, but ignores the session value and can therefore
-     * run concurrently with a session update.
+     * Fails with {@link NotFoundException} if the stream was deleted, or with {@link RecreatedException} if it was also
+     * recreated. The mark stream is deleted and recreated with it.
      */
     Future<Void> checkStream() {
-        return update(sessionId, session.toValue(), session.toValue())
-                .recover(cause -> Future.failedFuture(
-                        cause instanceof NotFoundException
-                                ? new NotFoundException(
-                                        "stream " + stream + " was deleted and may have been recreated", cause)
-                                : cause))
-                .mapEmpty();
+        return resources.streams().identities().verify(markStream, segmentId).recover(cause -> {
+            if (cause instanceof RecreatedException) {
+                return Future.failedFuture(new RecreatedException(stream));
+            }
+            return Future.failedFuture(
+                    cause instanceof NotFoundException
+                            ? new NotFoundException("stream " + stream + " was deleted", cause)
+                            : cause);
+        });
     }
 
     private Future<Void> readNumber() {
@@ -263,6 +266,9 @@ final class ProducerEntry {
     }
 
     private Future<Boolean> update(UUID attribute, long value, long expected) {
-        return SegmentOperations.updateAttribute(resources, segment, attribute, value, expected);
+        return SegmentOperations.updateAttribute(resources, segment, attribute, value, expected)
+                .recover(cause -> cause instanceof NotFoundException
+                        ? checkStream().compose(exists -> Future.failedFuture(cause))
+                        : Future.failedFuture(cause));
     }
 }

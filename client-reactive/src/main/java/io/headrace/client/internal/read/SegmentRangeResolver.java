@@ -2,6 +2,7 @@
 package io.headrace.client.internal.read;
 
 import io.headrace.client.ReadFrom;
+import io.headrace.client.RejectedException;
 import io.headrace.client.SegmentRange;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
@@ -11,6 +12,7 @@ import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.vertx.core.Future;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +44,17 @@ public final class SegmentRangeResolver {
                 .compose(starts -> endOffsets(resources, stream, end).compose(ends -> resources
                         .streams()
                         .segmentsBetween(stream, starts, ends)
+                        .recover(cause -> explainRejection(resources, stream, starts, cause))
                         .compose(ids -> ranges(resources, stream, ids, starts, ends))));
+    }
+
+    /** The controller rejects the segments of a deleted stream as it rejects any other invalid cut. */
+    private static Future<List<Long>> explainRejection(
+            LoopResources resources, StreamName stream, Map<Long, Long> starts, Throwable cause) {
+        Future<Void> verified = cause instanceof RejectedException && !starts.isEmpty()
+                ? resources.streams().identities().verify(stream, Collections.min(starts.keySet()))
+                : Future.succeededFuture();
+        return verified.compose(exists -> Future.failedFuture(cause));
     }
 
     /** Fetches the write time of the oldest data between two positions, if any. See {@link #between}. */

@@ -12,19 +12,19 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
-import io.headrace.client.StreamSegment;
-import io.headrace.client.Successor;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.LoopSubscription;
+import io.headrace.client.spi.ReadFrontier;
+import io.headrace.client.spi.ReadProgress;
+import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.record.RecordTrailer;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
-import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -41,16 +41,9 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
     private final StreamName stream;
     private final ReadFrom from;
 
-    /** The end offsets by segment ID; empty to read until the stream is sealed. */
-    private final SortedMap<Long, Long> ends;
-
     private final PositionLog log = new PositionLog();
-    private final SegmentOrderTracker order = new SegmentOrderTracker();
-    private final SuccessorSearch search;
+    private final ReadFrontier frontier;
     private final LaneScheduler<T> lanes;
-
-    /** The number of pending controller lookups, any of which may yield more segments to read. */
-    private int pendingLookups;
 
     private ClientLoop.@Nullable Cancellable closeHook;
 
@@ -67,9 +60,9 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
         this.resources = resources;
         this.stream = stream;
         this.from = from;
-        this.ends = end == null ? Collections.emptySortedMap() : end.offsets();
-        this.search = new SuccessorSearch(segment -> resources.streams().successors(stream, segment));
-        this.lanes = new LaneScheduler<>(resources, serializer, options, log, this, (segment, cause) -> fail(cause));
+        this.frontier = new ReadFrontier(
+                segment -> resources.streams().successors(stream, segment), end == null ? Map.of() : end.offsets());
+        this.lanes = new LaneScheduler<>(resources, serializer, options, log, this, this::onDataDeleted);
     }
 
     /** Creates and starts a subscription for {@code subscriber}. */
@@ -118,24 +111,40 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
         runLookup(
                 () -> StartPositionResolver.resolve(resources, stream, from).compose(this::excludePastEnd),
                 positions -> {
-                    positions.keySet().forEach(order::start);
+                    frontier.start(positions.keySet());
                     positions.forEach(this::open);
+                    if (positions.isEmpty()) {
+                        complete();
+                    }
                 });
     }
 
     private Future<SortedMap<Long, SegmentPosition>> excludePastEnd(SortedMap<Long, SegmentPosition> positions) {
         Map<Long, Long> offsets = new TreeMap<>();
         positions.forEach((id, position) -> offsets.put(id, position.offset()));
-        return search.excludePastEnd(offsets, ends.keySet()).map(within -> {
+        return frontier.initialOffsets(offsets).map(within -> {
             SortedMap<Long, SegmentPosition> all = new TreeMap<>(positions);
-            all.keySet().retainAll(within);
+            all.keySet().retainAll(within.keySet());
             return all;
         });
     }
 
+    /** Fails the subscription. If the entire segment is missing, its stream may have been deleted or recreated. */
+    private void onDataDeleted(String segment, TruncatedException truncation) {
+        if (truncation.startOffset() >= 0) {
+            fail(truncation);
+            return;
+        }
+        lanes.stopAll();
+        resources
+                .streams()
+                .identities()
+                .verify(stream, SegmentName.parse(segment).orElseThrow().id())
+                .onComplete(verified -> fail(verified.cause() instanceof NotFoundException gone ? gone : truncation));
+    }
+
     /** Runs a controller lookup. The result handler may start further lookups. */
     private <R> void runLookup(Supplier<Future<R>> lookup, Consumer<R> handler) {
-        pendingLookups++;
         Future<R> response;
         try {
             response = lookup.get();
@@ -147,8 +156,6 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
                 result -> {
                     if (!isDone()) {
                         handler.accept(result);
-                        pendingLookups--;
-                        completeIfFinished();
                     }
                 },
                 cause -> fail(ClientErrors.of(cause)));
@@ -161,8 +168,7 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
             followSuccessors(id, name);
             return;
         }
-        long endOffset = ends.getOrDefault(id, Long.MAX_VALUE);
-        lanes.open(name, position, endOffset == StreamCut.END_OF_SEGMENT ? Long.MAX_VALUE : endOffset, lane -> {
+        lanes.open(name, position, frontier.endOffset(id), lane -> {
             lanes.remove(name);
             followSuccessors(id, name);
         });
@@ -170,32 +176,19 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
 
     /** Continues with the successors of a fully read segment. */
     private void followSuccessors(long id, String name) {
-        if (ends.getOrDefault(id, StreamCut.END_OF_SEGMENT) != StreamCut.END_OF_SEGMENT) {
-            completeIfFinished();
-            return;
+        if (!frontier.endsWithin(id)) {
+            log.put(name, new SegmentPosition(SegmentPosition.FINISHED, Optional.empty()));
         }
-        log.put(name, new SegmentPosition(SegmentPosition.FINISHED, Optional.empty()));
-        runLookup(() -> search.findSuccessors(id, order.openSegments(), ends.keySet()), successors -> {
-            order.finish(id, successors).forEach(this::open);
-            if (pendingLookups == 1) {
-                // If reading started during a scaling operation, the segment order is unknown until all lookups have
-                // completed.
-                for (long retired : order.takeRetired()) {
-                    log.remove(SegmentOperations.nameOf(stream, retired));
-                }
+        runLookup(() -> frontier.finish(id), progress -> {
+            if (progress instanceof ReadProgress.Ready ready) {
+                ready.segments()
+                        .forEach(next -> open(next.id(), new SegmentPosition(0, SegmentOperations.range(next))));
+            }
+            frontier.takeRetired().forEach(retired -> log.remove(SegmentOperations.nameOf(stream, retired)));
+            if (progress instanceof ReadProgress.End) {
+                complete();
             }
         });
-    }
-
-    private void open(Successor successor) {
-        StreamSegment segment = successor.segment();
-        open(segment.id(), new SegmentPosition(0, SegmentOperations.range(segment)));
-    }
-
-    private void completeIfFinished() {
-        if (!isDone() && pendingLookups == 0 && lanes.all().isEmpty()) {
-            complete();
-        }
     }
 
     @Override

@@ -8,11 +8,15 @@ import io.headrace.client.SegmentEvent;
 import io.headrace.client.SegmentRange;
 import io.headrace.client.SegmentReader;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
+import io.headrace.client.spi.ReadFrontier;
+import io.headrace.client.spi.SegmentStatus;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.flink.connector.base.source.reader.RecordsWithSplitIds;
 import org.apache.flink.connector.base.source.reader.splitreader.SplitReader;
 import org.apache.flink.connector.base.source.reader.splitreader.SplitsAddition;
@@ -105,11 +109,8 @@ final class SegmentSplitReader implements SplitReader<Event<byte[]>, SegmentSpli
     /** Handles data that retention deleted before it was read. */
     private SegmentRecords handleTruncation(SegmentSplit split, long startOffset) throws IOException {
         boolean isDeleted = startOffset < 0;
-        if (isDeleted
-                && SplitDiscoverer.isDeleted(
-                        client.administration(), streamOf(split), SegmentNames.id(split.splitId()))) {
-            throw new IOException(
-                    SplitDiscoverer.streamDeletedMessage(streamOf(split).toString()));
+        if (isDeleted) {
+            checkStream(split);
         }
         // The server does not keep the length of a deleted segment, so the loss is known only if the split has an end
         // offset.
@@ -132,6 +133,20 @@ final class SegmentSplitReader implements SplitReader<Event<byte[]>, SegmentSpli
         splits.put(remaining.splitId(), remaining);
         read(remaining);
         return SegmentRecords.none();
+    }
+
+    /** Fails if the stream of a deleted segment is gone too, since there is then no later data to skip to. */
+    private void checkStream(SegmentSplit split) throws IOException {
+        StreamName stream = streamOf(split);
+        StreamIdentity identity = SplitDiscoverer.identity(client.administration(), stream)
+                .orElseThrow(
+                        () -> new IOException(
+                                "stream " + stream + " was deleted before the job finished reading it."
+                                        + " To continue, discard this source's state by assigning a new uid and allowing non-restored state"));
+        if (ReadFrontier.inspect(identity, SegmentNames.id(split.splitId()), split.offset(), Optional.empty())
+                instanceof SegmentStatus.Recreated) {
+            throw new IOException(SplitDiscoverer.streamRecreatedMessage(stream.toString()));
+        }
     }
 
     private static final String DATA_LOSS_HINT =

@@ -48,10 +48,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     /** The stopping offsets of each discovered stream. */
     private final SortedMap<String, Map<Long, Long>> ends = new TreeMap<>();
 
-    /**
-     * A final segment ID of each sealed stream. Used to detect recreation, since the ID is unknown to a recreated
-     * stream.
-     */
+    /** A final segment ID of each sealed stream, by which a later stream of the same name is recognized. */
     private final SortedMap<String, Long> sealed = new TreeMap<>();
 
     /** Segments that are still waiting after a checkpoint was triggered for them. */
@@ -152,7 +149,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         } else {
             for (DiscoveredStream entry : discovered) {
                 if (sealed.remove(entry.stream()) != null && !settings.streams().isEmpty()) {
-                    throw new IllegalStateException(SplitDiscoverer.streamDeletedMessage(entry.stream()));
+                    throw new IllegalStateException(SplitDiscoverer.streamRecreatedMessage(entry.stream()));
                 }
                 LOG.info(
                         "Starting to read {} with {} segments",

@@ -10,24 +10,24 @@ import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
+import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
-import io.headrace.client.internal.read.SuccessorSearch;
+import io.headrace.client.spi.ReadFrontier;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.connector.StreamPatterns;
 import io.headrace.flink.StartingPosition;
 import io.headrace.flink.StoppingPosition;
 import io.headrace.flink.source.SegmentLedger.SuccessorSplit;
 import io.reactivex.rxjava3.core.Flowable;
-import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -70,31 +70,27 @@ final class SplitDiscoverer {
             if (!known.contains(stream)) {
                 discovered.add(discover(name, start));
             } else if (segment != null
-                    && isDeleted(administration, name, segment)
-                    && administration.streamExists(name).blockingGet()) {
+                    && identity(administration, name)
+                            .filter(identity -> identity.isFormerSegment(segment))
+                            .isPresent()) {
                 discovered.add(discover(name, StartingPosition.earliest()));
             }
         }
         return discovered;
     }
 
-    /**
-     * Returns whether a segment's stream was deleted. Relies on streams retaining successor metadata even for deleted
-     * segments.
-     */
-    static boolean isDeleted(Administration administration, StreamName stream, long segment) {
+    /** Returns a stream's identity, or empty if the stream does not exist. */
+    static Optional<StreamIdentity> identity(Administration administration, StreamName stream) {
         try {
-            administration.successors(stream, segment).ignoreElement().blockingAwait();
-            return false;
+            return Optional.of(administration.identity(stream).blockingGet());
         } catch (NotFoundException e) {
-            return true;
+            return Optional.empty();
         }
     }
 
-    /** Returns the error message for a stream that was deleted or recreated. */
-    static String streamDeletedMessage(String stream) {
-        return "stream " + stream
-                + " was deleted, and possibly recreated, after the job read from it. To read the new stream,"
+    /** Returns the error message for a stream that was deleted and recreated. */
+    static String streamRecreatedMessage(String stream) {
+        return "stream " + stream + " was deleted and recreated after the job read from it. To read the new stream,"
                 + " discard this source's state by assigning a new uid and allowing non-restored state";
     }
 
@@ -112,14 +108,11 @@ final class SplitDiscoverer {
                 reader.from(start(stream, position)).start().blockingGet().offsets();
         Map<Long, Long> ends = ends(stream, reader);
         Map<Long, Double> lows = keyRangeStarts(stream, starts.keySet());
-        Set<Long> inRange =
-                new HashSet<>(result(successorSearch(stream, Map.of()).excludePastEnd(starts, ends.keySet())));
+        ReadFrontier frontier = frontier(stream, ends, Map.of());
         List<SegmentSplit> segments = new ArrayList<>();
-        starts.forEach((id, offset) -> {
-            if (inRange.contains(id)) {
-                SegmentSplit split = split(stream.toString(), id, lows.getOrDefault(id, 0.0), ends);
-                segments.add(offset == StreamCut.END_OF_SEGMENT ? split.finishedAt(0) : split.withOffset(offset));
-            }
+        ReadFrontier.resultOf(frontier.initialOffsets(starts)).forEach((id, offset) -> {
+            SegmentSplit split = split(stream.toString(), id, lows.getOrDefault(id, 0.0), frontier);
+            segments.add(offset == StreamCut.END_OF_SEGMENT ? split.finishedAt(0) : split.withOffset(offset));
         });
         return new DiscoveredStream(stream.toString(), ends, segments);
     }
@@ -188,10 +181,8 @@ final class SplitDiscoverer {
         return lows;
     }
 
-    private static SegmentSplit split(String stream, long id, double low, Map<Long, Long> ends) {
-        long end = ends.getOrDefault(id, StreamCut.END_OF_SEGMENT);
-        return new SegmentSplit(
-                SegmentNames.of(stream, id), low, 0, end == StreamCut.END_OF_SEGMENT ? Long.MAX_VALUE : end, false);
+    private static SegmentSplit split(String stream, long id, double low, ReadFrontier frontier) {
+        return new SegmentSplit(SegmentNames.of(stream, id), low, 0, frontier.endOffset(id), false);
     }
 
     /**
@@ -206,28 +197,25 @@ final class SplitDiscoverer {
         Map<String, List<Long>> openByStream = byStream(open);
         Map<String, List<SuccessorSplit>> successorSplits = new HashMap<>();
         byStream(finished).forEach((stream, ids) -> {
-            Map<Long, Long> streamEnds = ends.getOrDefault(stream, Map.of());
-            List<Long> readToEnd = ids.stream()
-                    .filter(id -> streamEnds.getOrDefault(id, StreamCut.END_OF_SEGMENT) == StreamCut.END_OF_SEGMENT)
-                    .toList();
             StreamName name = StreamName.of(stream);
-            SuccessorSearch search = successorSearch(name, fetchSuccessors(name, readToEnd));
+            Map<Long, List<Successor>> prefetched = new HashMap<>();
+            ReadFrontier frontier = frontier(name, ends.getOrDefault(stream, Map.of()), prefetched);
+            prefetched.putAll(fetchSuccessors(
+                    name, ids.stream().filter(id -> !frontier.endsWithin(id)).toList()));
             List<Long> streamOpenSegments = openByStream.getOrDefault(stream, List.of());
             ids.forEach(id -> successorSplits.put(
                     SegmentNames.of(stream, id),
-                    readToEnd.contains(id)
-                            ? result(search.findSuccessors(id, streamOpenSegments, streamEnds.keySet())).stream()
-                                    .map(successor -> toSuccessorSplit(stream, successor, streamEnds))
-                                    .toList()
-                            : List.of()));
+                    ReadFrontier.resultOf(frontier.successors(id, streamOpenSegments)).stream()
+                            .map(successor -> toSuccessorSplit(stream, successor, frontier))
+                            .toList()));
         });
         return successorSplits;
     }
 
-    private static SuccessorSplit toSuccessorSplit(String stream, Successor successor, Map<Long, Long> ends) {
+    private static SuccessorSplit toSuccessorSplit(String stream, Successor successor, ReadFrontier frontier) {
         StreamSegment segment = successor.segment();
         return new SuccessorSplit(
-                split(stream, segment.id(), segment.low(), ends),
+                split(stream, segment.id(), segment.low(), frontier),
                 successor.predecessors().stream()
                         .map(id -> SegmentNames.of(stream, id))
                         .toList());
@@ -254,20 +242,12 @@ final class SplitDiscoverer {
                 .blockingGet();
     }
 
-    /** Creates the client's successor search, which also handles cuts taken during scaling. */
-    private SuccessorSearch successorSearch(StreamName stream, Map<Long, List<Successor>> known) {
-        return new SuccessorSearch(id -> {
-            List<Successor> found = known.get(id);
-            return Future.succeededFuture(
-                    found == null ? administration.successors(stream, id).blockingGet() : found);
-        });
-    }
-
-    /** Returns the result of a search. The future is already complete because the lookups block. */
-    private static <T> T result(Future<T> future) {
-        if (future.succeeded()) {
-            return future.result();
-        }
-        throw new IllegalStateException("failed to look up successor segments", future.cause());
+    private ReadFrontier frontier(StreamName stream, Map<Long, Long> ends, Map<Long, List<Successor>> prefetched) {
+        return ReadFrontier.blocking(
+                id -> {
+                    List<Successor> found = prefetched.get(id);
+                    return found == null ? administration.successors(stream, id).blockingGet() : found;
+                },
+                ends);
     }
 }

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client.internal.read;
+package io.headrace.client.spi;
 
 import io.headrace.client.Successor;
 import io.headrace.codecs.name.SegmentName;
@@ -21,9 +21,9 @@ import java.util.function.LongFunction;
  *
  * <p>A checkpoint taken during scaling needs special handling. It lists only unfinished segments, so it may contain
  * just one of two merged segments. A reader that starts there never reads the other one, so the successor must not wait
- * for it. A reader that ends there must not continue to the successor. Confined to the event loop.
+ * for it. A reader that ends there must not continue to the successor. Not thread-safe.
  */
-public final class SuccessorSearch {
+final class SuccessorSearch {
     /**
      * A cached successor lookup.
      *
@@ -43,7 +43,7 @@ public final class SuccessorSearch {
      * @param successors fetches a segment's successors; yields an empty list if the segment is not sealed or the entire
      *     stream is sealed
      */
-    public SuccessorSearch(LongFunction<Future<List<Successor>>> successors) {
+    SuccessorSearch(LongFunction<Future<List<Successor>>> successors) {
         this.successors = successors;
     }
 
@@ -55,7 +55,7 @@ public final class SuccessorSearch {
      *     stale
      * @param ends the segment IDs of the end cut; empty if unbounded
      */
-    public Future<List<Successor>> findSuccessors(long segment, Collection<Long> known, Collection<Long> ends) {
+    Future<List<Successor>> findSuccessors(long segment, Collection<Long> known, Collection<Long> ends) {
         if (!known.isEmpty()) {
             // Searches never traverse segments older than all known segments.
             lookups.headMap(Collections.min(known)).clear();
@@ -95,7 +95,7 @@ public final class SuccessorSearch {
      * @param starts the start offsets by segment ID
      * @param ends the segment IDs of the end cut; empty if unbounded
      */
-    public Future<Set<Long>> excludePastEnd(Map<Long, Long> starts, Collection<Long> ends) {
+    Future<Set<Long>> excludePastEnd(Map<Long, Long> starts, Collection<Long> ends) {
         Set<Long> before = new TreeSet<>(ends);
         starts.forEach((id, offset) -> {
             if (offset >= 0) {
