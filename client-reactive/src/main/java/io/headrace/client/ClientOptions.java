@@ -12,7 +12,8 @@ import java.util.Optional;
  *
  * @param controllers one or more controller addresses, either all {@code tcp://host:port} or all
  *     {@code tls://host:port}; the client fails over to the next if one does not respond
- * @param loops the number of event loops, from 1 to 64; these are the client's only threads
+ * @param loops the number of event loops, from 1 to 64; ignored by a client that is created on a Vert.x context, which
+ *     uses that context's event loop
  * @param deadline the maximum duration of a call, including retries, before it fails with {@link UnavailableException};
  *     at least 1 ms
  * @param credentials the credentials for servers that require authentication

@@ -2,6 +2,7 @@
 package io.headrace.client;
 
 import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.Page;
 import io.headrace.client.internal.read.SegmentRangeResolver;
 import io.headrace.client.internal.read.StreamSubscription;
 import io.headrace.client.internal.read.TimeWindowResolver;
@@ -118,10 +119,7 @@ public final class EventReader<T> {
      */
     public Flowable<SegmentRange> ranges() {
         LoopResources loopResources = resources.get();
-        return loopResources
-                .loop()
-                .single(() -> SegmentRangeResolver.between(loopResources, stream, from, end))
-                .flatMapPublisher(Flowable::fromIterable);
+        return Page.single(loopResources.loop(), () -> SegmentRangeResolver.between(loopResources, stream, from, end));
     }
 
     /**

@@ -2,10 +2,11 @@
 package io.headrace.client;
 
 import io.headrace.client.internal.LoopResources;
-import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.ClientLoopGroup;
 import io.reactivex.rxjava3.core.Completable;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import java.net.URI;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -13,7 +14,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The entry point of the client API. Connects to a server or cluster and creates writers, readers and other API
- * objects. The client owns all threads and connections, so an application needs only one instance. Thread-safe.
+ * objects. These share the client's connections and event loops. Vert.x applications use {@link #create}, typically
+ * once per verticle. Other applications use {@link #connect} and need only one instance. Thread-safe.
  */
 public final class HeadraceClient implements AutoCloseable {
     private static final long CLOSE_TIMEOUT_SECONDS = 10;
@@ -22,10 +24,10 @@ public final class HeadraceClient implements AutoCloseable {
     private final List<LoopResources> resources;
     private final AtomicInteger next = new AtomicInteger();
 
-    private HeadraceClient(ClientOptions options) {
-        this.loops = ClientLoopGroup.start(options.loops());
+    private HeadraceClient(ClientLoopGroup loops, ClientOptions options) {
+        this.loops = loops;
         try {
-            this.resources = LoopResources.createAll(loops, options);
+            this.resources = loops.callDetached(() -> LoopResources.createAll(loops, options));
         } catch (RuntimeException e) {
             var unused = loops.close();
             throw e;
@@ -33,8 +35,8 @@ public final class HeadraceClient implements AutoCloseable {
     }
 
     /**
-     * Creates a client with default options. Connections are opened on demand, so this method neither blocks nor fails
-     * if the server is unavailable.
+     * Creates a client with default options and its own threads. Connections are opened on demand, so this method
+     * neither blocks nor fails if the server is unavailable.
      *
      * @param controller the controller address, {@code tcp://host:port} or {@code tls://host:port}
      * @throws IllegalArgumentException if the address is malformed
@@ -43,9 +45,30 @@ public final class HeadraceClient implements AutoCloseable {
         return connect(ClientOptions.of(controller));
     }
 
-    /** Creates a client with the given options. Connections are opened on demand. */
+    /** Creates a client with the given options and its own threads. Connections are opened on demand. */
     public static HeadraceClient connect(ClientOptions options) {
-        return new HeadraceClient(options);
+        return new HeadraceClient(ClientLoopGroup.start(options.loops()), options);
+    }
+
+    /**
+     * Creates a client that runs on {@code vertx}. It starts no threads and never closes {@code vertx}. Connections are
+     * opened on demand.
+     *
+     * <p>Results and events are signalled on the Vert.x context on which the subscriber subscribed, whether that is an
+     * event loop, worker or duplicated context. A subscriber must therefore not block its context while waiting for a
+     * result, not even in a worker verticle. Subscribers without a context are signalled on an event loop.
+     *
+     * <p>A client that is created in a verticle runs on that verticle's event loop. It is closed when the verticle is
+     * undeployed, after {@code stop}, and undeployment waits for the {@link #shutdown}. Any other client is closed with
+     * {@code vertx}.
+     *
+     * @throws IllegalArgumentException if the client certificate cannot be loaded
+     */
+    public static HeadraceClient create(Vertx vertx, ClientOptions options) {
+        ClientLoopGroup loops = ClientLoopGroup.on(vertx, options.loops());
+        HeadraceClient client = new HeadraceClient(loops, options);
+        loops.closeWithCaller();
+        return client;
     }
 
     /** Returns the API for managing scopes, streams and key-value tables. */
@@ -145,17 +168,18 @@ public final class HeadraceClient implements AutoCloseable {
      * Group readers leave their groups first, which can take up to three seconds.
      */
     public Completable shutdown() {
-        return Completable.create(done -> loops.close().onComplete(ended -> done.onComplete(), done::tryOnError));
+        return loops.all().get(0).createCompletable(done -> loops.close()
+                .onComplete(ended -> done.onComplete(), done::tryOnError));
     }
 
     /**
-     * Performs a {@link #shutdown} and blocks for up to ten seconds until it completes. Does not block when called on
-     * one of this client's event loops.
+     * Performs a {@link #shutdown} and blocks for up to ten seconds until it completes. On any Vert.x event loop, only
+     * starts the shutdown and does not block.
      */
     @Override
     public void close() {
         Future<Void> ended = loops.close();
-        if (loops.all().stream().noneMatch(ClientLoop::inLoop)) {
+        if (!Context.isOnEventLoopThread()) {
             var unused = Completable.fromCompletionStage(ended.toCompletionStage())
                     .onErrorComplete()
                     .blockingAwait(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);

@@ -45,6 +45,13 @@ final class ArchitectureTest {
                     "io\\.(netty|grpc|vertx|headrace\\.codecs)|com\\.google")
             .asPredicate();
 
+    /** The Vert.x types that an application shares with the client. */
+    private static final Set<String> APPLICATION_TYPES = Set.of(
+            "io.vertx.core.Vertx",
+            "io.vertx.core.buffer.Buffer",
+            "io.vertx.core.json.JsonObject",
+            "io.vertx.core.tracing.TracingPolicy");
+
     private static final String GENERATED = "io.headrace.codecs.control..";
 
     @ArchTest
@@ -150,7 +157,7 @@ final class ArchitectureTest {
             .dependOnClassesThat(resideInAnyPackage("io.vertx..impl..", "io.vertx..internal..", "io.vertx..spi..")
                     .and(not(resideInAnyPackage("io.vertx.core.spi.cluster"))));
 
-    /** The public client API exposes only client, JDK and RxJava types. */
+    /** The public client API exposes only client, JDK and RxJava types, and {@link #APPLICATION_TYPES}. */
     @ArchTest
     static final ArchRule CLIENT_API_EXPOSES_NO_TRANSPORT_TYPES = noCodeUnits()
             .that()
@@ -164,6 +171,7 @@ final class ArchitectureTest {
                     Stream.concat(Stream.of(method.getReturnType()), method.getParameterTypes().stream())
                             .flatMap(type -> type.getAllInvolvedRawTypes().stream())
                             .filter(type -> TRANSPORT.test(type.getPackageName()))
+                            .filter(type -> !APPLICATION_TYPES.contains(type.getName()))
                             .forEach(type -> events.add(new SimpleConditionEvent(
                                     method, true, method.getFullName() + " exposes " + type.getName())));
                 }

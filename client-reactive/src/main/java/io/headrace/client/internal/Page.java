@@ -5,9 +5,8 @@ import io.headrace.client.internal.loop.ClientLoop;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Future;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * One page of a paginated listing.
@@ -28,16 +27,16 @@ public record Page<K, T>(List<T> items, K next) {
      * @param fetch fetches a page; called on the event loop
      */
     public static <K, T> Flowable<T> all(ClientLoop loop, K first, Function<K, Future<Page<K, T>>> fetch) {
-        return Flowable.defer(() -> {
-            AtomicReference<K> next = new AtomicReference<>(first);
-            AtomicBoolean isLast = new AtomicBoolean();
-            return loop.single(() -> fetch.apply(next.get()))
-                    .flattenAsFlowable(page -> {
-                        next.set(page.next());
-                        isLast.set(page.items().isEmpty());
-                        return page.items();
-                    })
-                    .repeatUntil(isLast::get);
-        });
+        return Flowable.fromPublisher(subscriber -> new PageSubscription<>(loop, first, fetch, subscriber).subscribe());
+    }
+
+    /** Emits the items of a listing that is fetched in one call, on the event loop. */
+    public static <T> Flowable<T> single(ClientLoop loop, Supplier<Future<List<T>>> fetch) {
+        return all(
+                loop,
+                true,
+                isFirst -> isFirst
+                        ? fetch.get().map(items -> new Page<>(items, false))
+                        : Future.succeededFuture(new Page<Boolean, T>(List.of(), false)));
     }
 }

@@ -3,8 +3,8 @@
 /**
  * The client implementation. This package and its subpackages are not public API and may change at any time.
  *
- * <p>A {@code HeadraceClient} runs entirely on a few event loops that it owns. Each writer and reader is confined to
- * one loop and needs no locks. Calls from other threads are queued to that loop.
+ * <p>A {@code HeadraceClient} runs entirely on a few event loops, its own or the application's. Each writer and reader is
+ * confined to one loop and needs no locks. Calls from other threads are queued to that loop.
  *
  * <p><b>Connections.</b> Each loop has up to four pipelined connections per node. Appends, table updates and reader
  * group state updates each use a dedicated connection, because a server that throttles writers stops reading from the

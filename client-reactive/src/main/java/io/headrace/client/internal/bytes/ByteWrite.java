@@ -30,7 +30,7 @@ public final class ByteWrite implements PendingEvent.Callback {
      * always accepted and completes once all earlier bytes are durable.
      */
     public static Completable of(StreamWriter writer, ByteBuffer bytes) {
-        return Completable.create(emitter -> {
+        return writer.loop().createCompletable(emitter -> {
             List<byte[]> pieces = split(bytes);
             HeadraceException error = bytes.hasRemaining() ? writer.checkCapacity(bytes.remaining()) : null;
             if (error != null) {

@@ -129,7 +129,7 @@ public final class ReaderGroupAdmin {
     /** Waits until all readers have passed a checkpoint. Polling stops when the subscriber cancels. */
     public Single<Checkpoint> awaitCheckpoint(String name) {
         ClientLoop loop = resources.loop();
-        return Single.create(emitter -> {
+        return loop.createSingle(emitter -> {
             boolean isScheduled = loop.execute(() -> {
                 ClientLoop.Cancellable closeHook =
                         loop.addCloseHook(() -> emitter.tryOnError(ClientLoop.closedError()));

@@ -6,7 +6,9 @@ import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.vertx.EventLoopContexts;
 import io.headrace.codecs.flow.Backoff;
 import io.reactivex.rxjava3.core.Completable;
+import io.reactivex.rxjava3.core.CompletableOnSubscribe;
 import io.reactivex.rxjava3.core.Single;
+import io.reactivex.rxjava3.core.SingleOnSubscribe;
 import io.reactivex.rxjava3.plugins.RxJavaPlugins;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -32,6 +34,9 @@ public final class ClientLoop {
 
     private final Context context;
 
+    /** Whether the loop runs on the application's Vert.x instance. */
+    private final boolean isShared;
+
     /** Tasks to run when the loop closes, in registration order. */
     private final Set<Runnable> closeHooks = new LinkedHashSet<>();
 
@@ -43,8 +48,13 @@ public final class ClientLoop {
 
     private volatile boolean isClosed;
 
-    ClientLoop(Context context) {
+    ClientLoop(Context context, boolean isShared) {
         this.context = context;
+        this.isShared = isShared;
+    }
+
+    Context context() {
+        return context;
     }
 
     /**
@@ -158,10 +168,18 @@ public final class ClientLoop {
         }
     }
 
-    /** Schedules {@code task} to run on this loop after {@code delay}. The minimum delay is one millisecond. */
+    /**
+     * Schedules {@code task} to run on this loop after {@code delay}, unless the loop has closed by then. The minimum
+     * delay is one millisecond.
+     */
     public Cancellable schedule(Duration delay, Runnable task) {
         checkInLoop();
-        long id = EventLoopContexts.setTimer(context, Math.max(1, delay.toMillis()), task);
+        long id = EventLoopContexts.setTimer(context, Math.max(1, delay.toMillis()), () -> {
+            // A shared thread outlives the loop, so periodic tasks would otherwise run forever.
+            if (!isClosed) {
+                task.run();
+            }
+        });
         return () -> context.owner().cancelTimer(id);
     }
 
@@ -195,14 +213,32 @@ public final class ClientLoop {
         });
     }
 
+    /**
+     * Returns the place where the calling subscriber must be signalled. A client with its own Vert.x instance ignores
+     * the caller's context.
+     */
+    public SubscriberContext subscriberContext() {
+        return isShared ? SubscriberContext.current() : SubscriberContext.NONE;
+    }
+
+    /** Like {@link Single#create}, but signals each observer on its {@link #subscriberContext}. */
+    public <T> Single<T> createSingle(SingleOnSubscribe<T> source) {
+        return Single.create(source).lift(observer -> subscriberContext().bind(observer));
+    }
+
+    /** Like {@link Completable#create}, but signals each observer on its {@link #subscriberContext}. */
+    public Completable createCompletable(CompletableOnSubscribe source) {
+        return Completable.create(source).lift(observer -> subscriberContext().bind(observer));
+    }
+
     /** Returns a {@link Single} that runs the operation on this loop for each subscription. */
     public <T> Single<T> single(Supplier<Future<T>> operation) {
-        return Single.create(emitter -> submit(operation, emitter::onSuccess, emitter::tryOnError));
+        return createSingle(emitter -> submit(operation, emitter::onSuccess, emitter::tryOnError));
     }
 
     /** Like {@link #single}, for an operation without a result. */
     public Completable completable(Supplier<Future<Void>> operation) {
-        return Completable.create(emitter -> submit(operation, done -> emitter.onComplete(), emitter::tryOnError));
+        return createCompletable(emitter -> submit(operation, done -> emitter.onComplete(), emitter::tryOnError));
     }
 
     private <T> void submit(

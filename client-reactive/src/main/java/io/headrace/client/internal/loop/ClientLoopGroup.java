@@ -1,26 +1,34 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.loop;
 
+import io.headrace.client.internal.vertx.ApplicationContexts;
 import io.headrace.client.internal.vertx.EventLoopContexts;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** A client's event loops, which are its only threads. */
+/** A client's event loops, on either its own Vert.x instance or the application's. */
 public final class ClientLoopGroup {
     private final Vertx vertx;
     private final List<ClientLoop> all;
     private final Queue<Supplier<Future<Void>>> clients = new ConcurrentLinkedQueue<>();
+    private final boolean isShared;
+    private final AtomicBoolean isClosing = new AtomicBoolean();
+    private final Promise<Void> closed = Promise.promise();
 
-    private ClientLoopGroup(Vertx vertx, List<ClientLoop> all) {
+    private ClientLoopGroup(Vertx vertx, Stream<Context> contexts, boolean isShared) {
         this.vertx = vertx;
-        this.all = all;
+        this.all = contexts.map(context -> new ClientLoop(context, isShared)).toList();
+        this.isShared = isShared;
     }
 
     /** Starts {@code count} event loops on daemon threads. */
@@ -32,11 +40,40 @@ public final class ClientLoopGroup {
                 .setUseDaemonThread(true)
                 .setFileSystemOptions(
                         new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
+        return new ClientLoopGroup(vertx, createContexts(vertx, count), false);
+    }
+
+    /**
+     * Creates loops on the application's Vert.x instance: one on the caller's event loop if the caller has a context,
+     * otherwise {@code count}.
+     */
+    public static ClientLoopGroup on(Vertx vertx, int count) {
+        Context caller = ApplicationContexts.current(vertx);
         return new ClientLoopGroup(
                 vertx,
-                Stream.generate(() -> new ClientLoop(EventLoopContexts.create(vertx)))
-                        .limit(count)
-                        .toList());
+                caller == null
+                        ? createContexts(vertx, count)
+                        : Stream.of(ApplicationContexts.createOnEventLoopOf(caller)),
+                true);
+    }
+
+    private static Stream<Context> createContexts(Vertx vertx, int count) {
+        return Stream.generate(() -> EventLoopContexts.create(vertx)).limit(count);
+    }
+
+    /** Closes the loops when the caller's verticle is undeployed or, outside a verticle, when Vert.x closes. */
+    public void closeWithCaller() {
+        Runnable unregister = ApplicationContexts.closeWithCaller(vertx, this::close);
+        // The hook stays until the end, so that undeployment also waits for a close that is already in progress.
+        closed.future().onComplete(ignored -> unregister.run());
+    }
+
+    /**
+     * Calls {@code action} outside the caller's context. Vert.x clients must be created this way, or undeployment would
+     * close their connections while group members are still leaving.
+     */
+    public <T> T callDetached(Supplier<T> action) {
+        return isShared ? ApplicationContexts.callDetached(all.get(0).context(), action) : action.get();
     }
 
     public Vertx vertx() {
@@ -56,15 +93,22 @@ public final class ClientLoopGroup {
         clients.add(close);
     }
 
-    /** Fails pending operations, then stops the threads and closes all connections. */
+    /**
+     * Fails pending operations, closes all connections and stops the threads, unless they are the application's. The
+     * result does not depend on the caller's context, so a worker may block on it.
+     */
     public Future<Void> close() {
-        return Future.join(all.stream().map(ClientLoop::close).toList())
-                .transform(ignored -> closeClients())
-                .transform(closed -> vertx.close());
+        if (isClosing.compareAndSet(false, true)) {
+            callDetached(() -> Future.join(all.stream().map(ClientLoop::close).toList())
+                            .transform(ignored -> closeClients())
+                            .transform(ignored -> isShared ? Future.<Void>succeededFuture() : vertx.close()))
+                    .onComplete(closed);
+        }
+        return closed.future();
     }
 
     private Future<Void> closeClients() {
         Supplier<Future<Void>> close = clients.poll();
-        return close == null ? Future.succeededFuture() : close.get().transform(closed -> closeClients());
+        return close == null ? Future.succeededFuture() : close.get().transform(ignored -> closeClients());
     }
 }

@@ -8,14 +8,15 @@ import org.reactivestreams.Subscription;
 
 /**
  * A subscription that emits items on demand, in event loop turns. The subscriber may request and cancel from any
- * thread. All other work, including all signals, runs on the loop.
+ * thread, and is signalled on its {@link SubscriberContext}. All other work runs on the loop. Instances must be created
+ * on the subscribing thread.
  */
 public abstract class LoopSubscription<T> implements Subscription {
     /** Limits the length of a turn regardless of demand. */
     private static final int MAX_PER_TURN = 1000;
 
     private final ClientLoop loop;
-    private final Subscriber<? super T> subscriber;
+    private final SignalDispatcher<T> subscriber;
     private final AtomicLong demand = new AtomicLong();
     private final AtomicBoolean turnScheduled = new AtomicBoolean();
     private volatile boolean done;
@@ -24,7 +25,7 @@ public abstract class LoopSubscription<T> implements Subscription {
 
     protected LoopSubscription(ClientLoop loop, Subscriber<? super T> subscriber) {
         this.loop = loop;
-        this.subscriber = subscriber;
+        this.subscriber = new SignalDispatcher<>(loop.subscriberContext(), subscriber);
     }
 
     /** Starts the subscription. Called once, unless the subscriber has already cancelled. */
@@ -73,6 +74,7 @@ public abstract class LoopSubscription<T> implements Subscription {
 
     @Override
     public final void cancel() {
+        subscriber.cancel();
         if (!done) {
             if (!loop.inLoop()) {
                 cancelledOffLoop = true;
@@ -124,7 +126,8 @@ public abstract class LoopSubscription<T> implements Subscription {
         inTurn = true;
         try {
             int remaining = MAX_PER_TURN;
-            while (hasDemand() && hasNext()) {
+            boolean isSubscriberReady = subscriber.isIdle();
+            while (isSubscriberReady && hasDemand() && hasNext()) {
                 if (remaining-- == 0) {
                     scheduleTurn();
                     break;
@@ -152,7 +155,7 @@ public abstract class LoopSubscription<T> implements Subscription {
         if (!done) {
             done = true;
             releaseResources();
-            ClientLoop.invokeSafely(Subscriber::onComplete, subscriber);
+            subscriber.onComplete();
         }
     }
 
@@ -160,7 +163,7 @@ public abstract class LoopSubscription<T> implements Subscription {
         if (!done) {
             done = true;
             releaseResources();
-            ClientLoop.invokeSafely(subscriber::onError, cause);
+            subscriber.onError(cause);
         }
     }
 }

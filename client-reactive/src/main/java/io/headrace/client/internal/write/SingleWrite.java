@@ -48,7 +48,8 @@ public final class SingleWrite<T> extends Single<T> {
     }
 
     @Override
-    protected void subscribeActual(SingleObserver<? super T> observer) {
+    protected void subscribeActual(SingleObserver<? super T> downstream) {
+        SingleObserver<? super T> observer = writer.loop().subscriberContext().bind(downstream);
         WriteCallback<T> callback = new WriteCallback<>(event, observer);
         observer.onSubscribe(callback);
         if (callback.isDisposed()) {

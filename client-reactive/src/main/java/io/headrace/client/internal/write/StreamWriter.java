@@ -134,6 +134,10 @@ public final class StreamWriter implements SegmentWriter.Owner {
         }
     }
 
+    public ClientLoop loop() {
+        return loop;
+    }
+
     long maxBytes() {
         return options.maxBytesInFlight();
     }

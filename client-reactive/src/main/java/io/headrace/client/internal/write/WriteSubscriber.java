@@ -4,6 +4,7 @@ package io.headrace.client.internal.write;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.Serializer;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.internal.loop.SubscriberContext;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.CompletableEmitter;
 import io.reactivex.rxjava3.core.Flowable;
@@ -44,6 +45,9 @@ public final class WriteSubscriber<T> implements FlowableSubscriber<T>, PendingE
     private final StreamWriter writer;
     private final CompletableEmitter emitter;
 
+    /** Runs the requests that resume a paused flow, because a publisher may emit on the requesting thread. */
+    private final SubscriberContext context;
+
     /** The number of durable events, exposed to the application. */
     private final AtomicLong durableCount;
 
@@ -71,6 +75,7 @@ public final class WriteSubscriber<T> implements FlowableSubscriber<T>, PendingE
         this.writer = writer;
         this.durableCount = durableCount;
         this.emitter = emitter;
+        this.context = writer.loop().subscriberContext();
     }
 
     /** Returns a {@link Completable} that writes the events on subscription. */
@@ -119,7 +124,7 @@ public final class WriteSubscriber<T> implements FlowableSubscriber<T>, PendingE
             EventFactory<? super T> factory,
             StreamWriter writer,
             AtomicLong durableCount) {
-        return Completable.create(emitter -> Flowable.<T>fromPublisher(events)
+        return writer.loop().createCompletable(emitter -> Flowable.<T>fromPublisher(events)
                 .subscribe(new WriteSubscriber<>(factory, writer, durableCount, emitter)));
     }
 
@@ -188,7 +193,7 @@ public final class WriteSubscriber<T> implements FlowableSubscriber<T>, PendingE
     private void resume() {
         long threshold = writer.maxBytes() - writer.maxBytes() / RESUME_DIVISOR;
         if (isPaused.get() && pendingWeight.get() - 1 <= threshold && isPaused.compareAndSet(true, false)) {
-            request(1);
+            context.run(() -> request(1));
         }
     }
 
