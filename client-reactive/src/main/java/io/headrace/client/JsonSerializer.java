@@ -21,9 +21,18 @@ public final class JsonSerializer<T> implements Serializer<T> {
         this.reader = reader;
     }
 
-    /** Creates a serializer for the given type, using Jackson's default configuration. */
+    /**
+     * Creates a serializer for the given type. It differs from Jackson's default configuration as follows:
+     *
+     * <ul>
+     *   <li>Unknown fields are ignored, so that writers can add fields before readers are upgraded.
+     *   <li>Vert.x's {@code JsonObject}, {@code JsonArray} and {@code Buffer} are encoded as Vert.x encodes them.
+     *   <li>Dates, times and durations are ISO 8601 strings. The {@code java.time} types require
+     *       {@code jackson-datatype-jsr310} on the class path.
+     * </ul>
+     */
     public static <T> JsonSerializer<T> of(Class<T> type) {
-        return of(type, new ObjectMapper());
+        return of(type, DefaultJsonMapper.INSTANCE);
     }
 
     /** Creates a serializer for the given type, using {@code mapper}. */
