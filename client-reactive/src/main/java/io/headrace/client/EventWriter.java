@@ -26,8 +26,23 @@ import org.reactivestreams.Publisher;
  * <p>A stream with the format {@link StreamFormat#RECORDS} also stores each event's routing key and the writer's time.
  *
  * <p>Writes fail with {@link NotFoundException} if the stream does not exist, or with {@link SealedException} if it is
- * sealed. Once an event is lost, the writer rejects further events to preserve ordering. They fail with
- * {@link ClosedException}, or with the original error if a new writer would fail in the same way.
+ * sealed. After an error that is not {@linkplain HeadraceException#isRetryable retryable}, all further writes fail with
+ * that error.
+ *
+ * <p><b>Outages.</b> If an event is not durable within {@link WriterOptions#deadline}, all pending writes fail with
+ * {@link UnavailableException}, and the writer remains usable:
+ *
+ * <ul>
+ *   <li>A failed event may have been stored, or may still be, but never after a later event with the same key. Writing
+ *       it again may store it twice.
+ *   <li>Writes that are subscribed after the failure are independent of the failed ones, and may succeed. A
+ *       {@link #writeAll} call never continues after a failed event. To rule out gaps between single writes, wait for
+ *       each result or set {@link WriterOptions#stopOnFailure}.
+ *   <li>{@link #close} reports the failure, even if later writes succeeded.
+ * </ul>
+ *
+ * <p>If the outcome of an event larger than 8 MiB is unknown, the writer cannot guarantee this order. Further writes
+ * then fail with {@link ClosedException}, as they do with {@code stopOnFailure}.
  */
 public final class EventWriter<T> {
     private final LoopResources resources;
@@ -172,7 +187,7 @@ public final class EventWriter<T> {
     }
 
     /**
-     * Closes the writer. Completes when all previous events are durable, or fails if any of them was lost. Subsequent
+     * Closes the writer. Completes when all previous events are durable, or fails if any of them failed. Subsequent
      * writes fail with {@link ClosedException}.
      */
     public Completable close() {

@@ -14,12 +14,15 @@ import java.util.UUID;
  *     exceed it fail with {@link OverloadedException}, although one event is always allowed in flight. Each
  *     {@code writeAll} call may use the full limit independently of other writes, and may exceed it by up to 64 events
  *     if event sizes increase.
- * @param deadline the maximum time for an event to become durable, at least 1 ms. A timeout fails the entire writer, to
- *     preserve ordering.
+ * @param deadline the maximum time for an event to become durable, at least 1 ms. A timeout fails all of the writer's
+ *     pending events, to preserve ordering.
  * @param lease how long a transaction stays open after the client stops renewing it, from 10 seconds to 30 days. The
  *     server rejects leases above its own limit, which defaults to 10 minutes.
+ * @param stopOnFailure whether an {@link EventWriter} rejects all further events once a pending event has failed, so
+ *     that no event is stored after a gap. Other writers and transactions always do.
  */
-public record WriterOptions(String name, long maxBytesInFlight, Duration deadline, Duration lease) {
+public record WriterOptions(
+        String name, long maxBytesInFlight, Duration deadline, Duration lease, boolean stopOnFailure) {
     private static final Duration MIN_LEASE = Duration.ofSeconds(10);
     private static final Duration MAX_LEASE = Duration.ofDays(30);
 
@@ -40,6 +43,11 @@ public record WriterOptions(String name, long maxBytesInFlight, Duration deadlin
         }
     }
 
+    /** Creates options for a writer that remains usable after an outage. */
+    public WriterOptions(String name, long maxBytesInFlight, Duration deadline, Duration lease) {
+        this(name, maxBytesInFlight, deadline, lease, false);
+    }
+
     /**
      * Returns the default options: a random name, a 16 MiB in-flight limit, a one-minute deadline and a two-minute
      * lease.
@@ -50,21 +58,26 @@ public record WriterOptions(String name, long maxBytesInFlight, Duration deadlin
 
     /** Returns a copy with the given writer name, which may contain letters, digits, dots and hyphens. */
     public WriterOptions withName(String newName) {
-        return new WriterOptions(newName, maxBytesInFlight, deadline, lease);
+        return new WriterOptions(newName, maxBytesInFlight, deadline, lease, stopOnFailure);
     }
 
     /** Returns a copy with the given in-flight limit, which must be at least 1 byte. */
     public WriterOptions withMaxBytesInFlight(long bytes) {
-        return new WriterOptions(name, bytes, deadline, lease);
+        return new WriterOptions(name, bytes, deadline, lease, stopOnFailure);
     }
 
     /** Returns a copy with the given write deadline, which must be at least 1 ms. */
     public WriterOptions withDeadline(Duration newDeadline) {
-        return new WriterOptions(name, maxBytesInFlight, newDeadline, lease);
+        return new WriterOptions(name, maxBytesInFlight, newDeadline, lease, stopOnFailure);
     }
 
     /** Returns a copy with the given transaction lease, from 10 seconds to 30 days. */
     public WriterOptions withLease(Duration newLease) {
-        return new WriterOptions(name, maxBytesInFlight, deadline, newLease);
+        return new WriterOptions(name, maxBytesInFlight, deadline, newLease, stopOnFailure);
+    }
+
+    /** Returns a copy that determines whether an {@link EventWriter} rejects all events after a failed one. */
+    public WriterOptions withStopOnFailure(boolean stop) {
+        return new WriterOptions(name, maxBytesInFlight, deadline, lease, stop);
     }
 }

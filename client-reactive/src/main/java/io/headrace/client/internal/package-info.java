@@ -20,6 +20,8 @@
  *       {@link io.headrace.client.internal.write.SegmentAppender} implements this for all appends in this module.
  *   <li>When a segment is sealed, its unacknowledged events are resent to its successors in their original order, ahead
  *       of newer events.
+ *   <li>After a timeout, the writer drops its pending events but keeps its writer IDs and event numbers. A delayed
+ *       append then has a lower number than any later one, so the server cannot store it out of order.
  *   <li>In-flight bytes are limited: publishers are subject to backpressure, and single writes over the limit are
  *       rejected.
  *   <li>An event larger than 8 MiB is written to a transient segment, which is then merged. The merge sets an attribute

@@ -5,6 +5,7 @@ import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.WriterOptions;
 import io.reactivex.rxjava3.core.Single;
 import java.util.Optional;
 import java.util.UUID;
@@ -15,7 +16,9 @@ final class DirectTaskOutput implements TaskOutput {
     private final EventWriter<byte[]> writer;
 
     DirectTaskOutput(HeadraceClient client, StreamName stream) {
-        this.writer = client.writer(stream, Serializers.bytes());
+        // The task keeps writing until it sees an error, and those events must not overtake the failed one.
+        this.writer = client.writer(
+                stream, Serializers.bytes(), WriterOptions.defaults().withStopOnFailure(true));
     }
 
     @Override

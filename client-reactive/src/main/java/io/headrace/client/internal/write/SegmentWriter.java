@@ -104,6 +104,9 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     /** Whether the segment was deleted while the outcome of a large event was unknown. */
     private boolean isLargeInDoubt;
 
+    /** Whether a large event was given up after its merge had been requested. */
+    private boolean isMergeAbandoned;
+
     public SegmentWriter(LoopResources resources, long segmentId, String segment, UUID writerId, Owner owner) {
         this.resources = resources;
         this.segmentId = segmentId;
@@ -140,6 +143,14 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         return isLargeInDoubt || appender.isInDoubt();
     }
 
+    /**
+     * Returns whether a failed event could still be stored after later ones. Event numbers prevent this for appends,
+     * but not for the merge of a large event. Valid after {@link #close}.
+     */
+    boolean isMergeAbandoned() {
+        return isMergeAbandoned;
+    }
+
     /** Returns the time the oldest pending event was accepted, or the current time if no events are pending. */
     long oldestNanos() {
         Block block = appender.oldest();
@@ -147,7 +158,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         return oldest == null ? System.nanoTime() : oldest.acceptedNanos();
     }
 
-    /** Removes and returns all pending events, in order. */
+    /** Removes and returns all pending events, in order. The writer can be reused afterwards. */
     List<PendingEvent> takeAll() {
         List<PendingEvent> all = new ArrayList<>();
         appender.takeAll().forEach(block -> all.addAll(block.events));
@@ -160,6 +171,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     /** Stops sending and ignores further responses. */
     public void close() {
         if (largeAppender != null) {
+            isMergeAbandoned |= largeAppender.isMergeRequested();
             largeAppender.cancel();
             largeAppender = null;
         }

@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * <p>When a segment is sealed, its successors inherit its key range, and its unacknowledged events are resent to them
  * in their original order, ahead of newer events. A merged segment inherits each predecessor's range as soon as that
  * predecessor is found to be sealed. This is safe because the ranges are disjoint.
+ *
+ * <p>A recoverable writer survives transient failures. It fails its pending events but keeps its segment writers, whose
+ * event numbers keep a delayed append from being stored after a later one.
  */
 public final class StreamWriter implements SegmentWriter.Owner {
     private static final int MAX_EVENTS_PER_TURN = 4096;
@@ -44,6 +47,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
     private final StreamName stream;
     private final WriteTarget target;
     private final WriterOptions options;
+    private final boolean isRecoverable;
 
     private final PendingEventQueue offered = new PendingEventQueue();
     private final AtomicLong heldBytes = new AtomicLong();
@@ -78,7 +82,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
 
     /** Creates a non-transactional event writer. */
     public StreamWriter(LoopResources resources, StreamName stream, WriterOptions options) {
-        this(resources, stream, WriteTarget.stream(resources, stream), options);
+        this(resources, stream, WriteTarget.stream(resources, stream), options, !options.stopOnFailure());
     }
 
     /** Creates a byte stream writer. */
@@ -87,11 +91,21 @@ public final class StreamWriter implements SegmentWriter.Owner {
     }
 
     StreamWriter(LoopResources resources, StreamName stream, WriteTarget target, WriterOptions options) {
+        this(resources, stream, target, options, false);
+    }
+
+    private StreamWriter(
+            LoopResources resources,
+            StreamName stream,
+            WriteTarget target,
+            WriterOptions options,
+            boolean isRecoverable) {
         this.resources = resources;
         this.loop = resources.loop();
         this.stream = stream;
         this.target = target;
         this.options = options;
+        this.isRecoverable = isRecoverable;
     }
 
     /** Accepts an event, or fails it if it would exceed the in-flight limit. */
@@ -151,9 +165,6 @@ public final class StreamWriter implements SegmentWriter.Owner {
             do {
                 isDrained = drain();
             } while (!isDrained);
-            if (failure != null) {
-                return Future.failedFuture(failure);
-            }
             if (terminalError == null) {
                 terminalError = new ClosedException("writer for stream " + stream + " is closed");
             }
@@ -268,7 +279,10 @@ public final class StreamWriter implements SegmentWriter.Owner {
             return;
         }
         started = true;
-        segments().onFailure(cause -> fail(ClientErrors.of(cause)));
+        segments().onFailure(cause -> {
+            started = false;
+            fail(ClientErrors.of(cause));
+        });
     }
 
     private SegmentWriter writer(long segmentId) {
@@ -289,8 +303,8 @@ public final class StreamWriter implements SegmentWriter.Owner {
 
     private void replace(SegmentWriter sealed, List<StreamSegment> successors) {
         KeyRangeMap<SegmentWriter> routes = keySpace;
-        if (routes == null || writers.remove(sealed.segmentId()) == null) {
-            return; // this writer has already failed
+        if (routes == null || !writers.remove(sealed.segmentId(), sealed)) {
+            return; // this writer has failed, or an earlier lookup has replaced the segment
         }
         if (successors.isEmpty() || sealed.isInDoubt()) {
             writers.put(sealed.segmentId(), sealed);
@@ -334,27 +348,37 @@ public final class StreamWriter implements SegmentWriter.Owner {
         writers.values().forEach(SegmentWriter::close);
         List<Promise<Void>> waiting = List.copyOf(drainWaiters);
         drainWaiters.clear();
-        waiting.forEach(Promise::tryComplete);
+        HeadraceException error = failure;
+        waiting.forEach(error == null ? Promise::tryComplete : promise -> promise.tryFail(error));
     }
 
-    /** Fails all pending and future events. */
+    /** Fails all pending events and, unless the writer can recover, all future ones. */
     @Override
     public void fail(HeadraceException cause) {
-        terminalError = ClientErrors.afterFailure(cause, "writer for stream " + stream);
-        failure = cause;
         List<PendingEvent> lost = new ArrayList<>(unrouted);
         unrouted.clear();
+        boolean canRecover = isRecoverable && cause.isRetryable();
         for (SegmentWriter writer : writers.values()) {
             writer.close();
             lost.addAll(writer.takeAll());
+            canRecover &= !writer.isMergeAbandoned();
         }
-        writers.clear();
-        keySpace = null;
+        if (canRecover) {
+            // These were offered before the failure was reported, so they must not be stored after the gap.
+            for (PendingEvent event = offered.poll(); event != null; event = offered.poll()) {
+                lost.add(event);
+            }
+        } else {
+            terminalError = ClientErrors.afterFailure(cause, "writer for stream " + stream);
+            writers.clear();
+            keySpace = null;
+        }
+        if (!canRecover || !lost.isEmpty()) {
+            failure = cause;
+        }
         releaseBytes(lost);
         lost.forEach(event -> event.onFailed(cause));
-        List<Promise<Void>> waiting = List.copyOf(drainWaiters);
-        drainWaiters.clear();
-        waiting.forEach(promise -> promise.tryFail(cause));
+        checkDrained();
     }
 
     /** Schedules the periodic timeout check while events are in flight. */

@@ -50,7 +50,8 @@ final class GatewayPublisher {
         // Leave headroom, because the writer also counts event headers.
         this.options = WriterOptions.defaults()
                 .withMaxBytesInFlight(2 * maxBytesInFlight)
-                .withDeadline(ResponseDeadline.CALL_TIMEOUT);
+                .withDeadline(ResponseDeadline.CALL_TIMEOUT)
+                .withStopOnFailure(true);
     }
 
     /** Publishes an event. The future completes on the event loop once the event is durable. */

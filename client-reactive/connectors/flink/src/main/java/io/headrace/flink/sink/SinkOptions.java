@@ -40,8 +40,11 @@ public record SinkOptions(
         var unused = new WriterOptions(name.isEmpty() ? "sink" : name, maxBytesInFlight, deadline, lease);
     }
 
-    /** Returns writer options without an in-flight limit, because the sink enforces one limit across all streams. */
+    /**
+     * Returns writer options without an in-flight limit, because the sink enforces one limit across all streams. The
+     * writer stops on failure, because the task keeps writing until it sees the error.
+     */
     WriterOptions forWriter(String writer, Duration writerLease) {
-        return new WriterOptions(writer, Long.MAX_VALUE, deadline, writerLease);
+        return new WriterOptions(writer, Long.MAX_VALUE, deadline, writerLease, true);
     }
 }
