@@ -35,6 +35,7 @@
     <module>verticles</module>
     <module>server/cli</module>
     <module>server</module>
+    <module>server/junit</module>
     <module>client-reactive/it</module>
     <module>verticles/it</module>
     <module>server/compatibility</module>
@@ -47,8 +48,10 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <skipTests>false</skipTests>
-    <!-- Only the client and its dependencies are published. -->
+    <!-- Only the client, the connectors, the JUnit extension and their dependencies are published. -->
     <maven.deploy.skip>true</maven.deploy.skip>
+    <maven.source.skip>${maven.deploy.skip}</maven.source.skip>
+    <maven.javadoc.skip>${maven.deploy.skip}</maven.javadoc.skip>
     <!-- Number of concurrent test JVMs per module. -->
     <test.jvms>3</test.jvms>
     <!-- Most test JVMs are too short-lived to benefit from C2, which would compete for CPU. -->
@@ -577,6 +580,14 @@
             <configuration>
               <skip>false</skip>
             </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
           </plugin>
         </plugins>
       </build>

@@ -11,6 +11,7 @@
   <name>Headrace Engine</name>
 
   <properties>
+    <maven.deploy.skip>false</maven.deploy.skip>
     <!-- Simulations are CPU-bound, so enable all JIT tiers. -->
     <test.compilers />
   </properties>

@@ -11,6 +11,7 @@
   <name>Headrace Server</name>
 
   <properties>
+    <maven.deploy.skip>false</maven.deploy.skip>
     <!-- The relocatable distribution: the launcher, conf/ and lib/. -->
     <distribution>${project.build.directory}/headrace</distribution>
     <!-- Fixed timestamp for reproducible jars. Jar entries store local time, and this is the only format that Ant

@@ -10,6 +10,10 @@
   <artifactId>headrace-tiering</artifactId>
   <name>Headrace Tiering</name>
 
+  <properties>
+    <maven.deploy.skip>false</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.netty</groupId>

@@ -10,6 +10,10 @@
   <artifactId>headrace-verticles</artifactId>
   <name>Headrace Verticles</name>
 
+  <properties>
+    <maven.deploy.skip>false</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.headrace</groupId>

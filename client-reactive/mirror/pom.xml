@@ -12,6 +12,10 @@
   <name>Headrace Mirror</name>
   <description>Mirrors streams from another server. Integration tests are in the server and compatibility modules.</description>
 
+  <properties>
+    <maven.deploy.skip>false</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.headrace</groupId>

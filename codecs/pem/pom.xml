@@ -11,6 +11,10 @@
   <artifactId>headrace-pem</artifactId>
   <name>Headrace PEM</name>
 
+  <properties>
+    <maven.deploy.skip>false</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.bouncycastle</groupId>

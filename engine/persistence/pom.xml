@@ -12,6 +12,10 @@
   <name>Headrace Persistence</name>
   <description>Storage for partition logs and rows: the journal, BookKeeper and RocksDB.</description>
 
+  <properties>
+    <maven.deploy.skip>false</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.headrace</groupId>

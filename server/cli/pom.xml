@@ -12,6 +12,10 @@
   <name>Headrace CLI</name>
   <description>Command parsing, settings and client commands. Tests that need a server are in the server module.</description>
 
+  <properties>
+    <maven.deploy.skip>false</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.headrace</groupId>

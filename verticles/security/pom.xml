@@ -12,6 +12,7 @@
   <name>Headrace Security</name>
 
   <properties>
+    <maven.deploy.skip>false</maven.deploy.skip>
     <!-- Password hashing and key generation need the C2 intrinsics. -->
     <test.compilers/>
   </properties>
