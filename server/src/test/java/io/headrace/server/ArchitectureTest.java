@@ -177,6 +177,15 @@ final class ArchitectureTest {
                 }
             });
 
+    /** The connectors are not on this class path; their own {@code ConnectorArchitectureTest} has the same rule. */
+    @ArchTest
+    static final ArchRule MIRROR_USES_ONLY_THE_CLIENT_API_AND_SPI = noClasses()
+            .that()
+            .resideInAPackage("io.headrace.mirror..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("io.headrace.client.internal..");
+
     /** The storage implementation is selected by URI, so other modules use only the interface. */
     @ArchTest
     static final ArchRule STORAGE_IMPLEMENTATIONS_ARE_INTERNAL = noClasses()

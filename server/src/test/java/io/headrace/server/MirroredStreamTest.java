@@ -22,10 +22,10 @@ import io.headrace.client.StreamSegment;
 import io.headrace.client.Transaction;
 import io.headrace.client.internal.control.ControllerRpcClient;
 import io.headrace.client.internal.control.MirrorCalls;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
 import io.headrace.client.internal.control.MirrorCalls.State;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.ClientLoopGroup;
+import io.headrace.client.spi.mirror.StreamEpoch;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.AppendCommand.ConditionalBlockEnd;
 import io.headrace.codecs.wire.AppendCommand.SetupAppend;
@@ -69,9 +69,9 @@ final class MirroredStreamTest {
     /** The start offset of segment {@link #LOW}, which is truncated on the source. */
     private static final long START = 1000;
 
-    private static final Epoch FIRST = new Epoch(0, 1_000, List.of(new StreamSegment(0, 0, 1)));
-    private static final Epoch SPLIT =
-            new Epoch(1, 2_000, List.of(new StreamSegment(LOW, 0, 0.5), new StreamSegment(HIGH, 0.5, 1)));
+    private static final StreamEpoch FIRST = new StreamEpoch(0, 1_000, List.of(new StreamSegment(0, 0, 1)));
+    private static final StreamEpoch SPLIT =
+            new StreamEpoch(1, 2_000, List.of(new StreamSegment(LOW, 0, 0.5), new StreamSegment(HIGH, 0.5, 1)));
 
     @TempDir
     Path data;

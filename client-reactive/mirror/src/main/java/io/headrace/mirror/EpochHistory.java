@@ -4,7 +4,8 @@ package io.headrace.mirror;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.StreamEpoch;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ final class EpochHistory {
     private EpochHistory() {}
 
     /** Returns the segments of an epoch that are not part of the next epoch. */
-    static List<StreamSegment> replacedSegments(Epoch epoch, Epoch next) {
+    static List<StreamSegment> replacedSegments(StreamEpoch epoch, StreamEpoch next) {
         return epoch.segments().stream()
                 .filter(segment -> !next.segments().contains(segment))
                 .toList();
@@ -35,7 +36,7 @@ final class EpochHistory {
      *
      * @param successors the successors of every segment in the epoch
      */
-    static Optional<Epoch> nextEpoch(Epoch epoch, Map<Long, List<Successor>> successors) {
+    static Optional<StreamEpoch> nextEpoch(StreamEpoch epoch, Map<Long, List<Successor>> successors) {
         Map<Long, StreamSegment> segments = new LinkedHashMap<>();
         int number = Integer.MAX_VALUE;
         for (List<Successor> next : successors.values()) {
@@ -58,22 +59,23 @@ final class EpochHistory {
         List<StreamSegment> ordered = segments.values().stream()
                 .sorted(Comparator.comparingDouble(StreamSegment::low))
                 .toList();
-        return Optional.of(new Epoch(number, epoch.createdMillis(), ordered));
+        return Optional.of(new StreamEpoch(number, epoch.createdMillis(), ordered));
     }
 
     /** Returns the epoch with its creation time, if the source provides one. */
-    static Future<Epoch> withCreationTime(MirrorSource source, StreamName stream, Epoch epoch) {
+    static Future<StreamEpoch> withCreationTime(MirrorSource source, StreamName stream, StreamEpoch epoch) {
         return epoch.segments().stream()
                 .map(StreamSegment::id)
                 .filter(id -> SegmentName.epochOf(id) == epoch.number())
                 .findFirst()
                 .map(id -> source.creationTime(stream, id))
                 .orElse(Future.succeededFuture(0L))
-                .map(millis -> new Epoch(epoch.number(), Math.max(epoch.createdMillis(), millis), epoch.segments()));
+                .map(millis ->
+                        new StreamEpoch(epoch.number(), Math.max(epoch.createdMillis(), millis), epoch.segments()));
     }
 
     /** Fetches the successors of every segment in an epoch. */
-    static Future<Map<Long, List<Successor>>> successors(MirrorSource source, StreamName stream, Epoch epoch) {
+    static Future<Map<Long, List<Successor>>> successors(MirrorSource source, StreamName stream, StreamEpoch epoch) {
         Map<Long, List<Successor>> all = new TreeMap<>();
         return Future.all(epoch.segments().stream()
                         .map(segment ->
@@ -83,11 +85,11 @@ final class EpochHistory {
     }
 
     /** Returns all epochs up to and including the oldest one that still has data. */
-    static Future<List<Epoch>> epochsUpToHead(MirrorSource source, StreamName stream) {
+    static Future<List<StreamEpoch>> epochsUpToHead(MirrorSource source, StreamName stream) {
         return source.firstSegments(stream).compose(first -> source.head(stream)
-                .compose(head -> withCreationTime(source, stream, new Epoch(0, 0, first))
+                .compose(head -> withCreationTime(source, stream, new StreamEpoch(0, 0, first))
                         .compose(epoch -> {
-                            List<Epoch> epochs = new ArrayList<>(List.of(epoch));
+                            List<StreamEpoch> epochs = new ArrayList<>(List.of(epoch));
                             return AsyncRepeater.until(() -> addNext(source, stream, head, epochs))
                                     .map(epochs);
                         })));
@@ -97,13 +99,13 @@ final class EpochHistory {
      * Appends the next epoch to {@code epochs}. Returns true instead if the last epoch is already the oldest with data.
      */
     private static Future<Boolean> addNext(
-            MirrorSource source, StreamName stream, Map<Long, Long> head, List<Epoch> epochs) {
-        Epoch last = epochs.get(epochs.size() - 1);
+            MirrorSource source, StreamName stream, Map<Long, Long> head, List<StreamEpoch> epochs) {
+        StreamEpoch last = epochs.get(epochs.size() - 1);
         if (last.segments().stream().allMatch(segment -> hasData(head, segment))) {
             return Future.succeededFuture(true);
         }
         return successors(source, stream, last).compose(successors -> {
-            Optional<Epoch> next = nextEpoch(last, successors);
+            Optional<StreamEpoch> next = nextEpoch(last, successors);
             if (next.isEmpty()
                     || replacedSegments(last, next.get()).stream().anyMatch(segment -> hasData(head, segment))) {
                 return Future.succeededFuture(true);

@@ -6,8 +6,9 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamName;
 import io.headrace.client.TableName;
-import io.headrace.client.internal.ClientErrors;
-import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.spi.mirror.MirrorLoop;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.MirrorTarget;
 import io.headrace.codecs.name.Names;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -54,7 +55,7 @@ public final class Mirror {
      * @param progress notified after each sync pass
      */
     public Mirror(
-            ClientLoop loop,
+            MirrorLoop loop,
             MirrorSource source,
             MirrorTarget target,
             Collection<String> scopes,
@@ -101,7 +102,7 @@ public final class Mirror {
                             .map(StreamFollower::lag)
                             .toList())
                     .onComplete(done -> {
-                        var unused = registry.loop.schedule(LAG_REPORT_INTERVAL, this::reportLag);
+                        registry.loop.schedule(LAG_REPORT_INTERVAL, this::reportLag);
                     });
         }
     }
@@ -122,9 +123,9 @@ public final class Mirror {
                 .onComplete(
                         changedTables -> {
                             onPassCompleted(startNanos, changedTables);
-                            var unused = registry.loop.schedule(nextPassDelay(startNanos), this::runPass);
+                            registry.loop.schedule(nextPassDelay(startNanos), this::runPass);
                         },
-                        cause -> onPassFailed(startNanos, ClientErrors.of(cause)));
+                        cause -> onPassFailed(startNanos, MirrorLoop.toError(cause)));
     }
 
     private static Duration nextPassDelay(long startNanos) {
@@ -144,7 +145,7 @@ public final class Mirror {
         } else {
             registry.listener.onPersistentFailure(scopeNames, String.valueOf(cause.getMessage()));
         }
-        var unused = registry.loop.schedule(
+        registry.loop.schedule(
                 isTransient ? nextPassDelay(startNanos) : StreamFollower.PERSISTENT_FAILURE_DELAY, this::runPass);
     }
 

@@ -4,8 +4,11 @@ package io.headrace.mirror;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.mirror.ByteRange;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.MirrorTarget;
+import io.headrace.client.spi.mirror.StreamEpoch;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -31,7 +34,9 @@ public record MirrorBacklog(StreamName stream, List<ByteRange> parts) {
     public static Future<MirrorBacklog> of(MirrorSource source, MirrorTarget target, StreamName stream) {
         return target.epoch(stream)
                 .compose(epoch -> epoch.isPresent()
-                        ? target.contents().currentSegments(stream).map(segments -> new Epoch(epoch.get(), 0, segments))
+                        ? target.contents()
+                                .currentSegments(stream)
+                                .map(segments -> new StreamEpoch(epoch.get(), 0, segments))
                         : EpochHistory.epochsUpToHead(source, stream).map(history -> history.get(history.size() - 1)))
                 .compose(epoch -> targetLengths(target, stream, epoch.segments())
                         .compose(lengths -> parts(source, stream, epoch, lengths)))
@@ -59,12 +64,12 @@ public record MirrorBacklog(StreamName stream, List<ByteRange> parts) {
 
     /** Collects the missing ranges in the given epoch and all later epochs. */
     private static Future<List<ByteRange>> parts(
-            MirrorSource source, StreamName stream, Epoch first, Map<Long, Long> lengths) {
+            MirrorSource source, StreamName stream, StreamEpoch first, Map<Long, Long> lengths) {
         List<ByteRange> parts = new ArrayList<>();
         Set<Long> seen = new HashSet<>();
-        Deque<Epoch> pending = new ArrayDeque<>(List.of(first));
+        Deque<StreamEpoch> pending = new ArrayDeque<>(List.of(first));
         return AsyncRepeater.until(() -> {
-                    Epoch epoch = pending.remove();
+                    StreamEpoch epoch = pending.remove();
                     List<StreamSegment> unseen = epoch.segments().stream()
                             .filter(segment -> seen.add(segment.id()))
                             .toList();

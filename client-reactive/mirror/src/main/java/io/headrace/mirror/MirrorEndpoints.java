@@ -3,9 +3,9 @@ package io.headrace.mirror;
 
 import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceException;
-import io.headrace.client.internal.LoopResources;
-import io.headrace.client.internal.loop.ClientLoop;
-import io.headrace.client.internal.loop.ClientLoopGroup;
+import io.headrace.client.spi.mirror.MirrorLoop;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.MirrorTarget;
 import io.headrace.mirror.archive.ArchiveSource;
 import io.headrace.mirror.archive.ArchiveTarget;
 import io.headrace.tiering.ChunkStorage;
@@ -36,7 +36,7 @@ public final class MirrorEndpoints implements AutoCloseable {
         record Archive(URI address) implements Location {}
     }
 
-    private final ClientLoopGroup loops = ClientLoopGroup.start(1);
+    private final MirrorLoop loop = MirrorLoop.start();
     private final List<ChunkStorage> storages = new ArrayList<>();
     private final MirrorSource source;
     private final MirrorTarget target;
@@ -44,11 +44,11 @@ public final class MirrorEndpoints implements AutoCloseable {
     private MirrorEndpoints(Location from, Location to, UUID mirrorId) {
         try {
             this.source = from instanceof Location.Server server
-                    ? new ServerSource(resources(server))
-                    : await(() -> ArchiveSource.open(openStorage((Location.Archive) from), loop()::execute));
+                    ? loop.source(server.options())
+                    : await(() -> ArchiveSource.open(openStorage((Location.Archive) from), loop::execute));
             this.target = to instanceof Location.Server server
-                    ? new ServerTarget(resources(server), mirrorId)
-                    : await(() -> ArchiveTarget.open(openStorage((Location.Archive) to), loop()::execute, mirrorId));
+                    ? loop.target(server.options(), mirrorId)
+                    : await(() -> ArchiveTarget.open(openStorage((Location.Archive) to), loop::execute, mirrorId));
         } catch (RuntimeException e) {
             close();
             throw e;
@@ -70,18 +70,14 @@ public final class MirrorEndpoints implements AutoCloseable {
         return UUID.nameUUIDFromBytes(("headrace mirror of " + address).getBytes(StandardCharsets.UTF_8));
     }
 
-    private LoopResources resources(Location.Server server) {
-        return LoopResources.createAll(loops, server.options()).get(0);
-    }
-
     private ChunkStorage openStorage(Location.Archive archive) {
         ChunkStorage storage = ChunkStorages.open(archive.address());
         storages.add(storage);
         return storage;
     }
 
-    public ClientLoop loop() {
-        return loops.all().get(0);
+    public MirrorLoop loop() {
+        return loop;
     }
 
     public MirrorSource source() {
@@ -98,19 +94,19 @@ public final class MirrorEndpoints implements AutoCloseable {
      * @throws HeadraceException if the operation fails
      */
     public <T> T await(Supplier<Future<T>> operation) {
-        return loop().single(operation).blockingGet();
+        return loop.single(operation).blockingGet();
     }
 
     /** Runs a task on the event loop and blocks until it completes. */
     public void awaitDone(Supplier<Future<Void>> task) {
-        loop().completable(task).blockingAwait();
+        loop.completable(task).blockingAwait();
     }
 
     @Override
     public void close() {
         storages.forEach(ChunkStorage::close);
         try {
-            loops.close().toCompletionStage().toCompletableFuture().get(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            loop.close().toCompletionStage().toCompletableFuture().get(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (Exception e) {

@@ -3,7 +3,9 @@ package io.headrace.mirror;
 
 import io.headrace.client.StreamName;
 import io.headrace.client.TableName;
-import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.spi.mirror.MirrorLoop;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.MirrorTarget;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.Names;
 import io.vertx.core.Future;
@@ -20,7 +22,7 @@ final class MirrorRegistry {
     /** The memory limit for in-flight data, in bytes. */
     private static final long MAX_BYTES_IN_FLIGHT = 96L << 20;
 
-    final ClientLoop loop;
+    final MirrorLoop loop;
     final MirrorSource source;
     final MirrorTarget target;
     final MirrorListener listener;
@@ -45,7 +47,7 @@ final class MirrorRegistry {
     private final boolean keepsOpen;
 
     MirrorRegistry(
-            ClientLoop loop, MirrorSource source, MirrorTarget target, MirrorListener listener, boolean keepsOpen) {
+            MirrorLoop loop, MirrorSource source, MirrorTarget target, MirrorListener listener, boolean keepsOpen) {
         this.keepsOpen = keepsOpen;
         this.loop = loop;
         this.source = source;

@@ -6,9 +6,9 @@ import io.headrace.client.NotFoundException;
 import io.headrace.client.SealedException;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
-import io.headrace.client.internal.ClientErrors;
-import io.headrace.client.internal.control.MirrorCalls.Lag;
-import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.spi.mirror.Lag;
+import io.headrace.client.spi.mirror.MirrorLoop;
+import io.headrace.client.spi.mirror.MirrorSource;
 import io.headrace.codecs.flow.Backoff;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -34,11 +34,11 @@ final class StreamFollower {
     /** A caller waiting for the target to catch up with the source as of a given time. */
     private record Waiter(long requestedNanos, Promise<Void> done) {}
 
-    private final ClientLoop loop;
+    private final MirrorLoop loop;
     private final MirrorSource source;
     private final StreamMirror mirror;
     private final MirrorListener listener;
-    private final Backoff backoff = ClientLoop.newBackoff();
+    private final Backoff backoff = MirrorLoop.newBackoff();
     private final List<Waiter> waiters = new ArrayList<>();
     private Duration pollInterval = MIN_POLL_INTERVAL;
     private boolean isCaughtUp;
@@ -51,7 +51,7 @@ final class StreamFollower {
     private boolean isFailing;
     private long failingSinceNanos;
 
-    StreamFollower(ClientLoop loop, MirrorSource source, StreamMirror mirror, MirrorListener listener) {
+    StreamFollower(MirrorLoop loop, MirrorSource source, StreamMirror mirror, MirrorListener listener) {
         this.loop = loop;
         this.source = source;
         this.mirror = mirror;
@@ -116,7 +116,7 @@ final class StreamFollower {
             pollInterval = MIN_POLL_INTERVAL;
         }
         // Delay the next poll even for a busy stream, so that data is copied in larger batches.
-        var unused = loop.schedule(caughtUp || isIdle ? pollInterval : Duration.ZERO, this::poll);
+        loop.schedule(caughtUp || isIdle ? pollInterval : Duration.ZERO, this::poll);
     }
 
     private static Duration min(Duration a, Duration b) {
@@ -124,7 +124,7 @@ final class StreamFollower {
     }
 
     private void onStepFailed(Throwable cause) {
-        HeadraceException error = ClientErrors.of(cause);
+        HeadraceException error = MirrorLoop.toError(cause);
         if (error instanceof NotFoundException) {
             source.head(stream()).onComplete(head -> scheduleRetry(error), headError -> {
                 if (headError instanceof NotFoundException) {
@@ -156,7 +156,7 @@ final class StreamFollower {
         } else if (now - failingSinceNanos > FAILURE_REPORT_DELAY.toNanos()) {
             listener.onTransientFailure(stream().toString(), String.valueOf(cause.getMessage()));
         }
-        var unused = loop.schedule(isTransient ? backoff.nextWithJitter() : PERSISTENT_FAILURE_DELAY, this::poll);
+        loop.schedule(isTransient ? backoff.nextWithJitter() : PERSISTENT_FAILURE_DELAY, this::poll);
     }
 
     /** Returns whether a failure is retryable or was caused by a source change that the next poll will detect. */

@@ -7,8 +7,12 @@ import io.headrace.client.RecreatedException;
 import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.mirror.ByteRange;
+import io.headrace.client.spi.mirror.ByteRangeReader;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.MirrorTarget;
+import io.headrace.client.spi.mirror.StreamEpoch;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.EventFrames;
@@ -154,7 +158,7 @@ final class StreamMirror {
         });
     }
 
-    private Future<Map<Long, SegmentBounds>> fetchBounds(Epoch epoch) {
+    private Future<Map<Long, SegmentBounds>> fetchBounds(StreamEpoch epoch) {
         return fetchBounds(source, epoch.segments());
     }
 
@@ -216,7 +220,7 @@ final class StreamMirror {
         return fetchBounds(target.contents(), current).map(allBounds -> {
             Map<Long, Long> lengths = new TreeMap<>();
             allBounds.forEach((id, bounds) -> lengths.put(id, bounds.end()));
-            return new TargetSnapshot(new Epoch(epoch, 0, current), lengths);
+            return new TargetSnapshot(new StreamEpoch(epoch, 0, current), lengths);
         });
     }
 
@@ -258,7 +262,7 @@ final class StreamMirror {
         }
         if (step instanceof SyncStep.Seal) {
             return target.seal(stream).map(done -> {
-                cachedState = new TargetSnapshot(new Epoch(state.epoch().number(), 0, List.of()), Map.of());
+                cachedState = new TargetSnapshot(new StreamEpoch(state.epoch().number(), 0, List.of()), Map.of());
                 return true;
             });
         }

@@ -6,7 +6,9 @@ import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.TableName;
-import io.headrace.client.internal.group.GroupConfig;
+import io.headrace.client.spi.mirror.GroupDefinition;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.MirrorTarget;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
@@ -41,7 +43,7 @@ final class SyncPass {
     /** Metadata already applied to the target, used to skip redundant updates. */
     static final class AppliedMetadata {
         private final Map<StreamName, CapturedMetadata> metadata = new HashMap<>();
-        private final Map<StreamName, GroupConfig> groups = new HashMap<>();
+        private final Map<StreamName, GroupDefinition> groups = new HashMap<>();
     }
 
     private final MirrorRegistry registry;
@@ -50,7 +52,7 @@ final class SyncPass {
     private final AppliedMetadata applied;
     private final Map<StreamName, CapturedMetadata> metadata = new HashMap<>();
     private final Map<StreamName, SourceSnapshot> snapshots = new HashMap<>();
-    private final Map<StreamName, GroupConfig> groups = new HashMap<>();
+    private final Map<StreamName, GroupDefinition> groups = new HashMap<>();
     private final Set<StreamName> copied = new HashSet<>();
     private final Set<Object> targetOnly = new HashSet<>();
     private final Set<String> changedTables = new TreeSet<>();
@@ -127,7 +129,7 @@ final class SyncPass {
      * that.
      */
     private Future<Void> copyGroup(StreamName stream) {
-        GroupConfig group = groups.get(stream);
+        GroupDefinition group = groups.get(stream);
         return group == null || !copied.contains(stream) || group.equals(applied.groups.get(stream))
                 ? Future.succeededFuture()
                 : target.putGroup(stream.scope(), Names.groupOf(stream.name()), group)

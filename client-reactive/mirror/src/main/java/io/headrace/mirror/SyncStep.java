@@ -3,10 +3,11 @@ package io.headrace.mirror;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.StreamSegment;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
 import io.headrace.client.spi.ReadFrontier;
 import io.headrace.client.spi.SegmentBounds;
 import io.headrace.client.spi.SegmentStatus;
+import io.headrace.client.spi.mirror.ByteRange;
+import io.headrace.client.spi.mirror.StreamEpoch;
 import io.headrace.codecs.name.SegmentName;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +33,7 @@ sealed interface SyncStep {
     record Skip(long segment, long to) implements SyncStep {}
 
     /** Advances to the next epoch once the segments it replaces are fully copied. */
-    record Advance(Epoch next) implements SyncStep {}
+    record Advance(StreamEpoch next) implements SyncStep {}
 
     /** Seals the target once a sealed source stream is fully copied. */
     record Seal() implements SyncStep {}
@@ -49,7 +50,7 @@ sealed interface SyncStep {
         if (target.isSealed()) {
             return new Idle(true);
         }
-        Optional<Epoch> next = EpochHistory.nextEpoch(target.epoch(), source.successors());
+        Optional<StreamEpoch> next = EpochHistory.nextEpoch(target.epoch(), source.successors());
         List<ByteRange> missing = new ArrayList<>();
         boolean isCaughtUp = next.isEmpty();
         int sealed = 0;

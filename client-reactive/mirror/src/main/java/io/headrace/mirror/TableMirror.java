@@ -4,6 +4,8 @@ package io.headrace.mirror;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamIdentity;
 import io.headrace.client.TableName;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.MirrorTarget;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.List;

@@ -2,8 +2,8 @@
 package io.headrace.mirror;
 
 import io.headrace.client.StreamSegment;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.mirror.StreamEpoch;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * @param epoch the target's current epoch, which has no segments if the stream is sealed
  * @param lengths the segment lengths, keyed by segment ID
  */
-record TargetSnapshot(Epoch epoch, Map<Long, Long> lengths) {
+record TargetSnapshot(StreamEpoch epoch, Map<Long, Long> lengths) {
     TargetSnapshot {
         lengths = Map.copyOf(lengths);
     }
@@ -26,7 +26,7 @@ record TargetSnapshot(Epoch epoch, Map<Long, Long> lengths) {
     }
 
     /** Returns a copy advanced to the next epoch, whose new segments are empty. */
-    TargetSnapshot advanceTo(Epoch next) {
+    TargetSnapshot advanceTo(StreamEpoch next) {
         Map<Long, Long> nextLengths = new TreeMap<>();
         for (StreamSegment segment : next.segments()) {
             nextLengths.put(segment.id(), lengths.getOrDefault(segment.id(), 0L));

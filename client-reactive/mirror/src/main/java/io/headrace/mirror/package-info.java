@@ -18,8 +18,8 @@
  *       streams.
  * </ul>
  *
- * <p>{@link io.headrace.mirror.MirrorSource} and {@link io.headrace.mirror.MirrorTarget} are the two endpoints. All code runs on
- * one event loop and uses the client's internal API.
+ * <p>{@link io.headrace.client.spi.mirror.MirrorSource} and {@link io.headrace.client.spi.mirror.MirrorTarget} are the two
+ * endpoints. All code runs on one {@link io.headrace.client.spi.mirror.MirrorLoop}.
  */
 @NullMarked
 package io.headrace.mirror;

@@ -11,7 +11,11 @@ import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
+import io.headrace.client.spi.mirror.ByteRange;
+import io.headrace.client.spi.mirror.ByteRangeReader;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.MirrorTarget;
+import io.headrace.client.spi.mirror.StreamEpoch;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.codecs.wire.TableRequest.TableKey;
@@ -93,10 +97,12 @@ final class ArchiveTest {
         StreamSegment merged = segment(3, 6, 0.25, 0.75);
         MirrorTarget backup = open();
         resultOf(backup.createStream(
-                STREAM, StreamConfiguration.fixed(2), List.of(new Epoch(0, 1, List.of(segment(0, 0, 0, 0.5), right)))));
-        resultOf(backup.advance(STREAM, new Epoch(1, 1, List.of(left, deleted, right))));
-        resultOf(backup.advance(STREAM, new Epoch(2, 1, List.of(left, deleted, rightSuccessor, last))));
-        resultOf(backup.advance(STREAM, new Epoch(3, 1, List.of(left, merged, last))));
+                STREAM,
+                StreamConfiguration.fixed(2),
+                List.of(new StreamEpoch(0, 1, List.of(segment(0, 0, 0, 0.5), right)))));
+        resultOf(backup.advance(STREAM, new StreamEpoch(1, 1, List.of(left, deleted, right))));
+        resultOf(backup.advance(STREAM, new StreamEpoch(2, 1, List.of(left, deleted, rightSuccessor, last))));
+        resultOf(backup.advance(STREAM, new StreamEpoch(3, 1, List.of(left, merged, last))));
 
         resultOf(backup.truncate(STREAM, Map.of(left.id(), 0L, right.id(), 0L, merged.id(), 0L)));
         assertThat(resultOf(backup.contents().bounds(STREAM, 0))).isEmpty();
@@ -173,7 +179,7 @@ final class ArchiveTest {
     /** Starts a backup and appends text to the stream, without completing the backup. */
     private MirrorTarget startBackup(String text) {
         MirrorTarget backup = open();
-        Epoch first = new Epoch(0, 1, List.of(new StreamSegment(0, 0, 1)));
+        StreamEpoch first = new StreamEpoch(0, 1, List.of(new StreamSegment(0, 0, 1)));
         resultOf(backup.createStream(STREAM, StreamConfiguration.fixed(1), List.of(first)));
         long end = end(backup.contents());
         resultOf(backup.append(

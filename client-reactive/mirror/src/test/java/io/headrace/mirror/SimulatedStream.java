@@ -4,8 +4,10 @@ package io.headrace.mirror;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.mirror.ByteRange;
+import io.headrace.client.spi.mirror.MirrorTarget;
+import io.headrace.client.spi.mirror.StreamEpoch;
 import io.headrace.codecs.name.SegmentName;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
@@ -22,7 +24,7 @@ final class SimulatedStream {
     private final StreamName stream;
     private final MirrorTarget storage;
     private final Random random;
-    private Epoch epoch;
+    private StreamEpoch epoch;
     private int lastNumber;
 
     /** The length history of each segment. */
@@ -32,7 +34,7 @@ final class SimulatedStream {
         this.stream = stream;
         this.storage = storage;
         this.random = random;
-        this.epoch = new Epoch(0, 1, ranges(0, 0, 1, 1 + random.nextInt(3)));
+        this.epoch = new StreamEpoch(0, 1, ranges(0, 0, 1, 1 + random.nextInt(3)));
         resultOf(storage.createStream(stream, StreamConfiguration.fixed(1), List.of(epoch)));
         trackSegments();
     }
@@ -120,7 +122,7 @@ final class SimulatedStream {
     }
 
     private void advance(List<StreamSegment> segments) {
-        epoch = new Epoch(epoch.number() + 1, 1, segments);
+        epoch = new StreamEpoch(epoch.number() + 1, 1, segments);
         resultOf(storage.advance(stream, epoch));
         trackSegments();
     }

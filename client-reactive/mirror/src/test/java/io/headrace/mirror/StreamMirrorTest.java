@@ -9,8 +9,11 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.UnavailableException;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.mirror.ByteRangeReader;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.MirrorTarget;
+import io.headrace.client.spi.mirror.StreamEpoch;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.mirror.archive.ArchiveTarget;
@@ -94,7 +97,7 @@ final class StreamMirrorTest {
         assertThat(resultOf(mirror.step())).isTrue();
 
         resultOf(origin.delete(STREAM));
-        Epoch first = new Epoch(0, 2, List.of(new StreamSegment(1, 0, 1)));
+        StreamEpoch first = new StreamEpoch(0, 2, List.of(new StreamSegment(1, 0, 1)));
         resultOf(origin.createStream(STREAM, StreamConfiguration.fixed(1), List.of(first)));
         if (isNewStreamSealed) {
             resultOf(origin.seal(STREAM));
@@ -104,8 +107,8 @@ final class StreamMirrorTest {
         assertThat(resultOf(target.contents().firstSegments(STREAM))).isEqualTo(first.segments());
     }
 
-    private static Epoch epoch(int number) {
-        return new Epoch(number, 1, List.of(new StreamSegment(SegmentName.id(number, number), 0, 1)));
+    private static StreamEpoch epoch(int number) {
+        return new StreamEpoch(number, 1, List.of(new StreamSegment(SegmentName.id(number, number), 0, 1)));
     }
 
     private void run(Random random) throws Exception {

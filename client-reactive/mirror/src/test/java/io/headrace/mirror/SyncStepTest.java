@@ -7,8 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.headrace.client.ConflictException;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.mirror.ByteRange;
+import io.headrace.client.spi.mirror.StreamEpoch;
 import io.headrace.codecs.name.SegmentName;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,7 @@ final class SyncStepTest {
     private static final StreamSegment LEFT = new StreamSegment(0, 0, 0.5);
     private static final StreamSegment RIGHT = new StreamSegment(1, 0.5, 1);
     private static final StreamSegment MERGED = new StreamSegment(SegmentName.id(1, 2), 0, 1);
-    private static final Epoch FIRST = new Epoch(0, 7, List.of(LEFT, RIGHT));
+    private static final StreamEpoch FIRST = new StreamEpoch(0, 7, List.of(LEFT, RIGHT));
     private static final Map<Long, List<Successor>> MERGING = Map.of(
             0L, List.of(new Successor(MERGED, List.of(0L, 1L))), 1L, List.of(new Successor(MERGED, List.of(0L, 1L))));
 
@@ -37,7 +38,7 @@ final class SyncStepTest {
         SourceSnapshot sealed = new SourceSnapshot(
                 Map.of(0L, new SegmentBounds(0, 10, true), 1L, new SegmentBounds(0, 20, true)), MERGING);
         assertThat(SyncStep.next(target(10, 20), sealed))
-                .isEqualTo(new SyncStep.Advance(new Epoch(1, 7, List.of(MERGED))));
+                .isEqualTo(new SyncStep.Advance(new StreamEpoch(1, 7, List.of(MERGED))));
     }
 
     @Test

@@ -8,6 +8,8 @@
  * <p>{@link io.headrace.client.spi.ReadFrontier} decides which segment may be read next and whether data was lost.
  * Readers, reader groups, the Flink and Spark connectors and the mirror all use it. Each of them stores positions in its
  * own format and assigns segments in its own way. The classes have no threads and run on the caller's thread.
+ *
+ * <p>The {@code mirror} subpackage copies streams byte for byte.
  */
 @NullMarked
 package io.headrace.client.spi;

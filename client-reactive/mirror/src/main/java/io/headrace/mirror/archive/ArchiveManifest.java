@@ -3,7 +3,7 @@ package io.headrace.mirror.archive;
 
 import io.headrace.client.StreamName;
 import io.headrace.client.TableName;
-import io.headrace.client.internal.group.GroupConfig;
+import io.headrace.client.spi.mirror.GroupDefinition;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Map;
@@ -19,7 +19,7 @@ final class ArchiveManifest {
     final Map<StreamName, StreamManifest> streams = new TreeMap<>(Comparator.comparing(StreamName::toString));
 
     /** Reader group configurations, keyed by the group's state stream. */
-    final Map<StreamName, GroupConfig> groups = new TreeMap<>(Comparator.comparing(StreamName::toString));
+    final Map<StreamName, GroupDefinition> groups = new TreeMap<>(Comparator.comparing(StreamName::toString));
 
     final Map<TableName, TableManifest> tables = new TreeMap<>(Comparator.comparing(TableName::toString));
 

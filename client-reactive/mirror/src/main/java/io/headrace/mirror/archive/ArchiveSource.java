@@ -12,14 +12,14 @@ import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
-import io.headrace.client.internal.group.GroupConfig;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.mirror.GroupDefinition;
+import io.headrace.client.spi.mirror.MirrorSource;
 import io.headrace.codecs.control.archive.ArchivedEntry;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.codecs.wire.TableRequest.TableKey;
-import io.headrace.mirror.MirrorSource;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.claim.GuardedStorage;
@@ -161,7 +161,7 @@ public final class ArchiveSource implements MirrorSource {
     }
 
     @Override
-    public Future<GroupConfig> group(String scope, String group) {
+    public Future<GroupDefinition> group(String scope, String group) {
         return lookup(contents.groups, new StreamName(scope, Names.readerGroupStream(group)));
     }
 

@@ -8,19 +8,18 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
-import io.headrace.client.internal.group.GroupConfig;
-import io.headrace.client.internal.table.TableScan;
+import io.headrace.client.spi.mirror.ByteRange;
+import io.headrace.client.spi.mirror.ByteRangeReader;
+import io.headrace.client.spi.mirror.GroupDefinition;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.MirrorTarget;
+import io.headrace.client.spi.mirror.StreamEpoch;
+import io.headrace.client.spi.mirror.TablePageReader;
 import io.headrace.codecs.control.archive.ArchivedEntry;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.wire.EventFrames;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.mirror.BoundedFanOut;
-import io.headrace.mirror.ByteRange;
-import io.headrace.mirror.ByteRangeReader;
-import io.headrace.mirror.MirrorSource;
-import io.headrace.mirror.MirrorTarget;
-import io.headrace.mirror.TablePageReader;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.claim.ArchiveClaim;
@@ -129,7 +128,7 @@ public final class ArchiveTarget implements MirrorTarget {
     }
 
     @Override
-    public Future<Void> createStream(StreamName stream, StreamConfiguration settings, List<Epoch> history) {
+    public Future<Void> createStream(StreamName stream, StreamConfiguration settings, List<StreamEpoch> history) {
         contents.streams.computeIfAbsent(stream, name -> new StreamManifest(settings, history));
         isChanged = true;
         return Future.succeededFuture();
@@ -141,7 +140,7 @@ public final class ArchiveTarget implements MirrorTarget {
     }
 
     @Override
-    public Future<Void> advance(StreamName stream, Epoch next) {
+    public Future<Void> advance(StreamName stream, StreamEpoch next) {
         return update(stream, record -> record.advance(next));
     }
 
@@ -208,7 +207,7 @@ public final class ArchiveTarget implements MirrorTarget {
     }
 
     @Override
-    public Future<Void> putGroup(String scope, String group, GroupConfig config) {
+    public Future<Void> putGroup(String scope, String group, GroupDefinition config) {
         contents.groups.put(new StreamName(scope, Names.readerGroupStream(group)), config);
         isChanged = true;
         return Future.succeededFuture();
@@ -260,7 +259,7 @@ public final class ArchiveTarget implements MirrorTarget {
                     new TableManifest.Page(claim.newChunkName(), bytes.readableBytes(), ByteString.copyFrom(last));
             written.add(next);
             return files.put(next.file(), bytes)
-                    .compose(done -> TableScan.increment(last)
+                    .compose(done -> TablePageReader.advance(last)
                             ? writeFiles(entries, last, written)
                             : Future.succeededFuture(written));
         });

@@ -8,11 +8,9 @@ import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
-import io.headrace.client.internal.control.GroupCalls;
-import io.headrace.client.internal.control.MirrorCalls;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
-import io.headrace.client.internal.control.StreamConfigConverter;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.mirror.ControllerMessages;
+import io.headrace.client.spi.mirror.StreamEpoch;
 import io.headrace.codecs.control.KeyValueTableConfig;
 import io.headrace.codecs.control.MirrorBegin;
 import io.headrace.codecs.control.ReaderGroupConfiguration;
@@ -44,8 +42,8 @@ final class RestorePointFormat {
                 .setTimeMillis(timeMillis)
                 .addAllScopes(contents.scopes);
         contents.streams.forEach((name, stream) -> point.addStreams(toProto(name, stream)));
-        contents.groups.forEach(
-                (name, group) -> point.addGroups(GroupCalls.toProto(name.scope(), Names.groupOf(name.name()), group)));
+        contents.groups.forEach((name, group) ->
+                point.addGroups(ControllerMessages.toProto(name.scope(), Names.groupOf(name.name()), group)));
         contents.tables.forEach((name, table) -> point.addTables(toProto(name, table)));
         return point.build().toByteArray();
     }
@@ -53,9 +51,9 @@ final class RestorePointFormat {
     private static ArchivedStream toProto(StreamName name, StreamManifest stream) {
         ArchivedStream.Builder proto = ArchivedStream.newBuilder()
                 .setBegin(MirrorBegin.newBuilder()
-                        .setConfiguration(StreamConfigConverter.toProto(name, stream.settings()))
+                        .setConfiguration(ControllerMessages.toProto(name, stream.settings()))
                         .addAllHistory(stream.history().stream()
-                                .map(MirrorCalls::toProtoEpoch)
+                                .map(ControllerMessages::toProto)
                                 .toList()))
                 .putAllHead(stream.cut())
                 .setIsSealed(stream.isSealed());
@@ -124,7 +122,7 @@ final class RestorePointFormat {
         for (ReaderGroupConfiguration group : point.getGroupsList()) {
             contents.groups.put(
                     new StreamName(group.getScope(), Names.readerGroupStream(group.getReaderGroupName())),
-                    GroupCalls.fromProto(group));
+                    ControllerMessages.fromProto(group));
         }
         for (ArchivedTable table : point.getTablesList()) {
             KeyValueTableConfig settings = table.getConfiguration();
@@ -134,13 +132,13 @@ final class RestorePointFormat {
     }
 
     private static StreamManifest fromProto(ArchivedStream stream) {
-        List<Epoch> history = stream.getBegin().getHistoryList().stream()
-                .map(MirrorCalls::fromProtoEpoch)
+        List<StreamEpoch> history = stream.getBegin().getHistoryList().stream()
+                .map(ControllerMessages::fromProto)
                 .toList();
         Map<Long, StreamSegment> ranges = new HashMap<>();
         history.forEach(epoch -> epoch.segments().forEach(segment -> ranges.put(segment.id(), segment)));
         return new StreamManifest(
-                StreamConfigConverter.fromProto(stream.getBegin().getConfiguration()),
+                ControllerMessages.fromProto(stream.getBegin().getConfiguration()),
                 history,
                 stream.getSegmentsList().stream()
                         .map(segment -> fromProto(ranges, segment))

@@ -5,8 +5,8 @@ import io.headrace.client.ConflictException;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.mirror.StreamEpoch;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The metadata of an archived stream, including its full epoch history. */
 final class StreamManifest {
-    private final List<Epoch> history;
+    private final List<StreamEpoch> history;
     private final SortedMap<Long, SegmentManifest> segments = new TreeMap<>();
     private SortedMap<Long, Long> head = Collections.emptySortedMap();
     private StreamConfiguration settings;
     private boolean isSealed;
 
     /** Creates an empty stream with the segments of the last epoch. */
-    StreamManifest(StreamConfiguration settings, List<Epoch> history) {
+    StreamManifest(StreamConfiguration settings, List<StreamEpoch> history) {
         this.settings = settings;
         this.history = new ArrayList<>(history);
         lastEpoch().segments().forEach(segment -> segments.put(segment.id(), new SegmentManifest(segment)));
@@ -36,7 +36,7 @@ final class StreamManifest {
     /** Creates an instance from stored metadata. */
     StreamManifest(
             StreamConfiguration settings,
-            List<Epoch> history,
+            List<StreamEpoch> history,
             Collection<SegmentManifest> segments,
             Map<Long, Long> head,
             boolean isSealed) {
@@ -55,11 +55,11 @@ final class StreamManifest {
         settings = next;
     }
 
-    List<Epoch> history() {
+    List<StreamEpoch> history() {
         return List.copyOf(history);
     }
 
-    Epoch lastEpoch() {
+    StreamEpoch lastEpoch() {
         return history.get(history.size() - 1);
     }
 
@@ -100,7 +100,7 @@ final class StreamManifest {
      *
      * @throws ConflictException if it is neither the current nor the next epoch
      */
-    void advance(Epoch next) {
+    void advance(StreamEpoch next) {
         if (next.number() == lastEpoch().number()) {
             return;
         }
@@ -172,8 +172,8 @@ final class StreamManifest {
 
     List<Successor> successors(long id) {
         for (int i = history.size() - 2; i >= 0; i--) {
-            Epoch epoch = history.get(i);
-            Epoch next = history.get(i + 1);
+            StreamEpoch epoch = history.get(i);
+            StreamEpoch next = history.get(i + 1);
             Optional<StreamSegment> segment = epoch.segments().stream()
                     .filter(candidate -> candidate.id() == id)
                     .findFirst();

@@ -11,6 +11,8 @@ import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.internal.format.Watermark;
 import io.headrace.client.internal.group.GroupConfig;
+import io.headrace.client.spi.mirror.Lag;
+import io.headrace.client.spi.mirror.StreamEpoch;
 import io.headrace.codecs.control.MirrorBegin;
 import io.headrace.codecs.control.MirrorEpoch;
 import io.headrace.codecs.control.MirrorLag;
@@ -23,7 +25,6 @@ import io.headrace.codecs.control.SegmentId;
 import io.headrace.codecs.control.SegmentOffset;
 import io.headrace.codecs.control.SegmentRange;
 import io.vertx.core.Future;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -36,32 +37,12 @@ import java.util.UUID;
 public final class MirrorCalls {
 
     /**
-     * A stream's segments between two scaling operations.
-     *
-     * @param number the epoch number, starting at 0
-     * @param createdMillis the creation time in milliseconds since the Unix epoch
-     */
-    public record Epoch(int number, long createdMillis, List<StreamSegment> segments) {
-        public Epoch {
-            segments = List.copyOf(segments);
-        }
-    }
-
-    /**
      * The state of a stream on the target.
      *
      * @param mirror the mirror ID; empty if the stream has been released or was never mirrored
      * @param epoch the current epoch number
      */
     public record State(Optional<UUID> mirror, int epoch) {}
-
-    /**
-     * A stream's replication lag.
-     *
-     * @param missingBytes the number of bytes not yet copied to the target
-     * @param behind the time since the target was last caught up
-     */
-    public record Lag(StreamName stream, long missingBytes, Duration behind) {}
 
     private final ControllerRpcClient controller;
     private final UUID mirror;
@@ -81,7 +62,7 @@ public final class MirrorCalls {
      *
      * @param history all epochs, starting at 0; only the last epoch's segments are created
      */
-    public Future<State> begin(StreamName stream, StreamConfiguration settings, List<Epoch> history) {
+    public Future<State> begin(StreamName stream, StreamConfiguration settings, List<StreamEpoch> history) {
         MirrorBegin.Builder begin =
                 MirrorBegin.newBuilder().setConfiguration(StreamConfigConverter.toProto(stream, settings));
         history.forEach(epoch -> begin.addHistory(toProtoEpoch(epoch)));
@@ -94,7 +75,7 @@ public final class MirrorCalls {
     }
 
     /** Starts the next epoch and seals the segments that are not part of it. */
-    public Future<State> advance(StreamName stream, Epoch next) {
+    public Future<State> advance(StreamName stream, StreamEpoch next) {
         return execute(step(stream).setAdvance(toProtoEpoch(next)));
     }
 
@@ -179,7 +160,7 @@ public final class MirrorCalls {
                 state.getEpoch());
     }
 
-    public static MirrorEpoch toProtoEpoch(Epoch epoch) {
+    public static MirrorEpoch toProtoEpoch(StreamEpoch epoch) {
         MirrorEpoch.Builder proto =
                 MirrorEpoch.newBuilder().setEpoch(epoch.number()).setCreatedMillis(epoch.createdMillis());
         for (StreamSegment segment : epoch.segments()) {
@@ -191,8 +172,8 @@ public final class MirrorCalls {
         return proto.build();
     }
 
-    public static Epoch fromProtoEpoch(MirrorEpoch epoch) {
-        return new Epoch(
+    public static StreamEpoch fromProtoEpoch(MirrorEpoch epoch) {
+        return new StreamEpoch(
                 epoch.getEpoch(), epoch.getCreatedMillis(), StreamMetadataCalls.segments(epoch.getSegmentsList()));
     }
 }

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.mirror;
+package io.headrace.client.internal.mirror;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
@@ -14,8 +14,6 @@ import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.control.AdminCalls;
 import io.headrace.client.internal.control.GroupCalls;
 import io.headrace.client.internal.control.MirrorCalls;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
-import io.headrace.client.internal.control.MirrorCalls.Lag;
 import io.headrace.client.internal.control.ScopeCalls;
 import io.headrace.client.internal.control.TableCalls;
 import io.headrace.client.internal.format.Watermark;
@@ -25,6 +23,14 @@ import io.headrace.client.internal.revision.RevisionLog;
 import io.headrace.client.internal.wire.StoreConnectionPool;
 import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
 import io.headrace.client.internal.wire.StoreConnectionPool.RequestFactory;
+import io.headrace.client.spi.mirror.ByteRange;
+import io.headrace.client.spi.mirror.ByteRangeReader;
+import io.headrace.client.spi.mirror.GroupDefinition;
+import io.headrace.client.spi.mirror.Lag;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.MirrorTarget;
+import io.headrace.client.spi.mirror.StreamEpoch;
+import io.headrace.client.spi.mirror.TablePageReader;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
@@ -102,7 +108,7 @@ public final class ServerTarget implements MirrorTarget {
     }
 
     @Override
-    public Future<Void> createStream(StreamName stream, StreamConfiguration settings, List<Epoch> history) {
+    public Future<Void> createStream(StreamName stream, StreamConfiguration settings, List<StreamEpoch> history) {
         return calls.begin(stream, settings, history).mapEmpty();
     }
 
@@ -112,7 +118,7 @@ public final class ServerTarget implements MirrorTarget {
     }
 
     @Override
-    public Future<Void> advance(StreamName stream, Epoch next) {
+    public Future<Void> advance(StreamName stream, StreamEpoch next) {
         disconnect(stream);
         return calls.advance(stream, next).mapEmpty();
     }
@@ -206,7 +212,8 @@ public final class ServerTarget implements MirrorTarget {
     }
 
     @Override
-    public Future<Void> putGroup(String scope, String group, GroupConfig config) {
+    public Future<Void> putGroup(String scope, String group, GroupDefinition definition) {
+        GroupConfig config = new GroupConfig(definition.settings(), definition.id(), definition.generation());
         return calls.mirrorGroup(scope, group, config).mapEmpty();
     }
 

@@ -1,14 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.mirror;
+package io.headrace.client.spi.mirror;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
-import io.headrace.client.internal.control.MirrorCalls.Epoch;
-import io.headrace.client.internal.control.MirrorCalls.Lag;
-import io.headrace.client.internal.group.GroupConfig;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -32,12 +29,12 @@ public interface MirrorTarget {
     Future<Optional<Integer>> epoch(StreamName stream);
 
     /** Creates an empty mirrored stream with the segments of the last epoch in {@code history}. */
-    Future<Void> createStream(StreamName stream, StreamConfiguration settings, List<Epoch> history);
+    Future<Void> createStream(StreamName stream, StreamConfiguration settings, List<StreamEpoch> history);
 
     Future<Void> configure(StreamName stream, StreamConfiguration settings);
 
     /** Starts the next epoch and seals the segments that it replaces. */
-    Future<Void> advance(StreamName stream, Epoch next);
+    Future<Void> advance(StreamName stream, StreamEpoch next);
 
     /** Moves a segment's start and end offsets to {@code to} if the segment is shorter than that. */
     Future<Void> skip(StreamName stream, long segment, long to);
@@ -62,7 +59,7 @@ public interface MirrorTarget {
     Future<Void> delete(StreamName stream);
 
     /** Stores a reader group, preserving its ID and generation. Its state stream is mirrored like any other stream. */
-    Future<Void> putGroup(String scope, String group, GroupConfig config);
+    Future<Void> putGroup(String scope, String group, GroupDefinition config);
 
     /**
      * Creates a table if necessary. A table owned by this mirror is replaced if its configuration differs. Fails with

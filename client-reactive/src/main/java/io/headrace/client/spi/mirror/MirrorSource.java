@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.mirror;
+package io.headrace.client.spi.mirror;
 
 import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamConfiguration;
@@ -9,7 +9,6 @@ import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
-import io.headrace.client.internal.group.GroupConfig;
 import io.headrace.client.spi.SegmentBounds;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.netty.buffer.ByteBuf;
@@ -63,7 +62,7 @@ public interface MirrorSource {
     /** Seals a stream against further writes. */
     Future<Void> seal(StreamName stream);
 
-    Future<GroupConfig> group(String scope, String group);
+    Future<GroupDefinition> group(String scope, String group);
 
     Future<List<TableName>> tables(String scope);
 

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.mirror;
+package io.headrace.client.internal.mirror;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceException;
@@ -20,10 +20,11 @@ import io.headrace.client.internal.control.AdminCalls;
 import io.headrace.client.internal.control.GroupCalls;
 import io.headrace.client.internal.control.ScopeCalls;
 import io.headrace.client.internal.control.TableCalls;
-import io.headrace.client.internal.group.GroupConfig;
 import io.headrace.client.internal.read.SegmentFetcher;
 import io.headrace.client.internal.revision.RevisionLog;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.mirror.GroupDefinition;
+import io.headrace.client.spi.mirror.MirrorSource;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.TableReply.TableEntriesRead;
@@ -185,8 +186,9 @@ public final class ServerSource implements MirrorSource {
     }
 
     @Override
-    public Future<GroupConfig> group(String scope, String group) {
-        return groups.get(scope, group);
+    public Future<GroupDefinition> group(String scope, String group) {
+        return groups.get(scope, group)
+                .map(config -> new GroupDefinition(config.settings(), config.id(), config.generation()));
     }
 
     @Override

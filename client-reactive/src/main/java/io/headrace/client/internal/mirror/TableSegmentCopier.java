@@ -1,7 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.mirror;
+package io.headrace.client.internal.mirror;
 
 import io.headrace.client.internal.table.TableScan;
+import io.headrace.client.spi.mirror.TablePageReader;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.codecs.wire.TableRequest.TableKey;
 import io.netty.buffer.ByteBuf;
