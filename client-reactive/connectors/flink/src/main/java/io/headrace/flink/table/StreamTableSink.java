@@ -21,6 +21,8 @@ import org.apache.flink.table.connector.sink.abilities.SupportsWritingMetadata;
 import org.apache.flink.table.data.RowData;
 import org.apache.flink.table.factories.FactoryUtil;
 import org.apache.flink.table.types.DataType;
+import org.apache.flink.util.function.SerializableFunction;
+import org.jspecify.annotations.Nullable;
 
 /** A table sink. Physical columns form the event payload; metadata columns select the stream and routing key. */
 final class StreamTableSink implements DynamicTableSink, SupportsWritingMetadata, SupportsBucketing {
@@ -96,13 +98,22 @@ final class StreamTableSink implements DynamicTableSink, SupportsWritingMetadata
         if (metadata.contains(STREAM)) {
             sink.streamOf(new TextColumn(width + metadata.indexOf(STREAM)));
         }
-        if (metadata.contains(ROUTING_KEY)) {
-            sink.routingKey(new TextColumn(width + metadata.indexOf(ROUTING_KEY)));
-        } else if (!keyColumns.isEmpty()) {
-            sink.routingKey(KeyColumns.of(columns, keyColumns));
+        SerializableFunction<RowData, @Nullable String> routingKey = routingKey(width);
+        Integer parallelism = options.getOptional(FactoryUtil.SINK_PARALLELISM).orElse(null);
+        if (routingKey != null) {
+            sink.routingKey(routingKey);
         }
-        return SinkV2Provider.of(
-                sink.build(), options.getOptional(FactoryUtil.SINK_PARALLELISM).orElse(null));
+        return routingKey == null || parallelism == null
+                ? SinkV2Provider.of(sink.build(), parallelism)
+                : new KeyedSinkProvider(sink.build(), routingKey, parallelism);
+    }
+
+    /** @param width the number of physical columns, which precede the metadata columns */
+    private @Nullable SerializableFunction<RowData, @Nullable String> routingKey(int width) {
+        if (metadata.contains(ROUTING_KEY)) {
+            return new TextColumn(width + metadata.indexOf(ROUTING_KEY));
+        }
+        return keyColumns.isEmpty() ? null : KeyColumns.of(columns, keyColumns);
     }
 
     @Override

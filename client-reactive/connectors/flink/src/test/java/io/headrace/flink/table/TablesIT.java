@@ -18,6 +18,8 @@ import io.headrace.connector.HeadraceServer;
 import io.headrace.connector.SecretScanner;
 import io.headrace.flink.FlinkJobUtils;
 import io.headrace.testkit.oidc.OpenIdProvider;
+import io.reactivex.rxjava3.core.Flowable;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +28,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.apache.commons.io.FileUtils;
 import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
@@ -152,6 +156,37 @@ final class TablesIT {
                 .await();
         assertThat(read(defaultStream)).containsExactly("{\"text\":\"a\"}");
         assertThat(read(other)).containsExactly("{\"text\":\"b\"}");
+    }
+
+    /** Flink adds an operator in front of the sink if the rows have a time attribute. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void keepsKeyOrderWithSinkParallelism(boolean hasTimeAttribute) throws Exception {
+        int rows = 400;
+        StreamName from = createStream("unsorted-" + hasTimeAttribute);
+        StreamName to = createStream("sorted-" + hasTimeAttribute);
+        client.writer(from, Serializers.utf8())
+                .writeAll(
+                        Flowable.range(0, rows)
+                                .map(n -> "{\"k\":\"k" + n % 20 + "\",\"n\":" + n + ",\"t\":\"2026-01-01 10:10:00\"}"),
+                        row -> new JsonObject(row).getString("k"))
+                .blockingAwait();
+        String columns = "(k STRING, n INT, t TIMESTAMP(3)";
+        StreamTableEnvironment sql = environment();
+        sql.executeSql("CREATE TABLE i " + columns + (hasTimeAttribute ? ", WATERMARK FOR t AS t" : "") + ") WITH ("
+                + options(from) + ", 'scan.bounded.mode' = 'latest-offset')");
+        sql.executeSql("CREATE TABLE o " + columns + ") DISTRIBUTED BY HASH(k) WITH (" + options(to)
+                + ", 'sink.parallelism' = '3', 'sink.delivery-guarantee' = 'exactly-once')");
+        sql.executeSql("INSERT INTO o SELECT * FROM i").await();
+
+        Map<String, List<Integer>> byKey = new TreeMap<>();
+        for (String event : read(to)) {
+            JsonObject row = new JsonObject(event);
+            byKey.computeIfAbsent(row.getString("k"), key -> new ArrayList<>()).add(row.getInteger("n"));
+        }
+        assertThat(byKey).hasSize(20).allSatisfy((key, numbers) -> assertThat(numbers)
+                .hasSize(rows / 20)
+                .isSorted());
     }
 
     @Test
