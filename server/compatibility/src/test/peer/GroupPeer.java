@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 import io.headrace.client.Checkpoint;
+import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Position;
@@ -128,20 +129,22 @@ public final class GroupPeer {
 
     private void read(ReaderGroup group, String reader) {
         Disposable unused = group.reader(reader, Serializers.utf8())
-                .events()
+                .deliveries()
                 .subscribe(
                         GroupPeer::print,
                         cause -> System.out.println("ended " + cause),
                         () -> System.out.println("ended"));
     }
 
-    private static void print(Event<String> event) {
+    private static void print(Delivery<String> delivery) {
+        Event<String> event = delivery.event();
         System.out.println(String.join(
                 " ",
                 "event",
                 event.value(),
                 HEX.formatHex(event.pointer().toBytes()),
                 HEX.formatHex(event.position().toBytes())));
+        delivery.ack();
     }
 
     private static void print(Checkpoint checkpoint) {

@@ -2,122 +2,150 @@
 package io.headrace.client;
 
 import io.headrace.client.internal.LoopResources;
-import io.headrace.client.internal.group.GroupSubscription;
+import io.headrace.client.internal.group.GroupConsumer;
+import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.reactivestreams.Publisher;
 
 /**
- * Reads events as a member of a reader group. The group's segments are distributed among its members, so each event is
- * read by one member. The reader is a member for the duration of a subscription. Only one subscription may be active at
- * a time; after a cancellation, the next subscription waits until the previous one has left the group. Thread-safe.
- * Events are emitted on an event loop, which subscribers must not block.
+ * Consumes events as a member of a reader group. The group's segments are distributed among its members, and each event
+ * is delivered at least once. Immutable and thread-safe.
  *
- * <p>A subscription fails with {@link ConflictException} if the reader name is already in use, or with
- * {@link ClosedException} if the reader is declared offline or the group is reset. When a subscription terminates for
- * any reason, the reader leaves the group and other members resume from its position. If the process crashes or loses
- * connectivity, other members resume from the last checkpoint, but only after {@link ReaderGroup#readerOffline} is
- * called.
+ * <pre>{@code
+ * Completable consuming = group.reader("pod-1", Serializers.utf8()).handle(event -> save(event.value()));
+ * }</pre>
  *
- * <p>If unread data is deleted, a reader fails once with {@link TruncatedException}, regardless of the amount. The next
- * reader resumes from the oldest retained events, even if the stream was deleted and recreated.
+ * <p><b>Membership.</b> The reader is a member for the duration of a subscription, which completes when the group has
+ * reached its end cuts or the end of its sealed streams. When the subscription ends for any reason, the reader leaves,
+ * and other members resume at its first unprocessed event. If the process crashes or loses connectivity, they resume
+ * at its last commit after {@link ConsumerOptions#sessionTimeout}.
+ *
+ * <p>A new subscription replaces any member with the same name, in this or another process. A subscription fails with
+ * {@link ClosedException} if it is replaced or marked offline, or if the group is reset. A reader that has joined once
+ * rejoins automatically after an outage or an expired session, except with {@link #eventsAndCheckpoints}.
+ *
+ * <p><b>Deleted data.</b> If unread data is deleted, a reader fails once with {@link TruncatedException}, regardless of
+ * the amount. The next reader resumes from the oldest retained events, even if the stream was deleted and recreated.
  * {@link ReaderOptions#skipTruncated} suppresses the error for truncated events, but not for deleted streams. If all
  * streams have been deleted, readers fail with {@link NotFoundException}.
  *
  * <p>If a fully read stream is recreated, the next reader to join adds the new stream to the group.
  */
 public final class GroupReader<T> {
-    private final Supplier<LoopResources> resources;
-    private final String scope;
-    private final String group;
-    private final String id;
-    private final Serializer<T> serializer;
-    private final ReaderOptions options;
 
-    /** The most recent subscription that may still be a group member. */
-    private final AtomicReference<@Nullable GroupSubscription<?>> latest;
+    private final Supplier<LoopResources> resources;
+    private final StreamName group;
+    private final String name;
+    private final Serializer<T> serializer;
+    private final ReaderOptions readerOptions;
+    private final ConsumerOptions options;
 
     GroupReader(
             Supplier<LoopResources> resources,
-            String scope,
-            String group,
-            String id,
+            StreamName group,
+            String name,
             Serializer<T> serializer,
-            ReaderOptions options) {
-        this(resources, scope, group, id, serializer, options, new AtomicReference<>());
-    }
-
-    private GroupReader(
-            Supplier<LoopResources> resources,
-            String scope,
-            String group,
-            String id,
-            Serializer<T> serializer,
-            ReaderOptions options,
-            AtomicReference<@Nullable GroupSubscription<?>> latest) {
+            ReaderOptions readerOptions,
+            ConsumerOptions options) {
         this.resources = resources;
-        this.scope = scope;
         this.group = group;
-        this.id = id;
+        this.name = name;
         this.serializer = serializer;
+        this.readerOptions = readerOptions;
         this.options = options;
-        this.latest = latest;
     }
 
-    /** Returns a copy of this reader with the same name and the given options. */
+    /** Returns a copy of this reader with the given options for fetching data. */
     public GroupReader<T> with(ReaderOptions newOptions) {
-        return new GroupReader<>(resources, scope, group, id, serializer, newOptions, latest);
+        return new GroupReader<>(resources, group, name, serializer, newOptions, options);
+    }
+
+    /** Returns a copy of this reader with the given options for sessions, concurrency and failures. */
+    public GroupReader<T> with(ConsumerOptions newOptions) {
+        return new GroupReader<>(resources, group, name, serializer, readerOptions, newOptions);
     }
 
     /**
-     * Emits the events from this reader's segments, in write order for each routing key. Data is fetched only on
-     * demand. Completes when the group has reached its end cuts or the end of its sealed streams.
+     * Calls a handler for each event, and acknowledges the event when the handler's result completes. Up to
+     * {@link ConsumerOptions#concurrency} events are handled at a time. Events with the same key are handled one after
+     * another, in write order, also across retries, scaling and rebalancing. If the stream stores no keys (see
+     * {@link StreamFormat}), this applies to all events in a segment.
      *
-     * <p>An event is considered consumed once it is emitted, so events still queued downstream at cancellation are not
-     * redelivered. Applications that hand events to other threads should use {@link #eventsAndCheckpoints}.
+     * <p>A handler error, a timeout and a {@link DeserializationException} are failed attempts, to which
+     * {@link ConsumerOptions#retry} and {@link ConsumerOptions#onFailure} apply.
+     */
+    public Completable handle(EventHandler<T> handler) {
+        return Completable.defer(() -> consumer().handle(handler));
+    }
+
+    /**
+     * Writes the results of each event to another stream exactly once. The group's position and the output are committed
+     * atomically, every {@link ConsumerOptions#commitInterval}. Events are processed as by {@link #handle}, and their
+     * results are written in input order for each key. Dead letters are written at least once.
      *
-     * <p>If the subscriber cancels from within {@code onNext}, as {@code take} does, the current event is considered
-     * consumed. If another thread cancels during emission, the last events may not reach the subscriber, so up to 1,000
-     * events are treated as unconsumed and may be redelivered. This is a heuristic; for a guarantee, acknowledge events
-     * with {@link #events(Publisher)}.
+     * <p>All members of the group must use this method with the same output stream. Resetting the group to an earlier
+     * position writes the results again. Requires a Headrace server.
+     *
+     * @param output an existing stream; each record must be at most 8 MiB
      */
-    public Flowable<Event<T>> events() {
-        return createFlowable(false, null).map(read -> ((GroupEvent.Read<T>) read).event());
+    public <R> Completable transform(
+            StreamName output, Serializer<R> outputSerializer, EventTransformer<T, R> transformer) {
+        return Completable.defer(() -> consumer().transform(output, outputSerializer, transformer));
     }
 
     /**
-     * Emits events like {@link #events()}, with explicit acknowledgements. An event is considered consumed once
-     * {@code acknowledged} emits its {@link Event#position} or a later one. When this reader leaves, unacknowledged
-     * events are redelivered to other members. During a checkpoint, emission is suspended until all preceding events
-     * are acknowledged.
+     * Emits events on demand, in write order for each routing key, for the subscriber to acknowledge individually.
+     * Unacknowledged events are delivered again when this reader leaves. The subscription fails with
+     * {@link ProcessingException} if a delivery is not answered within {@link ConsumerOptions#ackTimeout}.
+     *
+     * <p>A {@link Delivery#nack} suspends the event's segment until the event is resolved, but cannot recall later
+     * events that have already been emitted. Use {@link #handle} if retries must preserve key order.
      */
-    public Flowable<Event<T>> events(Publisher<Position> acknowledged) {
-        return createFlowable(false, acknowledged).map(read -> ((GroupEvent.Read<T>) read).event());
+    public Flowable<Delivery<T>> deliveries() {
+        return Flowable.defer(() -> consumer().deliveries());
     }
 
     /**
-     * Emits events like {@link #events()}, interleaved with checkpoints. An event is considered consumed once the
-     * subscriber passes a later checkpoint. When this reader leaves, events after its last passed checkpoint are
-     * redelivered to other members. Emission is suspended at each checkpoint until the subscriber passes it.
+     * Emits events interleaved with checkpoints, for applications that save their own state at each checkpoint. An event
+     * counts as processed once the subscriber passes a later checkpoint, and emission is suspended until it does.
+     * Segments move between members only at checkpoints. The retry and failure policies do not apply.
+     *
+     * <p>If the session expires, the subscription fails with {@link UnavailableException}. The application should then
+     * restore its state from the last passed checkpoint and subscribe again.
      */
     public Flowable<GroupEvent<T>> eventsAndCheckpoints() {
-        return createFlowable(true, null);
+        return Flowable.defer(() -> consumer().eventsAndCheckpoints());
     }
 
-    private Flowable<GroupEvent<T>> createFlowable(
-            boolean emitCheckpoints, @Nullable Publisher<Position> acknowledged) {
-        return Flowable.fromPublisher(subscriber -> GroupSubscription.subscribe(
-                resources.get(),
-                scope,
-                group,
-                id,
-                serializer,
-                options,
-                emitCheckpoints,
-                acknowledged,
-                latest,
-                subscriber));
+    private GroupConsumer<T> consumer() {
+        LoopResources loopResources = resources.get();
+        return new GroupConsumer<>(
+                loopResources, group, name, serializer, readerOptions, options, new GroupConsumer.Streams() {
+                    @Override
+                    public Administration administration() {
+                        return new Administration(loopResources);
+                    }
+
+                    @Override
+                    public <E> EventWriter<E> writer(StreamName stream, Serializer<E> events, WriterOptions writing) {
+                        return new EventWriter<>(loopResources, stream, events, writing);
+                    }
+
+                    @Override
+                    public <E> EventReader<E> reader(StreamName stream, Serializer<E> events) {
+                        return new EventReader<>(
+                                () -> loopResources,
+                                stream,
+                                events,
+                                ReaderOptions.defaults(),
+                                ReadFrom.earliest(),
+                                null);
+                    }
+
+                    @Override
+                    public StreamTransactions transactions(StreamName stream) {
+                        return new StreamTransactions(loopResources, stream);
+                    }
+                });
     }
 }

@@ -19,6 +19,7 @@ public abstract sealed class HeadraceException extends RuntimeException
                 OutOfSequenceException,
                 RejectedException,
                 ProtocolException,
+                ProcessingException,
                 ClosedException {
     private static final long serialVersionUID = 1L;
 

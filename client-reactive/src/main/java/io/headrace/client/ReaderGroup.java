@@ -8,6 +8,8 @@ import io.headrace.client.internal.group.ReaderGroupAdmin;
 import io.headrace.codecs.name.Names;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -36,6 +38,25 @@ public final class ReaderGroup {
      * @param waitingFor the readers that have not yet passed the checkpoint
      */
     public record PendingCheckpoint(String name, SortedSet<String> waitingFor) {}
+
+    /**
+     * A member of the group.
+     *
+     * @param name the reader name
+     * @param session empty for a reader that sends no heartbeats, such as the Pravega client's
+     * @param offsets the byte offsets at which other members would resume, keyed by qualified segment name; -1 denotes
+     *     the end of a segment
+     */
+    public record Member(String name, Optional<Session> session, SortedMap<String, Long> offsets) {}
+
+    /**
+     * The session of a member.
+     *
+     * @param timeout the member's {@link ConsumerOptions#sessionTimeout}
+     * @param lastHeartbeat the time of the last heartbeat, on the member's clock; empty while the group contains
+     *     Pravega readers that have not read any event
+     */
+    public record Session(Duration timeout, Optional<Instant> lastHeartbeat) {}
 
     private final Supplier<LoopResources> resources;
     private final LoopResources loopResources;
@@ -76,12 +97,32 @@ public final class ReaderGroup {
         if (!Names.isUserName(reader)) {
             throw new IllegalArgumentException(ClientErrors.invalidNameMessage(reader, "reader"));
         }
-        return new GroupReader<>(resources, scope, name, reader, serializer, ReaderOptions.defaults());
+        return new GroupReader<>(
+                resources,
+                new StreamName(scope, name),
+                reader,
+                serializer,
+                ReaderOptions.defaults(),
+                ConsumerOptions.defaults());
     }
 
     /** Emits the names of the current members. */
     public Single<SortedSet<String>> readers() {
         return loopResources.loop().single(() -> control.state().map(GroupView::readers));
+    }
+
+    /** Emits the current members with their sessions and committed offsets, ordered by name. */
+    public Single<List<Member>> members() {
+        return loopResources.loop().single(() -> control.state().map(GroupView::members));
+    }
+
+    /**
+     * Removes the members whose sessions have expired, and emits their names. Members do this for each other, so it is
+     * needed only for a group in which no member with a session remains. A member that has missed heartbeats is first
+     * watched for half its session timeout.
+     */
+    public Single<SortedSet<String>> removeExpiredReaders() {
+        return loopResources.loop().single(control::removeExpired);
     }
 
     /** Emits the number of segments assigned to each reader. */
@@ -100,8 +141,9 @@ public final class ReaderGroup {
     }
 
     /**
-     * Declares a reader offline. Other readers take over its segments, resuming from its last checkpoint. Has no effect
-     * if the reader is not a member.
+     * Declares a reader offline. Other readers take over its segments, resuming from its last commit or
+     * checkpoint. Has no effect if the reader is not a member. This is the only way to remove a crashed reader of the Pravega
+     * client.
      */
     public Completable readerOffline(String reader) {
         return loopResources.loop().completable(() -> control.markOffline(reader, Optional.empty()));
@@ -117,7 +159,8 @@ public final class ReaderGroup {
     }
 
     /**
-     * Starts a checkpoint with the given name and emits it once all readers have passed it. Fails with
+     * Starts a checkpoint with the given name and emits it once all readers have passed it. Readers that acknowledge
+     * events pass it at their first unacknowledged event. Fails with
      * {@link ConflictException} if a recent checkpoint has the same name or the
      * {@link ReaderGroupConfiguration#maxCheckpoints} limit is reached.
      */
@@ -150,7 +193,7 @@ public final class ReaderGroup {
 
     /**
      * Emits the positions from which the group would resume if all readers failed now, keyed by {@code scope/stream}.
-     * These are the offsets of the last checkpoint, or later offsets at which a reader started or left. Resetting to
+     * These are the offsets of the last commit or checkpoint, or later offsets at which a reader started or left. Resetting to
      * these cuts loses no events but may redeliver some.
      */
     public Single<SortedMap<String, StreamCut>> confirmedCuts() {

@@ -26,8 +26,9 @@ public final class ReaderGroups {
     }
 
     /**
-     * Creates a group. Emits false if it already exists with the same configuration, or fails with
-     * {@link ConflictException} if the configuration differs.
+     * Creates a group. Emits false if it already exists with the same configuration, or fails with a
+     * {@link ConflictException} that names the differences. Start cuts are not compared, so an application can call this
+     * at every start, also after the group has been reset.
      *
      * @param name the group name; may contain letters, digits, dots and hyphens
      * @throws IllegalArgumentException if the name is invalid

@@ -18,7 +18,7 @@ public final class StateSynchronizer<S, U> {
 
     StateSynchronizer(LoopResources resources, StreamName stream, StateModel<S, U> model) {
         this.resources = resources;
-        this.shared = new SharedState<>(resources, stream, model, change -> {});
+        this.shared = new SharedState<>(resources, stream, model);
     }
 
     /** Writes the initial state. Emits false and has no effect if the state is already initialized. */

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +60,11 @@ public final class StreamRecord<T> {
     /** Returns a copy with the given value, which may have a different type. */
     public <R> StreamRecord<R> withValue(R newValue) {
         return new StreamRecord<>(Objects.requireNonNull(newValue, "value"), key, timestamp, headers);
+    }
+
+    /** Returns a copy with a converted value. A tombstone remains a tombstone. */
+    public <R> StreamRecord<R> map(Function<? super T, ? extends R> mapper) {
+        return value == null ? new StreamRecord<>(null, key, timestamp, headers) : withValue(mapper.apply(value));
     }
 
     /** Returns a copy with the given key, stored as UTF-8. Records with the same key are read in write order. */

@@ -3,6 +3,7 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.Delivery;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroups;
@@ -178,8 +179,12 @@ final class AdminApiIT {
             JsonObject group = new JsonObject("""
                     {"scopeName": "groups", "readerGroupName": "g", "streamList": ["groups/a"], "onlineReaderIds": []}""");
             assertThat(get(path + "/g")).isEqualTo(group);
-            Disposable reading =
-                    groups.group("g").reader("r", Serializers.bytes()).events().subscribe();
+            Disposable reading = groups.group("g")
+                    .reader("r", Serializers.bytes())
+                    .deliveries()
+                    .doOnNext(Delivery::ack)
+                    .map(Delivery::event)
+                    .subscribe();
             while (groups.group("g").readers().blockingGet().isEmpty()) {
                 TimeUnit.MILLISECONDS.sleep(20);
             }

@@ -8,6 +8,7 @@ import io.headrace.client.internal.control.StreamMetadataCalls;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.ClientLoopGroup;
 import io.headrace.client.internal.wire.StoreConnectionPool;
+import io.vertx.core.Future;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.net.NetClient;
@@ -22,19 +23,25 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.function.Supplier;
 
 /**
  * Resources shared by all client objects on one event loop.
  *
  * @param streams the controller calls used by writers and readers
  * @param producers callbacks that fence this loop's numbered writers, keyed by stream and producer name
+ * @param groupMembers callbacks that make a group member leave and complete when it has, keyed by group and reader name;
+ *     shared by all of a client's loops
  */
 public record LoopResources(
         ClientLoop loop,
         StreamMetadataCalls streams,
         StoreConnectionPool stores,
         ClientOptions options,
-        Map<Map.Entry<StreamName, String>, Runnable> producers) {
+        Map<Map.Entry<StreamName, String>, Runnable> producers,
+        ConcurrentMap<String, Supplier<Future<Void>>> groupMembers) {
     private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
 
     /** Large enough to list all segments of the largest possible stream. */
@@ -71,8 +78,9 @@ public record LoopResources(
         loops.closeOnShutdown(grpc::close);
         NetClient sockets = loops.vertx().createNetClient(storeOptions);
         loops.closeOnShutdown(sockets::close);
+        ConcurrentMap<String, Supplier<Future<Void>>> groupMembers = new ConcurrentHashMap<>();
         return loops.all().stream()
-                .map(loop -> create(loop, grpc, sockets, options))
+                .map(loop -> create(loop, grpc, sockets, options, groupMembers))
                 .toList();
     }
 
@@ -92,6 +100,15 @@ public record LoopResources(
     }
 
     public static LoopResources create(ClientLoop loop, GrpcClient grpc, NetClient sockets, ClientOptions options) {
+        return create(loop, grpc, sockets, options, new ConcurrentHashMap<>());
+    }
+
+    private static LoopResources create(
+            ClientLoop loop,
+            GrpcClient grpc,
+            NetClient sockets,
+            ClientOptions options,
+            ConcurrentMap<String, Supplier<Future<Void>>> groupMembers) {
         ControllerRpcClient controller = new ControllerRpcClient(
                 loop,
                 grpc,
@@ -111,7 +128,8 @@ public record LoopResources(
                         options.deadline(),
                         options.credentials().isPresent()),
                 options,
-                new HashMap<>());
+                new HashMap<>(),
+                groupMembers);
     }
 
     public ControllerRpcClient controller() {

@@ -44,16 +44,13 @@
  * <ul>
  *   <li>Each change is written conditionally and fails if another client has written first ({@code RevisionWriter},
  *       {@code SharedState}). The state is a pure function of these records ({@code GroupState}).
- *   <li>Formats and balancing rules match the Pravega client, so readers of both clients can share a group.
- *   <li>A member polls the state every few seconds and performs one action at a time. Checkpoints take priority, and
- *       segments are handed over only immediately after a checkpoint.
+ *   <li>The formats match the Pravega client, so readers of both clients can share a group. Sessions, commits and
+ *       balancing are described in {@link io.headrace.client.internal.group}.
  *   <li>A member completes any reset that is still unfinished after ten seconds.
  *   <li>A member that encounters deleted data advances the group past all missing data as it leaves
  *       ({@code DeletedDataSkipper}), so the loss is reported only once.
  *   <li>The state keeps one segment ID of each stream ({@code StreamMarkers}), so that a joining member recognizes a
  *       recreated stream even after the group has finished the deleted one.
- *   <li>The state identifies members by name. A membership therefore ends permanently with the record that removed it
- *       ({@code GroupMembership}), even if another member reuses the name.
  * </ul>
  *
  * <p><b>A numbered writer</b> ({@code client.internal.producer}) is an idempotent producer: the application assigns

@@ -9,7 +9,6 @@ import io.pravega.client.stream.EventStreamWriter;
 import io.pravega.client.stream.ReaderGroup;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -103,7 +102,7 @@ class MixedGroupTest {
                 .isTrue();
         poller.pollUntil(first, () -> poller.count() == 400);
         writing.get(60, TimeUnit.SECONDS);
-        poller.pollUntil(first, () -> segmentDistribution(group).getOrDefault("socket", 0) > 0);
+        poller.pollUntil(first, () -> ReactiveGroupTest.segmentsByName(group).getOrDefault("socket", 0) > 0);
 
         // Drop the connection with unacknowledged events, then reconnect.
         writing = client.runAsync(() -> ReactiveGroupTest.write(writer, 400, 200));
@@ -114,22 +113,18 @@ class MixedGroupTest {
         ReactiveGroupTest.assertReadOnceInOrder(600, pravegaEvents, reactive.values(), acknowledged);
 
         // Drop the connection again, this time permanently.
-        poller.pollUntil(second, () -> segmentDistribution(group).getOrDefault("socket", 0) > 0);
+        poller.pollUntil(second, () -> ReactiveGroupTest.segmentsByName(group).getOrDefault("socket", 0) > 0);
         writing = client.runAsync(() -> ReactiveGroupTest.write(writer, 600, 100));
         poller.dropConnection(second);
         poller.pollUntil(null, () -> poller.count() == 700);
         writing.get(60, TimeUnit.SECONDS);
         ReactiveGroupTest.assertReadOnceInOrder(700, pravegaEvents, reactive.values(), acknowledged);
-        assertThat(group.getOnlineReaders()).containsExactlyInAnyOrder("published", "reactive");
+        assertThat(ReactiveGroupTest.segmentsByName(group)).containsOnlyKeys("published", "reactive");
     }
 
     /** Returns whether all three readers own at least one segment. */
     private static boolean allReadersHaveSegments(ReaderGroup group) {
-        return segmentDistribution(group).size() == 3
-                && !segmentDistribution(group).containsValue(0);
-    }
-
-    private static Map<String, Integer> segmentDistribution(ReaderGroup group) {
-        return group.getReaderSegmentDistribution().getReaderSegmentDistribution();
+        return ReactiveGroupTest.segmentsByName(group).size() == 3
+                && !ReactiveGroupTest.segmentsByName(group).containsValue(0);
     }
 }

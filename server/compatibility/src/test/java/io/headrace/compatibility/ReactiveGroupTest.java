@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -73,9 +74,7 @@ class ReactiveGroupTest {
         GroupPeerProcess peer = GroupPeerProcess.start(client, "a");
         peer.run("read", "g", "reactive");
         Map<String, Integer> balanced = Map.of("published", 2, "reactive", 2);
-        readUntil(reader, read, () -> group.getReaderSegmentDistribution()
-                .getReaderSegmentDistribution()
-                .equals(balanced));
+        readUntil(reader, read, () -> segmentsByName(group).equals(balanced));
         assertThat(peer.query("readers", "g")).isEqualTo("published,reactive");
         write(client, 0, 200);
         readUntil(reader, read, () -> read.size() + peer.values().size() >= 200);
@@ -94,8 +93,12 @@ class ReactiveGroupTest {
         peer.kill();
         writing.get(60, TimeUnit.SECONDS);
         List<GroupPeerProcess.ReceivedEvent> all = peer.events();
+        String reactive = group.getOnlineReaders().stream()
+                .filter(id -> id.startsWith("reactive~"))
+                .findFirst()
+                .orElseThrow();
         group.readerOffline(
-                "reactive", Position.fromBytes(buffer(all.get(all.size() - 1).position())));
+                reactive, Position.fromBytes(buffer(all.get(all.size() - 1).position())));
         readUntil(reader, read, () -> read.size() + peer.values().size() >= 600);
         assertReadOnceInOrder(600, read, peer.values());
         assertThat(EventPointer.fromBytes(buffer(all.get(0).pointer())).toString())
@@ -209,9 +212,14 @@ class ReactiveGroupTest {
     }
 
     private static int segmentCount(ReaderGroup group, String reader) {
-        return group.getReaderSegmentDistribution()
-                .getReaderSegmentDistribution()
-                .getOrDefault(reader, 0);
+        return segmentsByName(group).getOrDefault(reader, 0);
+    }
+
+    /** Returns the segment counts by reader name. The Pravega client lists members with their session suffix. */
+    static Map<String, Integer> segmentsByName(ReaderGroup group) {
+        return group.getReaderSegmentDistribution().getReaderSegmentDistribution().entrySet().stream()
+                .collect(Collectors.toMap(
+                        reader -> reader.getKey().replaceFirst("~.*", ""), Map.Entry::getValue, Integer::sum));
     }
 
     private static void assertReset(EventStreamReader<String> reader) {

@@ -3,6 +3,8 @@ package io.headrace.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.ConsumerOptions;
+import io.headrace.client.Delivery;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
@@ -10,6 +12,7 @@ import io.headrace.client.ReaderGroups;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.reactivex.rxjava3.disposables.CompositeDisposable;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** Verifies that a reader group reads each event exactly once and in key order, regardless of segment assignment. */
@@ -39,7 +42,11 @@ final class ReaderGroupWorkload extends Workload {
         ReaderGroup group = groups.group("group");
         for (int i = 0; i < READERS; i++) {
             subscriptions.add(group.reader("reader-" + i, Serializers.utf8())
-                    .events()
+                    // An expired session would legitimately redeliver events.
+                    .with(ConsumerOptions.defaults().withSessionTimeout(Duration.ofHours(1)))
+                    .deliveries()
+                    .doOnNext(Delivery::ack)
+                    .map(Delivery::event)
                     .subscribe(
                             event -> {
                                 order.next(event.value());

@@ -5,6 +5,7 @@ import static io.headrace.server.node.InProcessCluster.events;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.DamagedDataException;
+import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
@@ -91,7 +92,9 @@ final class DamagedChunkTest {
         try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://" + node.controller()))) {
             ReaderGroup group = client.readerGroups("shop").group("g");
             group.reader("a", Serializers.utf8())
-                    .events()
+                    .deliveries()
+                    .doOnNext(Delivery::ack)
+                    .map(Delivery::event)
                     .test()
                     .await()
                     .assertValueCount(50)
@@ -104,7 +107,9 @@ final class DamagedChunkTest {
             cluster.expect(0, "damage skip " + STREAM);
 
             assertThat(group.reader("b", Serializers.utf8())
-                            .events()
+                            .deliveries()
+                            .doOnNext(Delivery::ack)
+                            .map(Delivery::event)
                             .take(49)
                             .map(Event::value)
                             .toList()

@@ -29,8 +29,26 @@ final class DocumentedClientExamplesTest extends ClientTest {
     Path classes;
 
     @ParameterizedTest
-    @ValueSource(strings = {"WriteAndRead", "ReadTogether"})
-    void matchesGuideListingAndOutput(String name) throws Exception {
+    @ValueSource(strings = {"HandleEvents", "AcknowledgeEvents", "DeadLetters", "ExactlyOnce", "ReplaceMember"})
+    void matchesConsumerGuideListingAndOutput(String name) throws Exception {
+        Path example = ROOT.resolve("client-reactive/examples/reactive/" + name + ".java");
+        String source = Files.readString(example);
+        int begin = source.indexOf("{\n", source.indexOf("static void consume")) + 2;
+        String body = source.substring(begin, source.indexOf("    }\n\n    public static void main"));
+        String guide = Files.readString(ROOT.resolve("docs/guides/consumers.md"));
+        assertThat(guide).contains("```java\n" + body.replaceAll("(?m)^ {8}", "") + "```\n");
+
+        int output = guide.indexOf('\n', guide.indexOf(name + ".java\n")) + 1;
+        // The order of concurrent handlers depends on the machine's speed.
+        assertThat(run(example, name).lines())
+                .containsExactlyInAnyOrderElementsOf(guide.substring(output, guide.indexOf("```", output))
+                        .lines()
+                        .toList());
+    }
+
+    @Test
+    void matchesGuideListingAndOutput() throws Exception {
+        String name = "WriteAndRead";
         Path example = ROOT.resolve("client-reactive/examples/reactive/" + name + ".java");
         String source = Files.readString(example);
         String listing = source.substring(source.indexOf("public class"));

@@ -9,6 +9,7 @@ import io.headrace.client.Event;
 import io.headrace.client.EventReader;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyValueTable;
+import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.SegmentEvent;
 import io.headrace.client.SegmentRange;
@@ -18,6 +19,7 @@ import io.headrace.client.StreamName;
 import io.headrace.client.TableKeySerializer;
 import io.headrace.client.TableName;
 import io.headrace.client.TableVersion;
+import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import java.io.IOException;
@@ -59,6 +61,15 @@ final class ExamplesTest {
         Flowable<String> all = reader.events().map(Event::value);
         Flowable<String> inParts = reader.ranges().flatMap(reader::events).map(Event::value);
         return List.of(all, inParts);
+    }
+
+    static List<Object> group(ReaderGroup group) {
+        Completable consuming = group.reader("pod-1", Serializers.utf8()).handle(event -> save(event.value()));
+        return List.of(consuming);
+    }
+
+    private static Completable save(String value) {
+        return Completable.fromSingle(Single.just(value));
     }
 
     static List<Object> segments(HeadraceClient client) {

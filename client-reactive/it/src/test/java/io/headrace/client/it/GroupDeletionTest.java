@@ -3,11 +3,11 @@ package io.headrace.client.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.GroupReader;
 import io.headrace.client.KeyRange;
 import io.headrace.client.NotFoundException;
-import io.headrace.client.Position;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration.Bounds;
 import io.headrace.client.Serializers;
@@ -16,7 +16,6 @@ import io.headrace.client.StreamLag.Deleted;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
 import io.headrace.server.SubscriberAwaiter;
-import io.reactivex.rxjava3.processors.PublishProcessor;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +36,9 @@ final class GroupDeletionTest extends GroupTestBase {
 
     private static Throwable readUntilFailure(ReaderGroup group) {
         return Objects.requireNonNull(group.reader("r", Serializers.utf8())
-                .events()
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::event)
                 .ignoreElements()
                 .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .materialize()
@@ -48,7 +49,9 @@ final class GroupDeletionTest extends GroupTestBase {
     /** Reads the next events with a reader that then leaves the group. */
     private static List<String> readNext(ReaderGroup group, int count) {
         List<String> events = group.reader("r", Serializers.utf8())
-                .events()
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::event)
                 .map(Event::value)
                 .take(count)
                 .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -198,10 +201,9 @@ final class GroupDeletionTest extends GroupTestBase {
         write(stream, 0, 4);
         long all = length(stream);
         GroupReader<String> reader = group.reader("r", Serializers.utf8());
-        PublishProcessor<Position> acknowledged = PublishProcessor.create();
-        TestSubscriber<Event<String>> subscriber = reader.events(acknowledged).test();
+        TestSubscriber<Delivery<String>> subscriber = reader.deliveries().test();
         SubscriberAwaiter.await(subscriber, 4);
-        acknowledged.onNext(subscriber.values().get(0).position());
+        subscriber.values().get(0).ack();
         subscriber.cancel();
         await(group.readers(), readers -> readers.isEmpty());
         assertThat(lag(group, stream).bytes()).isEqualTo(all * 3 / 4);

@@ -3,6 +3,7 @@ package io.headrace.client.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.KeyRange;
 import io.headrace.client.ReaderGroup;
@@ -55,7 +56,9 @@ abstract class GroupTestBase extends ClientTest {
 
     protected static TestSubscriber<String> read(ReaderGroup group, String reader) {
         return group.reader(reader, Serializers.utf8())
-                .events()
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::event)
                 .map(Event::value)
                 .test();
     }

@@ -2,6 +2,7 @@
 package io.headrace.client.it;
 
 import io.headrace.client.ByteStreamWriter;
+import io.headrace.client.Delivery;
 import io.headrace.client.EventWriter;
 import io.headrace.client.KeyValueTable;
 import io.headrace.client.ReaderGroup;
@@ -83,11 +84,15 @@ final class PublisherRulesTest extends ClientTest {
         return rules(
                         elements -> group(sealedStream(elements))
                                 .reader("r", Serializers.utf8())
-                                .events(),
+                                .deliveries()
+                                .doOnNext(Delivery::ack)
+                                .map(Delivery::event),
                         () -> client.readerGroups(scope)
                                 .group("absent")
                                 .reader("r", Serializers.utf8())
-                                .events())
+                                .deliveries()
+                                .doOnNext(Delivery::ack)
+                                .map(Delivery::event))
                 // A group reader supports only one subscription at a time.
                 .filter(rule -> !isSlow(rule) && !rule.getDisplayName().contains("_spec111_"));
     }

@@ -8,6 +8,7 @@ import io.headrace.client.Checkpoint;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.ClosedException;
 import io.headrace.client.ConflictException;
+import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.GroupEvent;
 import io.headrace.client.GroupEvent.AtCheckpoint;
@@ -71,7 +72,9 @@ final class ReaderGroupTest extends GroupTestBase {
         assertThat(groups.list().toList().blockingGet()).containsExactly("h");
         assertThatThrownBy(() -> groups.group("g")
                         .reader("r", Serializers.utf8())
-                        .events()
+                        .deliveries()
+                        .doOnNext(Delivery::ack)
+                        .map(Delivery::event)
                         .blockingFirst())
                 .isInstanceOf(NotFoundException.class);
     }
@@ -115,13 +118,17 @@ final class ReaderGroupTest extends GroupTestBase {
         write(stream, 0, 50);
         ReaderGroup group = createCheckpointingGroup("g", stream);
         List<String> received = new ArrayList<>(group.reader("r1", Serializers.utf8())
-                .events()
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::event)
                 .map(Event::value)
                 .take(20)
                 .toList()
                 .blockingGet());
         received.addAll(group.reader("r2", Serializers.utf8())
-                .events()
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::event)
                 .map(Event::value)
                 .take(30)
                 .toList()
@@ -135,7 +142,9 @@ final class ReaderGroupTest extends GroupTestBase {
         write(stream, 0, 10);
         Flowable<String> one = createCheckpointingGroup("g", stream)
                 .reader("r", Serializers.utf8())
-                .events()
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::event)
                 .map(Event::value)
                 .take(1);
         assertThat(one.repeat(4).toList().blockingGet()).containsExactly(event(0), event(1), event(2), event(3));
@@ -149,14 +158,15 @@ final class ReaderGroupTest extends GroupTestBase {
         ReaderGroup group = createCheckpointingGroup("g", stream);
         PublishProcessor<String> end = PublishProcessor.create();
         List<String> received = group.reader("r1", Serializers.utf8())
-                .events()
-                .map(Event::value)
-                .doOnNext(value -> {
-                    if (value.equals(event(4))) {
+                .deliveries()
+                .doOnNext(delivery -> {
+                    if (delivery.value().equals(event(4))) {
                         CompletableFuture.runAsync(end::onComplete).join();
                     }
                 })
                 .takeUntil(end)
+                .doOnNext(Delivery::ack)
+                .map(Delivery::value)
                 .toList()
                 .blockingGet();
         assertThat(received).hasSize(4);
@@ -182,7 +192,9 @@ final class ReaderGroupTest extends GroupTestBase {
         StreamName stream = stream("a", 1);
         Flowable<String> events = createManualCheckpointGroup("g", stream)
                 .reader("r", Serializers.utf8())
-                .events()
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::event)
                 .map(Event::value);
         Flowable<String> withCheckpoints = createManualCheckpointGroup("h", stream)
                 .reader("r", Serializers.utf8())
@@ -198,18 +210,19 @@ final class ReaderGroupTest extends GroupTestBase {
     }
 
     @Test
-    void rejectsDuplicateNameAndFailsOfflineReader() {
+    void failsOfflineReaderAndResumesAtGivenPosition() {
         StreamName stream = stream("a", 1);
         write(stream, 0, 10);
         ReaderGroup group = createCheckpointingGroup("g", stream);
         List<Event<String>> events = new ArrayList<>();
         TestSubscriber<String> first = group.reader("r", Serializers.utf8())
-                .events()
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::event)
                 .doOnNext(events::add)
                 .map(Event::value)
                 .test();
         SubscriberAwaiter.await(first, 10);
-        read(group, "r").awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ConflictException.class);
         group.readerOffline("r", events.get(3).position()).blockingAwait();
         first.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
         SubscriberAwaiter.await(read(group, "r"), 6)
@@ -444,8 +457,12 @@ final class ReaderGroupTest extends GroupTestBase {
         StreamName stream = stream("a", 1);
         write(stream, 0, 100);
         ReaderGroup group = createCheckpointingGroup("g", stream);
-        TestSubscriber<String> reading =
-                group.reader("r", Serializers.utf8()).events().map(Event::value).test(3);
+        TestSubscriber<String> reading = group.reader("r", Serializers.utf8())
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::event)
+                .map(Event::value)
+                .test(3);
         SubscriberAwaiter.await(reading, 3);
         group.checkpoint("c").ignoreElement().blockingAwait();
         reading.assertValueCount(3);

@@ -239,13 +239,15 @@ final class ReconnectTest {
         try (HeadraceClient other = HeadraceClient.connect(options)) {
             GroupReader<String> reader = other.readerGroups(SCOPE).group("g").reader("r", Serializers.utf8());
             proxy.dropNextAndBlock(DATA_APPENDED);
-            reader.events()
+            reader.deliveries()
                     .test()
                     .awaitDone(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .assertError(UnavailableException.class);
             assertThat(proxy.hasDropped()).isTrue();
             proxy.unblock();
-            SubscriberAwaiter.await(reader.events().test(), 1).assertNoErrors().cancel();
+            SubscriberAwaiter.await(reader.deliveries().test(), 1)
+                    .assertNoErrors()
+                    .cancel();
         }
     }
 

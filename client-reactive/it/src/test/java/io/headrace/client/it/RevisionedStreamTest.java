@@ -155,8 +155,7 @@ final class RevisionedStreamTest extends ClientTest {
                         loops.vertx().createNetClient(),
                         ClientOptions.of(server.controller())),
                 stream,
-                model,
-                change -> {});
+                model);
         assertThat(loop.single(shared::fetch).blockingGet()).containsExactly("0");
         slow.set(shared);
         for (int i = 1; i <= 3; i++) {

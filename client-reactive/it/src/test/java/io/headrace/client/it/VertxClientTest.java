@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClientOptions;
 import io.headrace.client.ClosedException;
+import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
@@ -86,7 +87,8 @@ final class VertxClientTest extends ClientTest {
         sources.put("ranges", shared.reader(stream, Serializers.utf8()).ranges());
         sources.put("listing", shared.administration().streams(scope));
         sources.put("checkpoint", group.checkpoint("checkpoint").toFlowable());
-        sources.put("group", group.reader("reader", Serializers.utf8()).events().take(300));
+        sources.put(
+                "group", group.reader("reader", Serializers.utf8()).deliveries().take(300));
         sources.put("close", writer.close().toFlowable());
         sources.forEach(
                 (name, source) -> subscribeOn(context, source).withTag(name).assertComplete());
@@ -341,7 +343,9 @@ final class VertxClientTest extends ClientTest {
         Flowable<?> events = member.readerGroups(scope)
                 .group(group.name())
                 .reader("reader", Serializers.utf8())
-                .events();
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::event);
         SubscriberAwaiter.await(call(context, events::test), 1);
         assertThat(group.readers().blockingGet()).containsExactly("reader");
         return group;

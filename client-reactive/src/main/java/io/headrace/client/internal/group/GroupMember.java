@@ -1,330 +1,486 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
+import io.headrace.client.ClosedException;
+import io.headrace.client.ConflictException;
+import io.headrace.client.ConsumerOptions;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.Position.SegmentPosition;
-import io.headrace.client.internal.ClientErrors;
-import io.headrace.client.internal.LoopResources;
-import io.headrace.client.internal.control.GroupCalls;
-import io.headrace.client.internal.group.DeletedDataSkipper.SkipResult;
-import io.headrace.client.internal.group.GroupRecord.RemoveReader;
-import io.headrace.client.internal.group.GroupRecord.Replace;
-import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.ReaderGroupConfiguration.Retention;
+import io.headrace.client.UnavailableException;
+import io.headrace.client.internal.group.GroupRecord.AddReader;
+import io.headrace.client.internal.group.GroupRecord.ClearCheckpointsBefore;
+import io.headrace.client.internal.group.GroupRecord.CreateCheckpoint;
+import io.headrace.client.internal.group.GroupRecord.FutureSegment;
+import io.headrace.client.internal.group.GroupRecord.PassCheckpoint;
+import io.headrace.client.internal.group.GroupRecord.SetPublished;
+import io.headrace.client.internal.group.GroupRecord.UpdateDistance;
+import io.headrace.client.internal.loop.ClientLoop.Cancellable;
 import io.vertx.core.Future;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Random;
 import java.util.SortedMap;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.BiFunction;
-import java.util.function.UnaryOperator;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Coordinates one reader with its group. Polls the group state and performs one action at a time, in the order defined
- * by {@link #processState}. A pending checkpoint blocks all other actions, so that no segment is reassigned before the reader
- * has passed it. Confined to the event loop.
+ * One session of a reader in a group. Polls the group state and writes all due changes in one conditional append; see
+ * {@link #plan}. Calls to the controller run beside the polls, so that they cannot delay a heartbeat. Confined to the
+ * event loop.
  */
-final class GroupMember {
-    private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(50);
+final class GroupMember implements EventDispatcher.Owner {
+
+    private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
+
+    /** The name of a checkpoint that is never created. Passing it only stores the member's offsets. */
+    private static final String COMMIT = "_COMMIT_";
 
     /** Members complete a reset that exceeds this timeout, because its initiator may have failed. */
     private static final Duration RESET_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final long COMPACTION_THRESHOLD_BYTES = 512 << 10;
-    private static final int COMPACT_ONE_IN = 20;
+    /** Receives the member's signals. */
+    interface Listener {
 
-    /** The maximum number of attempts to skip deleted data when the state is modified concurrently. */
-    private static final int MAX_SKIP_ATTEMPTS = 10;
+        /** Called when the dispatcher may have an item for the subscriber. */
+        void onItemAvailable();
 
-    /** Reads the segments assigned to this member. */
-    interface Reader {
-        /** Starts reading a segment at the given position, which may be the end of the segment. */
-        void open(String segment, SegmentPosition position, long endOffset);
-
-        /**
-         * Stops emitting from a segment and returns its current offset. The position is retained until {@link #close}.
-         */
-        long stop(String segment);
-
-        /** Removes a segment that is no longer assigned to this reader. */
-        void close(String segment);
-
-        /** Returns the position in each open segment, as emitted or passed with a checkpoint. */
-        SortedMap<String, SegmentPosition> positions();
-
-        /** Returns the offsets at which other readers resume if this reader leaves. */
-        Map<String, Long> resumeOffsets();
-
-        /** Returns whether any event has been emitted. */
-        boolean hasRead();
-
-        /**
-         * Delivers a checkpoint. Returns true if it is passed immediately, or false if {@link #onCheckpointPassed} will be called
-         * later.
-         */
-        boolean onCheckpoint(String checkpoint);
-
-        /** Called when a delivered checkpoint has been written or abandoned. */
-        void onCheckpointFinished(String checkpoint);
-
-        /** Stops emitting events but retains all positions. */
-        void stopAll();
+        /** Called when a finished segment turns out to have been deleted. */
+        void onSegmentDeleted(String segment, NotFoundException cause);
 
         void onEndOfData();
 
+        /** Called when the membership cannot continue. An {@link UnavailableException} means that rejoining may work. */
         void onFailed(Throwable cause);
     }
 
     private enum Phase {
-        /** The member has not joined the group yet. */
         JOINING,
         /** Waiting for the next poll of the group state. */
         WAITING,
-        /** Fetching or processing the group state. */
-        PROCESSING,
+        /** Fetching or updating the group state. */
+        POLLING,
         /** Stopped; the only remaining action is to leave the group. */
         STOPPED
     }
 
-    private final LoopResources resources;
-    private final String name;
+    private final GroupEnvironment environment;
+    private final String group;
+    private final MemberId memberId;
     private final String id;
-    private final Reader reader;
-    private final GroupMembership membership;
-    private final MemberAssignmentManager assignment;
-    private final MemberCheckpointManager checkpoints;
-    private final GroupSuccessorResolver successors;
-    private final ReaderGroupAdmin admin;
-
-    /** The last time this member observed no reset in progress or attempted to complete one. */
-    private long resetSinceNanos = now();
+    private final ConsumerOptions options;
+    private final EventDispatcher<?> dispatcher;
+    private final Listener listener;
+    private final Random random;
+    private final MemberAssignment assignment;
+    private final SessionMonitor sessions = new SessionMonitor();
 
     private Phase phase = Phase.JOINING;
+    private boolean isWakeUpRequested;
+    private Cancellable timer = () -> {};
 
-    /** Whether a wakeup was requested since the last state fetch. */
-    private boolean wakeupRequested;
+    /** The state after the last poll, or null before joining. */
+    private @Nullable GroupState latest;
 
-    /** The timer for the next poll; active while waiting. */
-    private ClientLoop.@Nullable Cancellable timer;
+    /** When the last successful update was planned. Every update contains a heartbeat. */
+    private long heartbeatAtNanos;
 
-    GroupMember(LoopResources resources, String scope, String group, String id, Reader reader) {
-        this.resources = resources;
-        this.name = scope + '/' + group;
-        this.id = id;
-        this.reader = reader;
-        this.membership = new GroupMembership(resources, scope, group, id);
-        this.assignment = new MemberAssignmentManager(id, reader, membership);
-        this.successors = new GroupSuccessorResolver(resources);
-        this.admin = new ReaderGroupAdmin(resources, scope, group);
-        GroupCalls calls = new GroupCalls(resources.controller());
-        this.checkpoints = new MemberCheckpointManager(
-                id, reader, (config, cut) -> calls.release(scope, group, config, cut), membership, assignment);
-    }
+    private long leaseEndNanos;
+    private long checkpointAtNanos;
 
-    void join() {
-        membership
-                .join()
-                .compose(state -> DeletedDataSkipper.isStreamMissing(state)
-                        ? resolveMissingStreams()
-                        : Future.succeededFuture(state))
-                .onComplete(
-                        state -> {
-                            assignment.resetAcquireDelay();
-                            checkpoints.restartTimer(state);
-                            if (phase == Phase.JOINING) {
-                                poll();
-                            }
-                        },
-                        this::fail);
-    }
+    /** The last time this member observed no reset in progress or attempted to complete one. */
+    private long resetSinceNanos;
 
-    /** Checks for streams that were recreated after the group finished reading them. */
-    private Future<GroupState> resolveMissingStreams() {
-        return skip(state -> state, DeletedDataSkipper::resolveMissingStreams, MAX_SKIP_ATTEMPTS)
-                .compose(skipped -> skipped.areAllStreamsDeleted()
-                        ? Future.failedFuture(skipped.toException(name, ""))
-                        : Future.succeededFuture(membership.current()));
+    private Future<Void> publication = Future.succeededFuture();
+
+    /** @param group the qualified group name, for messages */
+    GroupMember(
+            GroupEnvironment environment,
+            String group,
+            MemberId id,
+            ConsumerOptions options,
+            EventDispatcher<?> dispatcher,
+            Listener listener) {
+        this.environment = environment;
+        this.group = group;
+        this.memberId = id;
+        this.id = id.toString();
+        this.options = options;
+        this.dispatcher = dispatcher;
+        this.listener = listener;
+        this.random = new Random(id.session());
+        this.assignment =
+                new MemberAssignment(this.id, dispatcher, random, environment.nanoTime(), this::resolveSuccessors);
     }
 
     /**
-     * Handles the deletion of unread data in a segment. Leaves the group and advances it past all missing data, so that
-     * the loss causes only one reader failure.
+     * Joins the group, replacing any member with the same name. Call {@link #start} afterwards.
+     *
+     * @param mayReplace whether the member with the given ID may be replaced; if not, the result fails
      */
-    void onDataDeleted(String segment, HeadraceException cause) {
+    Future<GroupState> join(Predicate<String> mayReplace) {
+        return write(environment::update, state -> {
+                    GroupUpdate update = new GroupUpdate(state);
+                    List<String> namesakes = GroupView.membersNamed(state, memberId.name());
+                    if (!namesakes.stream().allMatch(mayReplace)) {
+                        throw fencedError();
+                    }
+                    update.addAll(ReaderRemoval.records(state, namesakes, Map.of()));
+                    update.add(new AddReader(id));
+                    update.add(new UpdateDistance(id, environment.currentTimeMillis(), Map.of()));
+                    return update.records();
+                })
+                .onSuccess(state -> latest = state);
+    }
+
+    /** Starts acquiring segments and sending heartbeats, unless the member has been stopped. */
+    void start() {
+        if (phase == Phase.JOINING) {
+            resetSinceNanos = environment.nanoTime();
+            restartCheckpointTimer(latest());
+            dispatcher.start(this, latest());
+            poll();
+        }
+    }
+
+    private GroupState latest() {
+        return Objects.requireNonNull(latest);
+    }
+
+    /** Appends records that contain a heartbeat, and renews the lease if there were any. */
+    private Future<GroupState> write(
+            Function<Function<GroupState, List<GroupRecord>>, Future<GroupState>> writer,
+            Function<GroupState, List<GroupRecord>> changes) {
+        var attempt = new Object() {
+            boolean hasRecords;
+            long atNanos;
+        };
+        return writer.apply(state -> {
+                    attempt.atNanos = environment.nanoTime();
+                    List<GroupRecord> records = changes.apply(state);
+                    attempt.hasRecords = !records.isEmpty();
+                    return records;
+                })
+                .onSuccess(state -> {
+                    if (attempt.hasRecords) {
+                        heartbeatAtNanos = attempt.atNanos;
+                        leaseEndNanos = attempt.atNanos
+                                + SessionMonitor.lease(memberId.timeout()).toNanos();
+                        listener.onItemAvailable();
+                    }
+                });
+    }
+
+    /** Throws the reason if this member has been removed from the given state. */
+    void checkMembership(GroupState state) {
+        if (state.isOnline(id)) {
+            return;
+        }
+        String reader = "reader " + memberId.name() + " in reader group " + group;
+        if (!state.config().equals(latest().config())) {
+            throw new ClosedException(reader + " must rejoin, because the group was reset or recreated");
+        } else if (!GroupView.membersNamed(state, memberId.name()).isEmpty()) {
+            throw fencedError();
+        } else if (!hasLease(environment.nanoTime())) {
+            throw new UnavailableException("the session of " + reader + " expired after "
+                    + memberId.timeout().toMillis() + " ms without a heartbeat; if pauses of this length are expected,"
+                    + " increase ConsumerOptions.sessionTimeout");
+        }
+        throw new ClosedException(reader + " was marked offline");
+    }
+
+    HeadraceException fencedError() {
+        return new ClosedException("reader " + memberId.name() + " in reader group " + group
+                + " was replaced by another reader with the same name; give each reader its own name");
+    }
+
+    private void poll() {
+        timer.cancel();
+        phase = Phase.POLLING;
+        isWakeUpRequested = false;
+        environment.fetch().compose(this::onFetched).onComplete(this::onPolled, this::fail);
+    }
+
+    private Future<GroupState> onFetched(GroupState state) {
+        if (phase == Phase.STOPPED) {
+            return Future.succeededFuture(state);
+        }
+        checkMembership(state);
+        long now = environment.nanoTime();
+        sessions.observe(state, now, environment.currentTimeMillis());
+        completeStalledReset(state, now);
+        String checkpoint = state.checkpoints()
+                .nextFor(id)
+                .filter(name -> !CheckpointState.isSilent(name))
+                .orElse(null);
+        if (checkpoint != null) {
+            restartCheckpointTimer(state);
+        }
+        assignment.shedSurplus(state, checkpoint != null, now);
+        String passed = dispatcher.reachCheckpoint(checkpoint) ? checkpoint : null;
+        return write(environment::update, current -> plan(current, passed));
+    }
+
+    /**
+     * Computes the records that are due. Has no side effects, because a conflict repeats it with a newer state.
+     *
+     * @param passed the checkpoint that the dispatcher has passed, or null
+     */
+    private List<GroupRecord> plan(GroupState state, @Nullable String passed) {
+        if (phase == Phase.STOPPED) {
+            return List.of();
+        }
+        checkMembership(state);
+        long now = environment.nanoTime();
+        GroupUpdate update = new GroupUpdate(state);
+        List<String> expired = sessions.expired(state).stream()
+                .filter(member -> !member.equals(id))
+                .toList();
+        update.addAll(ReaderRemoval.records(state, expired, Map.of()));
+        passCheckpoints(update, passed);
+        if (isCheckpointDue(update, now)) {
+            String name = new UUID(random.nextLong(), random.nextLong()).toString();
+            boolean needsPruning = update.state().checkpoints().needsPruning();
+            update.add(new CreateCheckpoint(name));
+            if (needsPruning) {
+                update.add(new ClearCheckpointsBefore(name));
+            }
+        }
+        if (update.state().checkpoints().nextFor(id).isEmpty()) {
+            assignment.addChanges(update, now);
+        }
+        addProgress(update, now);
+        return update.records();
+    }
+
+    private void passCheckpoints(GroupUpdate update, @Nullable String passed) {
+        for (Optional<String> next = update.state().checkpoints().nextFor(id);
+                next.isPresent();
+                next = update.state().checkpoints().nextFor(id)) {
+            String name = next.get();
+            if (CheckpointState.isSilent(name)) {
+                update.add(new PassCheckpoint(name, id, assignment.reportedOffsets(update.state())));
+            } else if (name.equals(passed)) {
+                update.add(new PassCheckpoint(name, id, assignment.processedOffsets(update.state())));
+            } else {
+                return;
+            }
+        }
+    }
+
+    /**
+     * Besides the interval, a segment that ends triggers a checkpoint. Retention and the Pravega client's lag metric
+     * follow the last checkpoint, which would otherwise remain behind after the group's last segment.
+     */
+    private boolean isCheckpointDue(GroupUpdate update, long now) {
+        GroupState state = update.state();
+        if (state.config().settings().checkpointInterval().isZero()
+                || !state.checkpoints().waiting().isEmpty()
+                || !update.isEmpty()) {
+            return false;
+        }
+        return now - checkpointAtNanos >= 0
+                || (dispatcher.needsCheckpoints() ? assignment.isDraining() : assignment.hasSegmentsToComplete());
+    }
+
+    private void restartCheckpointTimer(GroupState state) {
+        checkpointAtNanos = environment.nanoTime()
+                + state.config().settings().checkpointInterval().toNanos();
+    }
+
+    /** Adds the changed offsets and a heartbeat, if either is due or the update is written anyway. */
+    private void addProgress(GroupUpdate update, long now) {
+        GroupState state = update.state();
+        SortedMap<String, Long> processed = assignment.processedOffsets(state);
+        processed.entrySet().removeAll(state.segmentsOf(id).entrySet());
+        SortedMap<String, Long> reported = assignment.reportedOffsets(state);
+        reported.entrySet().removeAll(state.lastRead().entrySet());
+        long elapsed = now - heartbeatAtNanos;
+        boolean hasProgress = !processed.isEmpty() || !reported.isEmpty();
+        if (update.isEmpty()
+                && elapsed
+                        < SessionMonitor.heartbeatInterval(memberId.timeout()).toNanos()
+                && !(hasProgress && elapsed >= options.commitInterval().toNanos())) {
+            return;
+        }
+        if (!processed.isEmpty()) {
+            update.add(new PassCheckpoint(COMMIT, id, processed));
+        }
+        update.add(heartbeat(state, reported));
+    }
+
+    private UpdateDistance heartbeat(GroupState state, Map<String, Long> offsets) {
+        Map<String, SegmentPosition> positions = new TreeMap<>();
+        offsets.forEach((segment, offset) -> positions.put(segment, state.position(segment, offset)));
+        return new UpdateDistance(
+                id, SegmentBalancer.nextDistance(state, id, environment.currentTimeMillis()), positions);
+    }
+
+    private void onPolled(GroupState state) {
         if (phase == Phase.STOPPED) {
             return;
         }
-        stopPolling();
-        reader.stopAll();
-        Map<String, Long> offsets = reader.resumeOffsets();
-        skip(state -> state.apply(new RemoveReader(id, offsets)), DeletedDataSkipper::skip, MAX_SKIP_ATTEMPTS)
-                .onComplete(
-                        skipped -> reader.onFailed(skipped.toException(name, segment)),
-                        failed -> reader.onFailed(cause));
+        GroupState before = latest();
+        latest = state;
+        logRemovedMembers(before, state);
+        assignment.reconcile(state, environment.nanoTime());
+        if (publication.isComplete()) {
+            publication = publish(state).onFailure(this::fail);
+        }
+        if (state.isAtEnd() && state.checkpoints().nextFor(id).isEmpty() && dispatcher.isIdle()) {
+            listener.onEndOfData();
+        }
+        if (phase == Phase.STOPPED) {
+            return;
+        }
+        environment.compactIfDue().onFailure(this::fail);
+        phase = Phase.WAITING;
+        // A new or passed checkpoint and a changed assignment each have a next step.
+        boolean hasChanged = !state.checkpoints()
+                        .waiting()
+                        .equals(before.checkpoints().waiting())
+                || !state.segmentsOf(id).keySet().equals(before.segmentsOf(id).keySet());
+        timer = environment.schedule(hasChanged || isWakeUpRequested ? Duration.ZERO : pollInterval(state), this::poll);
     }
 
-    /**
-     * Advances the group past deleted data.
-     *
-     * @param change applied to the state first
-     * @param search computes the resume position
-     */
-    private Future<SkipResult> skip(
-            UnaryOperator<GroupState> change,
-            BiFunction<LoopResources, GroupState, Future<SkipResult>> search,
-            int attempts) {
-        return membership.fetch().compose(before -> {
-            GroupState changed = change.apply(before);
-            return search.apply(resources, changed).compose(skipped -> {
-                GroupState target = skipped.state();
-                if (target.equals(changed) || attempts == 0) {
-                    return Future.succeededFuture(skipped);
-                }
-                return membership
-                        .update(current ->
-                                current.equals(before) ? List.of(new Replace(target)) : List.<GroupRecord>of())
-                        .compose(current -> current.equals(target)
-                                ? Future.succeededFuture(skipped)
-                                : skip(change, search, attempts - 1));
-            });
-        });
-    }
-
-    /** Leaves the group, releasing this reader's segments to other members. */
-    Future<Void> leave() {
-        stopPolling();
-        return membership.leave(reader::resumeOffsets, checkpoints::publish);
-    }
-
-    private void stopPolling() {
-        phase = Phase.STOPPED;
-        if (timer != null) {
-            timer.cancel();
+    private void logRemovedMembers(GroupState before, GroupState after) {
+        for (String expired : sessions.expired(before)) {
+            if (!after.isOnline(expired)) {
+                LOG.info(
+                        "Removed reader {} from reader group {} because its session expired",
+                        MemberId.nameOf(expired),
+                        group);
+            }
         }
     }
 
-    /** Called when the subscriber has passed a delivered checkpoint. */
-    void onCheckpointPassed(String checkpoint) {
-        if (checkpoints.markPassed(checkpoint)) {
-            wakeUp();
+    private Duration pollInterval(GroupState state) {
+        return Collections.min(List.of(
+                SessionMonitor.POLL_INTERVAL,
+                SessionMonitor.heartbeatInterval(memberId.timeout()).dividedBy(2),
+                options.commitInterval(),
+                state.config().settings().refreshInterval()));
+    }
+
+    private void completeStalledReset(GroupState state, long now) {
+        if (!state.updating()) {
+            resetSinceNanos = now;
+        } else if (now - resetSinceNanos > RESET_TIMEOUT.toNanos()) {
+            resetSinceNanos = now;
+            environment.completeReset().onComplete(ignored -> wakeMember());
         }
     }
 
-    /** Called when a segment is fully read. Its successors are written to the state when a checkpoint is passed. */
-    void onFinished(String segment) {
-        checkpoints.markFullyRead(segment);
-        successors
-                .resolve(segment, membership.current())
+    /** Publishes the last checkpoint to the controller, unless it is already published. */
+    private Future<Void> publish(GroupState state) {
+        SortedMap<String, Long> last = state.checkpoints().last();
+        if (state.config().settings().retention() != Retention.BY_CHECKPOINT
+                || state.checkpoints().lastPublished()
+                || last.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        // A rejection is not fatal: the group may be resetting, or the stream may have been deleted. Publishing is
+        // attempted again at the next checkpoint.
+        List<Future<Void>> calls = StreamCutConverter.byStream(last).values().stream()
+                .map(cut -> environment
+                        .publishCut(state.config(), cut)
+                        .recover(cause -> cause instanceof ConflictException || cause instanceof NotFoundException
+                                ? Future.succeededFuture()
+                                : Future.failedFuture(cause)))
+                .toList();
+        return Future.all(calls)
+                .compose(published ->
+                        environment.update(current -> !current.checkpoints().lastPublished()
+                                        && current.checkpoints().last().equals(last)
+                                ? List.of(new SetPublished(true))
+                                : List.of()))
+                .mapEmpty();
+    }
+
+    private void resolveSuccessors(String segment, Consumer<Map<String, FutureSegment>> onResolved) {
+        environment
+                .successors(segment, latest())
                 .onComplete(
-                        nextSegments -> {
-                            checkpoints.onSuccessorsResolved(segment, nextSegments);
-                            wakeUp();
+                        successors -> {
+                            onResolved.accept(successors);
+                            wakeMember();
                         },
                         cause -> {
-                            if (cause instanceof NotFoundException deleted) {
-                                onDataDeleted(segment, deleted);
+                            if (cause instanceof NotFoundException deleted && phase != Phase.STOPPED) {
+                                listener.onSegmentDeleted(segment, deleted);
                             } else {
                                 fail(cause);
                             }
                         });
     }
 
-    /** Polls the state immediately, or after the current action completes. */
-    private void wakeUp() {
-        wakeupRequested = true;
-        if (phase == Phase.WAITING) {
-            poll();
-        }
+    @Override
+    public boolean hasLease(long nanos) {
+        return nanos - leaseEndNanos < 0;
     }
 
-    private void poll() {
-        if (timer != null) {
+    @Override
+    public void wakeSubscriber() {
+        listener.onItemAvailable();
+    }
+
+    @Override
+    public void wakeMember() {
+        if (phase == Phase.WAITING && !isWakeUpRequested) {
             timer.cancel();
+            timer = environment.schedule(Duration.ZERO, this::poll);
         }
-        phase = Phase.PROCESSING;
-        wakeupRequested = false;
-        membership.fetch().compose(this::processState).onComplete(this::schedulePoll, this::fail);
+        isWakeUpRequested = true;
     }
 
-    private void schedulePoll(boolean immediately) {
-        if (phase == Phase.STOPPED) {
-            return;
-        }
-        phase = Phase.WAITING;
-        if (immediately || wakeupRequested) {
-            resources.loop().execute(() -> {
-                if (phase == Phase.WAITING) {
-                    poll();
-                }
-            });
-            return;
-        }
-        timer = resources.loop().schedule(nextPollDelay(), this::poll);
+    @Override
+    public Future<Void> commit(Map<String, Long> offsets) {
+        return write(environment::commit, state -> {
+                    checkMembership(state);
+                    return List.of(new PassCheckpoint(COMMIT, id, offsets), heartbeat(state, offsets));
+                })
+                .mapEmpty();
     }
 
-    private Duration nextPollDelay() {
-        GroupState state = membership.current();
-        long next = now() + state.config().settings().refreshInterval().toNanos();
-        if (!checkpoints.hasPendingCheckpoint()) {
-            next = checkpoints.nextActionNanos(Math.min(next, assignment.nextActionNanos(state)));
-        }
-        Duration remaining = Duration.ofNanos(next - now());
-        return remaining.compareTo(MIN_POLL_INTERVAL) < 0 ? MIN_POLL_INTERVAL : remaining;
-    }
-
-    /** Performs the next due action. Completes with true if more actions may be due. */
-    private Future<Boolean> processState(GroupState state) {
-        if (phase == Phase.STOPPED) {
-            return Future.succeededFuture(false);
-        }
-        if (!membership.isActive(state)
-                || !state.segmentsOf(id).keySet().equals(reader.positions().keySet())) {
-            return Future.failedFuture(membership.revokedError());
-        }
-        if (!state.updating()) {
-            resetSinceNanos = now();
-        } else if (now() - resetSinceNanos > RESET_TIMEOUT.toNanos()) {
-            resetSinceNanos = now();
-            return admin.completeReset().transform(ignored -> Future.succeededFuture(true));
-        }
-        Optional<String> checkpoint = state.checkpoints().nextFor(id);
-        checkpoints.withdrawIfStale(checkpoint);
-        if (checkpoint.isPresent()) {
-            return checkpoints.process(checkpoint.get());
-        }
-        if (state.isAtEnd()) {
-            reader.onEndOfData();
-            return Future.succeededFuture(false);
-        }
-        if (assignment.mayAcquire(state)) {
-            return assignment.acquire();
-        }
-        if (checkpoints.mayCreate()) {
-            return checkpoints.create();
-        }
-        if (assignment.mayReport()) {
-            return assignment.report(state);
-        }
-        return compact();
-    }
-
-    private Future<Boolean> compact() {
-        return membership.bytesSinceCompaction() > COMPACTION_THRESHOLD_BYTES
-                        && ThreadLocalRandom.current().nextInt(COMPACT_ONE_IN) == 0
-                ? membership.compact().map(false)
-                : Future.succeededFuture(false);
-    }
-
-    private static long now() {
-        return System.nanoTime();
-    }
-
-    private void fail(Throwable cause) {
+    @Override
+    public void fail(Throwable cause) {
         if (phase != Phase.STOPPED) {
-            reader.onFailed(ClientErrors.of(cause));
+            listener.onFailed(cause);
         }
+    }
+
+    /** Stops polling and delivering. The result succeeds once the member's offsets no longer change. */
+    Future<Void> stop() {
+        phase = Phase.STOPPED;
+        timer.cancel();
+        return dispatcher.stop();
+    }
+
+    /** Returns the offsets at which other members resume if this member leaves the given state. */
+    SortedMap<String, Long> resumeOffsets(GroupState state) {
+        return assignment.processedOffsets(state);
+    }
+
+    /**
+     * Leaves the group at the processed offsets, unless the member has already been removed. A join whose outcome is
+     * unknown may still take effect later, and then ends with the session timeout.
+     *
+     * @param offsets computes the resume offsets
+     */
+    Future<Void> leave(Function<GroupState, Map<String, Long>> offsets) {
+        return stop().compose(stopped -> environment.update(state ->
+                        state.isOnline(id) ? ReaderRemoval.records(state, id, offsets.apply(state)) : List.of()))
+                .compose(this::publish);
     }
 }

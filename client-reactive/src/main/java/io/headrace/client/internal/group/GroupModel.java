@@ -13,7 +13,6 @@ import io.headrace.client.internal.revision.SharedState;
 import io.headrace.codecs.name.Names;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
-import java.util.function.Consumer;
 
 /** The {@link StateModel} for reader group state, which is shared through a stream. */
 final class GroupModel implements StateModel<GroupState, GroupRecord> {
@@ -48,15 +47,14 @@ final class GroupModel implements StateModel<GroupState, GroupRecord> {
         }
     };
 
-    /**
-     * Creates a local replica of a group's state.
-     *
-     * @param onRead notified of changes made by other clients
-     */
-    static SharedState<GroupState, GroupRecord> createReplica(
-            LoopResources resources, String scope, String group, Consumer<GroupRecord> onRead) {
-        StreamName stream = new StreamName(scope, Names.readerGroupStream(group));
-        return new SharedState<>(resources, stream, new GroupModel(), onRead);
+    /** Returns the stream that stores a group's state. */
+    static StreamName stateStream(String scope, String group) {
+        return new StreamName(scope, Names.readerGroupStream(group));
+    }
+
+    /** Creates a local replica of a group's state. */
+    static SharedState<GroupState, GroupRecord> createReplica(LoopResources resources, String scope, String group) {
+        return new SharedState<>(resources, stateStream(scope, group), new GroupModel());
     }
 
     @Override

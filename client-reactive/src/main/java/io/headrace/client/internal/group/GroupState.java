@@ -36,8 +36,8 @@ import java.util.function.BiConsumer;
  * are in bytes. All transitions go through {@link #apply}, which is deterministic, so every member reaches the same
  * state regardless of client implementation.
  *
- * @param distances a load measure for each online reader
- * @param assigned each online reader's segments, with the offsets at acquisition or at the last checkpoint
+ * @param distances a load measure for each online reader, which is also the heartbeat of a reader with a session
+ * @param assigned each online reader's segments, with the offsets at acquisition or at the last commit or checkpoint
  * @param unassigned the unassigned segments and their resume offsets
  * @param future the segments to be read later, with the IDs of their unfinished predecessors
  * @param ends the end offsets by segment; successors of these segments are not read
@@ -157,6 +157,29 @@ public record GroupState(
         assigned.values().forEach(all::putAll);
         all.replaceAll(known::getOrDefault);
         builder.checkpoints = checkpoints.withLast(all);
+        return builder.build();
+    }
+
+    /**
+     * Returns whether the states differ only in heartbeats and in the offsets of assigned segments, which change too often
+     * to be a precondition for a slow update.
+     */
+    boolean isSameExceptProgress(GroupState other) {
+        return withProgressOf(other).equals(other);
+    }
+
+    /** Returns a copy with the other state's heartbeats and offsets, for the readers and segments that both contain. */
+    GroupState withProgressOf(GroupState other) {
+        Builder builder = new Builder(this);
+        builder.distances.replaceAll((reader, distance) -> other.distances.getOrDefault(reader, distance));
+        builder.assigned.replaceAll((reader, segments) -> {
+            SortedMap<String, Long> offsets = new TreeMap<>(segments);
+            offsets.replaceAll((segment, offset) -> other.segmentsOf(reader).getOrDefault(segment, offset));
+            for (String segment : segments.keySet()) {
+                builder.lastRead.computeIfPresent(segment, (name, offset) -> other.lastRead.getOrDefault(name, offset));
+            }
+            return offsets;
+        });
         return builder.build();
     }
 

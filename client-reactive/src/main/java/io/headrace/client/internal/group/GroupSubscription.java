@@ -1,311 +1,286 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
-import io.headrace.client.GroupEvent;
-import io.headrace.client.Position;
-import io.headrace.client.Position.SegmentPosition;
+import io.headrace.client.ConsumerOptions;
+import io.headrace.client.HeadraceException;
+import io.headrace.client.NotFoundException;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.Serializer;
+import io.headrace.client.StreamName;
+import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.group.DeletedDataSkipper.SkipResult;
+import io.headrace.client.internal.group.GroupRecord.RemoveReader;
+import io.headrace.client.internal.group.GroupRecord.Replace;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.LoopSubscription;
 import io.headrace.client.internal.read.LaneScheduler;
 import io.headrace.client.internal.read.PositionLog;
 import io.headrace.client.internal.read.SegmentLane;
-import io.reactivex.rxjava3.core.Flowable;
-import io.reactivex.rxjava3.disposables.Disposable;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.util.HashMap;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscriber;
 
 /**
- * A subscription to a group member's events. The {@link GroupMember} determines which segments are read. A fully read
- * segment remains part of the position until a checkpoint is passed.
+ * A subscription that lasts for one session. Joins the group, emits the items of an {@link EventDispatcher} on demand,
+ * and leaves the group when it ends.
+ *
+ * @param <E> the type of the values that the dispatcher reads
+ * @param <I> the type of the emitted items
  */
-public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> implements GroupMember.Reader {
+final class GroupSubscription<E, I> extends LoopSubscription<I> implements GroupMember.Listener {
+
+    /** The maximum number of attempts to skip deleted data when the state is modified concurrently. */
+    private static final int MAX_SKIP_ATTEMPTS = 10;
+
+    private static final Duration REJOIN_DELAY = Duration.ofMillis(250);
+
+    /** Creates the dispatcher of a session. */
+    interface DispatcherFactory<E, I> {
+        EventDispatcher<I> create(GroupEnvironment environment, SegmentSource<E> source, MemberId id);
+    }
+
+    private final LoopResources resources;
     private final ClientLoop loop;
-    private final boolean emitCheckpoints;
-    private final @Nullable Publisher<Position> acknowledgements;
-    private final AtomicReference<@Nullable GroupSubscription<?>> latest;
-
-    /** Completes when this reader has left the group, or the attempt to leave has failed. */
-    private final Promise<Void> leftGroup = Promise.promise();
-
-    /** Completes when the previous subscription, if terminated, has left the group. */
-    private Future<Void> previousLeft = Future.succeededFuture();
-
-    private final AcknowledgementTracker ackTracker = new AcknowledgementTracker();
+    private final String group;
+    private final MemberId id;
+    private final ServerGroupEnvironment environment;
+    private final LaneScheduler<E> lanes;
+    private final EventDispatcher<I> dispatcher;
     private final GroupMember member;
-    private final CheckpointBarrier barrier;
-    private final PositionLog log = new PositionLog();
-    private final LaneScheduler<T> lanes;
+    private final Consumer<I> emitter = this::emit;
 
-    /**
-     * The offset of the first event emitted from each segment in this turn. Retained if the subscriber cancels during
-     * the turn.
-     */
-    private final Map<String, Long> turnStartOffsets = new HashMap<>();
+    /** This subscription's entry in {@link LoopResources#groupMembers}. */
+    private final Supplier<Future<Void>> replacer = this::replace;
 
-    private boolean hasRead;
-    private boolean isStopped;
-    private @Nullable Disposable ackSubscription;
+    /** Completes when this and all earlier sessions with the same name in this client have tried to leave the group. */
+    private final Promise<Void> left = Promise.promise();
+
+    /** Starts what the join must wait for. */
+    private Supplier<Future<Void>> prerequisite = Future::succeededFuture;
+
+    private Future<Void> prerequisiteMet = Future.succeededFuture();
+    private Predicate<String> mayReplace = namesake -> true;
     private ClientLoop.@Nullable Cancellable shutdownHook;
-    private @Nullable Future<Void> leaveFuture;
+    private boolean isJoinSent;
+    private boolean isSkipping;
+    private boolean isReleased;
+    private volatile boolean hasJoined;
 
-    private GroupSubscription(
+    GroupSubscription(
             LoopResources resources,
-            String scope,
-            String group,
-            String id,
-            Serializer<T> serializer,
-            ReaderOptions options,
-            boolean emitCheckpoints,
-            @Nullable Publisher<Position> acknowledgements,
-            AtomicReference<@Nullable GroupSubscription<?>> latest,
-            Subscriber<? super GroupEvent<T>> subscriber) {
+            StreamName group,
+            MemberId id,
+            Serializer<E> serializer,
+            ReaderOptions readerOptions,
+            ConsumerOptions options,
+            DispatcherFactory<E, I> dispatchers,
+            Subscriber<? super I> subscriber) {
         super(resources.loop(), subscriber);
+        this.resources = resources;
         this.loop = resources.loop();
-        this.emitCheckpoints = emitCheckpoints;
-        this.acknowledgements = acknowledgements;
-        this.latest = latest;
-        this.barrier = new CheckpointBarrier(emitCheckpoints, acknowledgements != null, ackTracker);
-        this.member = new GroupMember(resources, scope, group, id, this);
-        this.lanes = new LaneScheduler<>(resources, serializer, options, log, this, member::onDataDeleted);
+        this.group = group.toString();
+        this.id = id;
+        this.environment = new ServerGroupEnvironment(resources, group, id);
+        PositionLog log = new PositionLog();
+        this.lanes = new LaneScheduler<>(resources, serializer, readerOptions, log, this, this::onDataDeleted);
+        this.dispatcher = dispatchers.create(environment, new LaneSegmentSource<>(lanes, log), id);
+        this.member = new GroupMember(environment, this.group, id, options, dispatcher, this);
     }
 
     /**
-     * Joins a group on behalf of a subscriber.
-     *
-     * @param emitCheckpoints whether checkpoints are emitted for the subscriber to pass; otherwise they are passed
-     *     automatically at the emitted position
-     * @param acknowledgements the positions up to which the subscriber has processed events, or null to treat events as
-     *     processed on emission. If set, checkpoints are not emitted and wait until all events are acknowledged.
-     * @param latest holds the previous subscription with the same reader name, which may still be leaving; cleared once
-     *     it has left
+     * Starts a first session. A member with the same name in this client leaves first, at its exact position, whereas
+     * one in another process is removed at its last commit.
      */
-    public static <T> void subscribe(
-            LoopResources resources,
-            String scope,
-            String group,
-            String id,
-            Serializer<T> serializer,
-            ReaderOptions options,
-            boolean emitCheckpoints,
-            @Nullable Publisher<Position> acknowledgements,
-            AtomicReference<@Nullable GroupSubscription<?>> latest,
-            Subscriber<? super GroupEvent<T>> subscriber) {
-        new GroupSubscription<>(
-                        resources,
-                        scope,
-                        group,
-                        id,
-                        serializer,
-                        options,
-                        emitCheckpoints,
-                        acknowledgements,
-                        latest,
-                        subscriber)
-                .begin();
+    void join() {
+        prerequisite = () -> {
+            Supplier<Future<Void>> previous = resources.groupMembers().put(qualifiedName(), replacer);
+            return previous == null ? Future.succeededFuture() : previous.get();
+        };
+        begin();
+    }
+
+    /**
+     * Starts a session that follows a failed one. It must not replace another reader that has taken the name, or the two
+     * would replace each other indefinitely.
+     */
+    void rejoin(GroupSubscription<?, ?> previous, Predicate<String> isOwnSession) {
+        mayReplace = isOwnSession;
+        Future<Void> previousLeft = previous.left.future();
+        prerequisite = () -> {
+            Promise<Void> delayed = Promise.promise();
+            var unused = loop.schedule(REJOIN_DELAY, delayed::complete);
+            return delayed.future()
+                    .compose(elapsed -> previousLeft)
+                    .onSuccess(done -> resources.groupMembers().putIfAbsent(qualifiedName(), replacer));
+        };
+        begin();
+    }
+
+    private String qualifiedName() {
+        return group + '/' + id.name();
+    }
+
+    boolean hasJoined() {
+        return hasJoined;
+    }
+
+    /** Ends this subscription in favor of a newer one. Thread-safe. */
+    private Future<Void> replace() {
+        loop.execute(() -> fail(member.fencedError()));
+        return left.future();
     }
 
     @Override
     protected void start() {
-        shutdownHook = loop.addShutdownHook(this::leaveAtShutdown);
-        if (acknowledgements != null) {
-            ackSubscription = Flowable.fromPublisher(acknowledgements)
-                    .subscribe(
-                            position -> loop.execute(() -> acknowledge(position)),
-                            cause -> loop.execute(() -> fail(cause)));
-        }
-        previousLeft = awaitPreviousSubscription();
-        previousLeft.onComplete(left -> loop.execute(() -> {
+        shutdownHook = loop.addShutdownHook(() -> {
+            fail(ClientLoop.closedError());
+            return left.future();
+        });
+        prerequisiteMet = prerequisite.get();
+        prerequisiteMet.onComplete(met -> loop.execute(() -> {
             if (!isDone()) {
-                member.join();
+                isJoinSent = true;
+                member.join(mayReplace)
+                        .compose(this::onJoined)
+                        .onComplete(joined -> member.start(), this::onJoinFailed);
             }
         }));
     }
 
-    /**
-     * Waits for a terminated previous subscription to leave. Until then, the group rejects another reader with the same
-     * name.
-     */
-    private Future<Void> awaitPreviousSubscription() {
-        GroupSubscription<?> previous = latest.get();
-        if (previous != null && !previous.isDone()) {
+    /** Checks for streams that were recreated after the group finished reading them. */
+    private Future<Void> onJoined(GroupState state) {
+        hasJoined = true;
+        if (!DeletedDataSkipper.isStreamMissing(state)) {
             return Future.succeededFuture();
         }
-        latest.set(this);
-        return previous == null ? Future.succeededFuture() : previous.leftGroup.future();
+        return skip(current -> current, DeletedDataSkipper::resolveMissingStreams, MAX_SKIP_ATTEMPTS)
+                .compose(skipped -> skipped.areAllStreamsDeleted()
+                        ? Future.failedFuture(skipped.toException(group, ""))
+                        : Future.succeededFuture());
     }
 
-    private void acknowledge(Position position) {
-        ackTracker.acknowledge(position);
-        String passed = barrier.acknowledgedCheckpoint();
-        if (passed != null) {
-            member.onCheckpointPassed(passed);
-        }
-    }
-
-    /** Leaves the group before the client closes. */
-    private Future<Void> leaveAtShutdown() {
-        fail(ClientLoop.closedError());
-        Future<Void> pending = leaveFuture;
-        return pending == null ? Future.succeededFuture() : pending;
+    private void onJoinFailed(Throwable cause) {
+        member.fail(
+                cause instanceof NotFoundException && !hasJoined
+                        ? new NotFoundException("reader group " + group + " does not exist", cause)
+                        : cause);
     }
 
     @Override
-    protected void releaseResources() {
-        ClientLoop.Cancellable registered = shutdownHook;
-        if (registered == null || leaveFuture != null) {
-            return; // never started, or already closed
-        }
-        if (ackSubscription != null) {
-            ackSubscription.dispose();
-        }
-        // The lanes retain their positions, which must be reported to the group.
-        lanes.stopAll();
-        Future<Void> left = member.leave();
-        leaveFuture = left;
-        left.onComplete(ignored -> registered.cancel());
-        // A subscription cancelled while waiting never joined, but the previous one may still be a member.
-        Future.join(left, previousLeft).onComplete(ignored -> {
-            latest.compareAndSet(this, null);
-            leftGroup.complete();
-        });
-    }
-
-    /** Returns whether an event is available or, at a checkpoint, whether the checkpoint has yet to be emitted. */
-    @Override
-    protected boolean hasNext() {
-        return barrier.isBlocking() ? barrier.next() != null : lanes.hasNext();
-    }
-
-    @Override
-    protected void emitNext() {
-        String reached = barrier.next();
-        if (reached != null) {
-            barrier.onEmitted();
-            emit(new GroupEvent.AtCheckpoint<>(reached, () -> loop.execute(() -> pass(reached))));
-            return;
-        }
-        lanes.emitNext(event -> {
-            hasRead = true;
-            turnStartOffsets.putIfAbsent(
-                    event.pointer().segment(), event.pointer().offset());
-            ackTracker.onEmitted(
-                    event.pointer().segment(),
-                    event.pointer().offset() + event.pointer().length());
-            emit(new GroupEvent.Read<>(event));
-        });
-    }
-
-    private void pass(String checkpoint) {
-        barrier.pass(checkpoint);
-        member.onCheckpointPassed(checkpoint);
-    }
-
-    @Override
-    protected void fetchMore() {
-        turnStartOffsets.clear();
-        lanes.fetchMore();
-    }
-
-    @Override
-    public void stopAll() {
-        isStopped = true;
-        lanes.stopAll();
-    }
-
-    @Override
-    public void open(String segment, SegmentPosition position, long endOffset) {
-        if (!isDone() && !isStopped) {
-            ackTracker.open(segment, position.offset());
-            lanes.open(segment, position, endOffset, this::onLaneFinished);
-        }
-    }
-
-    private void onLaneFinished(SegmentLane<T> lane) {
-        log.put(lane.segment(), lane.position());
-        member.onFinished(lane.segment());
-    }
-
-    @Override
-    public long stop(String segment) {
-        return consumedOffset(segment, lanes.stop(segment));
+    public void onSegmentDeleted(String segment, NotFoundException cause) {
+        onDataDeleted(segment, cause);
     }
 
     /**
-     * Returns the offset up to which the subscriber has definitely consumed a segment that was emitted up to
-     * {@code offset}.
+     * Handles the deletion of unread data in a segment. Leaves the group and advances it past all missing data, so that
+     * the loss causes only one reader failure.
      */
-    private long consumedOffset(String segment, long offset) {
-        return isCancelledOffLoop() ? turnStartOffsets.getOrDefault(segment, offset) : offset;
+    private void onDataDeleted(String segment, HeadraceException cause) {
+        if (isSkipping || isDone()) {
+            return;
+        }
+        isSkipping = true;
+        member.stop()
+                .compose(stopped -> skip(
+                        state -> state.apply(new RemoveReader(id.toString(), resumeOffsets(state))),
+                        DeletedDataSkipper::skip,
+                        MAX_SKIP_ATTEMPTS))
+                .onComplete(skipped -> fail(skipped.toException(group, segment)), failed -> fail(cause));
     }
 
-    @Override
-    public void close(String segment) {
-        lanes.remove(segment);
-        log.remove(segment);
-        ackTracker.close(segment);
-    }
-
-    @Override
-    public SortedMap<String, SegmentPosition> positions() {
-        SortedMap<String, SegmentPosition> positions = new TreeMap<>();
-        lanes.all().forEach(lane -> {
-            SegmentPosition position = lane.position();
-            positions.put(
-                    lane.segment(),
-                    new SegmentPosition(consumedOffset(lane.segment(), position.offset()), position.range()));
+    /**
+     * Advances the group past deleted data.
+     *
+     * @param change applied to the state first
+     * @param search computes the resume position
+     */
+    private Future<SkipResult> skip(
+            UnaryOperator<GroupState> change,
+            BiFunction<LoopResources, GroupState, Future<SkipResult>> search,
+            int attempts) {
+        return environment.fetch().compose(before -> {
+            GroupState changed = change.apply(before);
+            return search.apply(resources, changed).compose(skipped -> {
+                GroupState target = skipped.state();
+                if (target.equals(changed) || attempts == 0) {
+                    return Future.succeededFuture(skipped);
+                }
+                return environment
+                        .update(current -> {
+                            member.checkMembership(current);
+                            return current.isSameExceptProgress(before)
+                                    ? List.of(new Replace(target.withProgressOf(current)))
+                                    : List.of();
+                        })
+                        .compose(current -> current.isSameExceptProgress(target)
+                                ? Future.succeededFuture(skipped)
+                                : skip(change, search, attempts - 1));
+            });
         });
-        return positions;
     }
 
-    @Override
-    public Map<String, Long> resumeOffsets() {
-        Map<String, Long> offsets = new TreeMap<>();
-        // A subscriber may pass a checkpoint and leave before the checkpoint is written.
-        boolean isPassed = !emitCheckpoints || barrier.isPassed();
-        for (SegmentLane<T> lane : lanes.all()) {
+    private Map<String, Long> resumeOffsets(GroupState state) {
+        Map<String, Long> offsets = member.resumeOffsets(state);
+        for (SegmentLane<E> lane : lanes.all()) {
             if (lane.isDataDeleted()) {
                 // A reader resuming at an earlier offset would also fail.
-                offsets.put(lane.segment(), lane.offset());
-            } else if (isPassed) {
-                offsets.put(
-                        lane.segment(),
-                        acknowledgements == null
-                                ? consumedOffset(lane.segment(), lane.offset())
-                                : ackTracker.resumeOffset(lane.segment(), lane.offset()));
+                offsets.replace(lane.segment(), lane.offset());
             }
         }
         return offsets;
     }
 
     @Override
-    public boolean hasRead() {
-        return hasRead;
-    }
-
-    @Override
-    public boolean onCheckpoint(String name) {
-        if (barrier.reach(name)) {
-            return true;
+    protected void releaseResources() {
+        if (isReleased) {
+            return;
         }
-        scheduleTurn();
-        return false;
+        isReleased = true;
+        ClientLoop.Cancellable registered = shutdownHook;
+        if (registered == null) {
+            left.complete();
+            return;
+        }
+        Future<Void> ownLeave = isJoinSent ? member.leave(this::resumeOffsets) : Future.succeededFuture();
+        ownLeave.onComplete(ended -> {
+            environment.close();
+            // A subscription cancelled while waiting never joined, but the previous one may still be a member.
+            prerequisiteMet.onComplete(met -> {
+                resources.groupMembers().remove(qualifiedName(), replacer);
+                loop.execute(registered::cancel);
+                left.complete();
+            });
+        });
     }
 
     @Override
-    public void onCheckpointFinished(String name) {
-        barrier.lift();
-        scheduleTurn();
+    protected boolean hasNext() {
+        return dispatcher.hasNext();
+    }
+
+    @Override
+    protected void emitNext() {
+        dispatcher.emitNext(emitter);
+    }
+
+    @Override
+    protected void fetchMore() {
+        lanes.fetchMore();
+    }
+
+    @Override
+    public void onItemAvailable() {
+        wake();
     }
 
     @Override
@@ -315,6 +290,6 @@ public final class GroupSubscription<T> extends LoopSubscription<GroupEvent<T>> 
 
     @Override
     public void onFailed(Throwable cause) {
-        fail(cause);
+        fail(cause instanceof IllegalArgumentException ? cause : ClientErrors.of(cause));
     }
 }

@@ -24,11 +24,15 @@ import io.reactivex.rxjava3.core.SingleEmitter;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -48,7 +52,7 @@ public final class ReaderGroupAdmin {
         this.scope = scope;
         this.group = group;
         this.calls = new GroupCalls(resources.controller());
-        this.shared = GroupModel.createReplica(resources, scope, group, change -> {});
+        this.shared = GroupModel.createReplica(resources, scope, group);
     }
 
     /** Closes this instance and fails pending operations. */
@@ -57,15 +61,17 @@ public final class ReaderGroupAdmin {
     }
 
     /**
-     * Creates the group. Completes with false if it already exists with the same configuration, and fails with
-     * {@link ConflictException} if the configuration differs.
+     * Creates the group. Completes with false if it already exists with the same settings, and fails with
+     * {@link ConflictException} if they differ.
      */
     public Future<Boolean> create(ReaderGroupConfiguration settings) {
         UUID id = UUID.randomUUID();
         return calls.create(scope, group, new GroupConfig(settings, id, 0)).compose(stored -> {
-            if (!stored.settings().equals(settings)) {
-                return Future.failedFuture(new ConflictException(
-                        "reader group " + scope + '/' + group + " already exists with a different configuration"));
+            List<String> differences = differences(stored.settings(), settings);
+            if (!differences.isEmpty()) {
+                return Future.failedFuture(new ConflictException("reader group " + scope + '/' + group
+                        + " already exists with different settings: " + String.join("; ", differences)
+                        + "; use the existing settings, or reset the group with the new ones"));
             }
             if (stored.generation() > 0) {
                 return Future.succeededFuture(false);
@@ -76,6 +82,26 @@ public final class ReaderGroupAdmin {
                     .compose(initial -> shared.initializeWith(initial.initialRecord(stored)))
                     .map(initialized -> stored.id().equals(id));
         });
+    }
+
+    /** Start cuts are ignored: they apply only when a group is created, and every reset replaces them. */
+    private static List<String> differences(ReaderGroupConfiguration stored, ReaderGroupConfiguration requested) {
+        Map<String, Function<ReaderGroupConfiguration, Object>> fields = new LinkedHashMap<>();
+        fields.put("streams", settings -> settings.streams().keySet());
+        fields.put("end cuts", settings -> settings.streams().values().stream()
+                .flatMap(bounds -> bounds.to().stream())
+                .toList());
+        fields.put("checkpointInterval", ReaderGroupConfiguration::checkpointInterval);
+        fields.put("refreshInterval", ReaderGroupConfiguration::refreshInterval);
+        fields.put("maxCheckpoints", ReaderGroupConfiguration::maxCheckpoints);
+        fields.put("retention", ReaderGroupConfiguration::retention);
+        List<String> differences = new ArrayList<>();
+        fields.forEach((name, field) -> {
+            if (!field.apply(stored).equals(field.apply(requested))) {
+                differences.add(name + " " + field.apply(stored) + " instead of " + field.apply(requested));
+            }
+        });
+        return differences;
     }
 
     public Future<Boolean> delete() {
@@ -95,18 +121,53 @@ public final class ReaderGroupAdmin {
     }
 
     /**
-     * Marks a reader as offline. Other readers resume from {@code position}, or from the last checkpoint if it is
-     * empty.
+     * Marks a reader as offline. Other readers resume from {@code position}, or from its last commit or checkpoint
+     * if that is empty.
      */
     public Future<Void> markOffline(String reader, Optional<Position> position) {
         Map<String, Long> offsets = new TreeMap<>();
         position.ifPresent(value ->
                 value.segments().forEach((segment, segmentPosition) -> offsets.put(segment, segmentPosition.offset())));
         return shared.fetch()
-                .compose(fetched -> shared.update(state -> state.isOnline(reader)
-                        ? ReaderRemoval.records(state, reader, offsets)
-                        : List.<GroupRecord>of()))
+                .compose(fetched -> shared.update(
+                        state -> ReaderRemoval.records(state, GroupView.membersNamed(state, reader), offsets)))
                 .mapEmpty();
+    }
+
+    /** Watches the members that have missed heartbeats until each responds or expires, and removes the expired ones. */
+    public Future<SortedSet<String>> removeExpired() {
+        Promise<SortedSet<String>> result = Promise.promise();
+        ClientLoop.Cancellable closeHook =
+                resources.loop().addCloseHook(() -> result.tryFail(ClientLoop.closedError()));
+        watchSessions(new SessionMonitor(), new TreeSet<>(), result);
+        return result.future().onComplete(done -> closeHook.cancel());
+    }
+
+    private void watchSessions(SessionMonitor sessions, SortedSet<String> removed, Promise<SortedSet<String>> result) {
+        List<String> expired = new ArrayList<>();
+        shared.fetch()
+                .compose(fetched -> {
+                    sessions.observe(fetched, System.nanoTime(), System.currentTimeMillis());
+                    return shared.update(state -> {
+                        expired.clear();
+                        expired.addAll(sessions.expired(state));
+                        return ReaderRemoval.records(state, expired, Map.of());
+                    });
+                })
+                .onComplete(
+                        state -> {
+                            expired.forEach(id -> removed.add(MemberId.nameOf(id)));
+                            if (sessions.hasSuspects()) {
+                                var unused = resources
+                                        .loop()
+                                        .schedule(
+                                                SessionMonitor.POLL_INTERVAL,
+                                                () -> watchSessions(sessions, removed, result));
+                            } else {
+                                result.tryComplete(removed);
+                            }
+                        },
+                        result::tryFail);
     }
 
     /** Initiates a checkpoint for all readers. Completes once the request is written. */

@@ -21,6 +21,13 @@ import java.util.UUID;
 final class ReaderRemoval {
     private ReaderRemoval() {}
 
+    /** Returns the records that remove several readers. */
+    static List<GroupRecord> records(GroupState state, List<String> readers, Map<String, Long> offsets) {
+        GroupUpdate update = new GroupUpdate(state);
+        readers.forEach(reader -> update.addAll(records(update.state(), reader, offsets)));
+        return update.records();
+    }
+
     /**
      * @param offsets the resume offsets for the reader's segments; missing entries default to the offsets in the state
      */

@@ -3,15 +3,18 @@ package io.headrace.client.internal.group;
 
 import io.headrace.codecs.name.RoutingKeyHash;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 
 /**
- * Balances segments across readers. All group members, regardless of client implementation, apply the same rules
- * independently: lightly loaded readers acquire segments sooner, and heavily loaded readers release them sooner. All
- * functions are pure.
+ * The rules by which each member independently balances the group's segments. If all members have sessions, each one
+ * moves directly to its {@link #quota}. Otherwise they follow the Pravega client's rules, because its readers do: lightly
+ * loaded readers acquire segments sooner, and heavily loaded readers release one segment per checkpoint. All functions
+ * are pure.
  */
 final class SegmentBalancer {
     private static final Duration BASE_DELAY = Duration.ofSeconds(1);
@@ -21,7 +24,56 @@ final class SegmentBalancer {
      */
     private static final double TOLERANCE = 0.05;
 
+    /** The number of values just above the minimum distance that heartbeats cycle through; see {@link #nextDistance}. */
+    private static final int IDLE_DISTANCES = 20;
+
     private SegmentBalancer() {}
+
+    /** Returns whether all members have sessions, and therefore balance by {@link #quota}. */
+    static boolean hasOnlySessions(GroupState state) {
+        return state.assigned().keySet().stream()
+                .allMatch(reader -> MemberId.parse(reader).isPresent());
+    }
+
+    /**
+     * Returns the number of segments that a member should own. Quotas differ by at most one, and the members that own
+     * the most segments get the larger ones, so that as few segments as possible move.
+     */
+    static int quota(GroupState state, String reader) {
+        int owned = state.segmentsOf(reader).size();
+        long rank = state.assigned().entrySet().stream()
+                .filter(other -> other.getValue().size() > owned
+                        || (other.getValue().size() == owned && other.getKey().compareTo(reader) < 0))
+                .count();
+        int readers = state.assigned().size();
+        return state.segmentCount() / readers + (rank < state.segmentCount() % readers ? 1 : 0);
+    }
+
+    /**
+     * Returns the distance for a member's next heartbeat, which always differs from the previous one. The Pravega client
+     * balances by the ratio of distances. It reports the current time once it has read an event, and the minimum until
+     * then, so a member reports the same as those readers to keep a mixed group balanced.
+     */
+    static long nextDistance(GroupState state, String reader, long millis) {
+        long previous = distance(state, reader);
+        OptionalLong others = state.assigned().keySet().stream()
+                .filter(other -> !state.segmentsOf(other).isEmpty()
+                        && MemberId.parse(other).isEmpty())
+                .mapToLong(other -> distance(state, other))
+                .max();
+        if (others.isPresent() && others.getAsLong() == GroupState.MIN_DISTANCE) {
+            return GroupState.MIN_DISTANCE + (previous + 1) % IDLE_DISTANCES;
+        }
+        return Math.max(previous + 1, millis);
+    }
+
+    /** Returns the time of a member's last heartbeat on its own clock, if the heartbeat contains it. */
+    static Optional<Instant> heartbeatTime(GroupState state, String reader) {
+        long distance = distance(state, reader);
+        return distance < GroupState.MIN_DISTANCE + IDLE_DISTANCES
+                ? Optional.empty()
+                : Optional.of(Instant.ofEpochMilli(distance));
+    }
 
     /** Returns the delay between a reader's segment acquisitions. A lower load results in a shorter delay. */
     static Duration acquireDelay(GroupState state, String reader) {
@@ -31,11 +83,6 @@ final class SegmentBalancer {
     /** Returns the delay between a reader's segment releases. A higher load results in a shorter delay. */
     static Duration releaseDelay(GroupState state, String reader) {
         return BASE_DELAY.multipliedBy(1L + ranking(state, reader));
-    }
-
-    /** Returns the interval between progress reports. */
-    static Duration reportInterval(GroupState state) {
-        return BASE_DELAY.multipliedBy(1L + state.assigned().size());
     }
 
     /** Returns the number of segments the reader should acquire. */

@@ -1,12 +1,32 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-
 /**
- * The reader group implementation. All members share a {@link io.headrace.client.internal.group.GroupState}, which is
- * modified only by {@link io.headrace.client.internal.group.GroupRecord}s. Both are immutable and match the Pravega
- * client. A {@link io.headrace.client.internal.group.GroupMember} coordinates one reader, and accesses the state
- * through its {@link io.headrace.client.internal.group.GroupMembership} until the membership ends. A
- * {@link io.headrace.client.internal.group.GroupSubscription} delivers events to the subscriber. All of these run on
- * one event loop and use its timers.
+ * The reader group implementation. Everything here runs on one event loop per member.
+ *
+ * <p><b>State.</b> All members share a {@link io.headrace.client.internal.group.GroupState}, which is modified only by
+ * conditionally appended {@link io.headrace.client.internal.group.GroupRecord}s. Both match the Pravega client and
+ * cannot be extended, so sessions and commits are expressed in the records that it already understands.
+ *
+ * <p><b>Sessions.</b> A member joins under a {@link io.headrace.client.internal.group.MemberId} that is never reused and
+ * contains its session timeout. Its heartbeat is an {@code UpdateDistance} record with a new value. Each member
+ * watches the others with a {@link io.headrace.client.internal.group.SessionMonitor} and removes those that fall silent,
+ * so a session does not depend on any server process. A member writes only if its ID is still in the state, which
+ * fences a zombie. It also stops delivering events after half the timeout without a successful heartbeat, before any
+ * observer can remove it.
+ *
+ * <p><b>Commits.</b> A {@code PassCheckpoint} record for a checkpoint that does not exist only updates the member's
+ * offsets. Members use it to store their position, at which the next owner of a segment resumes.
+ *
+ * <p><b>Members.</b> A {@link io.headrace.client.internal.group.GroupMember} polls the state and writes all due changes
+ * in one append. Its {@link io.headrace.client.internal.group.EventDispatcher} delivers the events and decides when they
+ * count as processed: on acknowledgement ({@code DeliveryDispatcher}, with the pure {@code DeliveryWindow}) or at a
+ * checkpoint ({@code CheckpointDispatcher}). A segment is released or completed only when none of its events is being
+ * processed, which preserves key order through rebalancing and scaling.
+ *
+ * <p><b>Exactly-once output.</b> {@link io.headrace.client.internal.group.OutputCommitter} describes the two-phase
+ * commit of a member's position and its output.
+ *
+ * <p>Members and dispatchers reach time and I/O only through {@code GroupEnvironment}, {@code SegmentSource} and
+ * {@code OutputTransactions}, so the same code runs in a seeded simulation.
  */
 @NullMarked
 package io.headrace.client.internal.group;

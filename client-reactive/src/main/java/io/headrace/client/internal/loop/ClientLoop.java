@@ -241,6 +241,15 @@ public final class ClientLoop {
         return createCompletable(emitter -> submit(operation, done -> emitter.onComplete(), emitter::tryOnError));
     }
 
+    /** Subscribes to a result of the public API on behalf of code on this loop, and completes the future on the loop. */
+    public <T> Future<T> toFuture(Single<T> source) {
+        Promise<T> result = Promise.promise();
+        Cancellable closeHook = addCloseHook(() -> result.tryFail(closedError()));
+        var unused = source.subscribe(
+                value -> execute(() -> result.tryComplete(value)), cause -> execute(() -> result.tryFail(cause)));
+        return result.future().onComplete(ignored -> closeHook.cancel());
+    }
+
     private <T> void submit(
             Supplier<Future<T>> operation, Consumer<? super T> onSuccess, Consumer<Throwable> onFailure) {
         boolean isScheduled = execute(() -> {

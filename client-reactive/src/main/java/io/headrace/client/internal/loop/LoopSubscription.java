@@ -20,7 +20,6 @@ public abstract class LoopSubscription<T> implements Subscription {
     private final AtomicLong demand = new AtomicLong();
     private final AtomicBoolean turnScheduled = new AtomicBoolean();
     private volatile boolean done;
-    private volatile boolean cancelledOffLoop;
     private boolean inTurn;
 
     protected LoopSubscription(ClientLoop loop, Subscriber<? super T> subscriber) {
@@ -76,21 +75,9 @@ public abstract class LoopSubscription<T> implements Subscription {
     public final void cancel() {
         subscriber.cancel();
         if (!done) {
-            if (!loop.inLoop()) {
-                cancelledOffLoop = true;
-            }
             done = true;
             loop.execute(this::releaseResources);
         }
-    }
-
-    /**
-     * Returns whether the subscription was cancelled from outside the loop. If so, the most recent items may not have
-     * been processed, because RxJava subscribers start dropping items shortly before they cancel upstream. A subscriber
-     * that cancels on the loop has processed every item it received.
-     */
-    protected final boolean isCancelledOffLoop() {
-        return cancelledOffLoop;
     }
 
     /** Returns whether the subscription has terminated or been cancelled. */

@@ -93,14 +93,18 @@ public final class LaneScheduler<T> {
         lane.start();
     }
 
-    /** Stops emitting from an open segment and returns its current offset. The lane remains until it is removed. */
-    public long stop(String segment) {
+    /** Returns the lane of an open segment. */
+    public SegmentLane<T> lane(String segment) {
         SegmentLane<T> lane = bySegment.get(segment);
         if (lane == null) {
             throw new IllegalStateException("segment " + segment + " is not open");
         }
-        lane.stop();
-        return lane.offset();
+        return lane;
+    }
+
+    /** Stops emitting from an open segment. The lane and its offset remain until it is removed. */
+    public void stop(String segment) {
+        lane(segment).stop();
     }
 
     /** Stops and removes a segment's lane. Has no effect if the segment is not open. */

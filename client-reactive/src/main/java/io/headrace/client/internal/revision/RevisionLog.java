@@ -38,10 +38,17 @@ public final class RevisionLog {
 
     private final LoopResources resources;
     private final StreamName stream;
+    private final UUID writerId;
     private @Nullable String segment;
     private @Nullable RevisionWriter writer;
 
     public RevisionLog(LoopResources resources, StreamName stream) {
+        this(resources, stream, UUID.randomUUID());
+    }
+
+    /** @param writerId the ID under which this instance appends; must not have been used before */
+    public RevisionLog(LoopResources resources, StreamName stream, UUID writerId) {
+        this.writerId = writerId;
         this.resources = resources;
         this.stream = stream;
     }
@@ -132,10 +139,20 @@ public final class RevisionLog {
     private RevisionWriter writer(String name) {
         RevisionWriter cached = writer;
         if (cached == null) {
-            cached = new RevisionWriter(resources, name);
+            cached = new RevisionWriter(resources, name, writerId);
             writer = cached;
         }
         return cached;
+    }
+
+    /** Returns the event number of this instance's next append. Every attempt uses a higher number. */
+    public long nextEventNumber() {
+        return writer == null ? 1 : writer.lastEventNumber() + 1;
+    }
+
+    /** Fetches the event number of a writer's last stored entry, or a negative number if it has stored none. */
+    public Future<Long> lastEventNumber(UUID anyWriterId) {
+        return withSegment(name -> SegmentOperations.attribute(resources, name, anyWriterId));
     }
 
     /** Fetches the marked offset, or empty if no mark is set. */

@@ -61,10 +61,15 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
     /** The timer that releases the idle connection. */
     private ClientLoop.@Nullable Cancellable idleTimer;
 
-    RevisionWriter(LoopResources resources, String segment) {
+    RevisionWriter(LoopResources resources, String segment, UUID writerId) {
         this.resources = resources;
         this.segment = segment;
-        this.appender = new SegmentAppender<>(resources, segment, UUID.randomUUID(), this);
+        this.appender = new SegmentAppender<>(resources, segment, writerId, this);
+    }
+
+    /** Returns the event number of the last entry sent, or 0 if none has been. */
+    long lastEventNumber() {
+        return appender.lastNumber();
     }
 
     /** Writes an entry. Completes with false if the segment length differs from {@code expected}. */

@@ -16,7 +16,6 @@ import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -25,13 +24,12 @@ import org.jspecify.annotations.Nullable;
  * A local replica of state stored in a revisioned stream. Operations run sequentially. All writes except
  * {@link #append} are conditional on the replica being up to date. Confined to the event loop.
  */
-public final class SharedState<S, U> implements StateReplica<S, U> {
+public final class SharedState<S, U> {
     private static final int PAGE_BYTES = 256 << 10;
 
     private final LoopResources resources;
     private final StreamName stream;
     private final StateModel<S, U> model;
-    private final Consumer<? super U> onRead;
     private final RevisionLog log;
     private final SerialExecutor operations = new SerialExecutor();
 
@@ -47,17 +45,11 @@ public final class SharedState<S, U> implements StateReplica<S, U> {
     /** The last known mark offset. */
     private long mark;
 
-    /**
-     * Creates a replica that is fetched on first use.
-     *
-     * @param onRead called after applying each change read from the stream, which includes other clients' changes and
-     *     this replica's unconditional appends
-     */
-    public SharedState(LoopResources resources, StreamName stream, StateModel<S, U> model, Consumer<? super U> onRead) {
+    /** Creates a replica that is fetched on first use. */
+    public SharedState(LoopResources resources, StreamName stream, StateModel<S, U> model) {
         this.resources = resources;
         this.stream = stream;
         this.model = model;
-        this.onRead = onRead;
         this.log = new RevisionLog(resources, stream);
     }
 
@@ -66,7 +58,11 @@ public final class SharedState<S, U> implements StateReplica<S, U> {
         log.close();
     }
 
-    @Override
+    /**
+     * Returns the local state.
+     *
+     * @throws IllegalStateException if the state has not been fetched
+     */
     public S current() {
         S latest = state;
         if (latest == null) {
@@ -116,15 +112,24 @@ public final class SharedState<S, U> implements StateReplica<S, U> {
                         : log.append(frame, range.start()).map(written -> written.isPresent())));
     }
 
-    @Override
+    /**
+     * Conditionally writes the changes computed from the current state, and retries on conflict. Skips the write if
+     * there are no changes.
+     */
     public Future<S> update(Function<? super S, ? extends List<? extends U>> changes) {
-        long deadlineNanos = System.nanoTime() + resources.options().deadline().toNanos();
-        return run(() -> state == null || isStale || offset < 0
-                ? catchUp().compose(latest -> attempt(changes, deadlineNanos))
-                : attempt(changes, deadlineNanos));
+        return update(changes, log);
     }
 
-    private Future<S> attempt(Function<? super S, ? extends List<? extends U>> changes, long deadlineNanos) {
+    /** Like {@link #update(Function)}, but appends through another writer of the same stream. */
+    public Future<S> update(Function<? super S, ? extends List<? extends U>> changes, RevisionLog writer) {
+        long deadlineNanos = System.nanoTime() + resources.options().deadline().toNanos();
+        return run(() -> state == null || isStale || offset < 0
+                ? catchUp().compose(latest -> attempt(changes, writer, deadlineNanos))
+                : attempt(changes, writer, deadlineNanos));
+    }
+
+    private Future<S> attempt(
+            Function<? super S, ? extends List<? extends U>> changes, RevisionLog writer, long deadlineNanos) {
         S before = current();
         List<? extends U> updates = changes.apply(before);
         if (updates.isEmpty()) {
@@ -135,9 +140,9 @@ public final class SharedState<S, U> implements StateReplica<S, U> {
                     "update of stream " + stream + " timed out: every attempt conflicted with another writer"));
         }
         S after = model.applyAll(before, updates);
-        return log.append(frame(updates), offset).compose(written -> {
+        return writer.append(frame(updates), offset).compose(written -> {
             if (written.isEmpty()) {
-                return catchUp().compose(fetched -> attempt(changes, deadlineNanos));
+                return catchUp().compose(fetched -> attempt(changes, writer, deadlineNanos));
             }
             state = after;
             offset = written.get();
@@ -151,7 +156,7 @@ public final class SharedState<S, U> implements StateReplica<S, U> {
                 .toList());
     }
 
-    @Override
+    /** Writes changes unconditionally. */
     public Future<Void> append(List<? extends U> changes) {
         return changes.isEmpty() ? Future.succeededFuture() : run(() -> log.append(frame(changes)));
     }
@@ -243,7 +248,6 @@ public final class SharedState<S, U> implements StateReplica<S, U> {
                     .map(change -> model.changes().deserialize(bytes(change)))
                     .toList();
             state = model.applyAll(state, read);
-            read.forEach(onRead);
         }
     }
 

@@ -173,6 +173,11 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         lastNumber = number;
     }
 
+    /** Returns the last event number assigned to an append. */
+    public long lastNumber() {
+        return lastNumber;
+    }
+
     /** Queues an append and sends it as soon as possible. */
     public void append(A append) {
         lastNumber += append.eventCount();

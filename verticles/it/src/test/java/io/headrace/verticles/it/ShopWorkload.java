@@ -2,6 +2,7 @@
 package io.headrace.verticles.it;
 
 import io.headrace.client.Administration;
+import io.headrace.client.Delivery;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ScalingPolicy;
@@ -71,7 +72,9 @@ final class ShopWorkload implements AutoCloseable {
         run(client.readerGroups(ORDERS.scope())
                 .group("billing")
                 .reader("till-1", Serializers.utf8())
-                .events());
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::event));
         Flowable<JsonObject> orders = Flowable.interval(TICK_MILLIS, TimeUnit.MILLISECONDS)
                 .onBackpressureDrop()
                 .concatMapIterable(this::orders);

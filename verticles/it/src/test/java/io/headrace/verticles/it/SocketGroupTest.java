@@ -5,6 +5,7 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
@@ -269,14 +270,13 @@ final class SocketGroupTest extends GatewayTest {
         TestSubscriber<Event<String>> reading = lost.readerGroups(scope)
                 .group("g")
                 .reader("r", Serializers.utf8())
-                .events()
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::event)
                 .test(3);
         SubscriberAwaiter.await(reading, 3);
         try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             peer.send(join("r", 10));
-            assertJoined(peer);
-            assertThat(peer.nextJson().getInteger("status")).isEqualTo(409);
-            peer.send(join("r", 10).put("takeover", true));
             assertJoined(peer);
             number(peer.nextJson());
         }
@@ -288,8 +288,11 @@ final class SocketGroupTest extends GatewayTest {
     void readsAllEventsInMixedGroup() throws Exception {
         createStream("a", 3);
         createGroup();
-        TestSubscriber<Event<String>> other =
-                group.reader("other", Serializers.utf8()).events().test();
+        TestSubscriber<Event<String>> other = group.reader("other", Serializers.utf8())
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::event)
+                .test();
         List<Integer> acknowledged = new ArrayList<>();
         try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             peer.send(join("peer", 1_000));

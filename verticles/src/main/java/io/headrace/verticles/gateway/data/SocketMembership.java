@@ -2,8 +2,9 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.ConflictException;
+import io.headrace.client.Delivery;
 import io.headrace.client.Event;
-import io.headrace.client.Position;
+import io.headrace.client.EventPointer;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
 import io.headrace.codecs.name.SegmentName;
@@ -14,24 +15,24 @@ import io.headrace.verticles.gateway.data.format.SocketFrame;
 import io.headrace.verticles.gateway.data.format.SocketMessage;
 import io.netty.channel.Channel;
 import io.reactivex.rxjava3.core.Flowable;
-import io.reactivex.rxjava3.processors.PublishProcessor;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Acts as a regular reader group member on behalf of a WebSocket. An event counts as read once the peer acknowledges
  * it, and another member would resume after that event. The membership briefly outlives a lost connection, so no
  * segments are reassigned if the peer reconnects in time under the same name.
  */
-final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery> {
+final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedEvent> {
     /** Delivery pauses at this number of unacknowledged events. */
     private static final int MAX_UNACKNOWLEDGED = 1_000;
 
@@ -41,7 +42,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
      */
     private static final int MAX_UNACKNOWLEDGED_CHARACTERS = 1 << 20;
 
-    /** Acknowledgement timeout. An unacknowledged event blocks the next checkpoint, and therefore all members. */
+    /** Acknowledgement timeout. An unacknowledged event holds back the group's position. */
     private static final long MAX_UNACKNOWLEDGED_MINUTES = 5;
 
     private static final long RETRY_MILLIS = 50;
@@ -50,19 +51,22 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
     static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** An encoded event with its stream name and serialized position. */
-    record Delivery(SocketFrame frame, String stream, String position) {}
+    record EncodedEvent(SocketFrame frame, String stream, String position, EventPointer pointer) {}
 
     /** The position and send time of an unacknowledged event. */
-    private record SentEvent(String position, long nanos) {}
+    private record SentEvent(String position, EventPointer pointer, long nanos) {}
 
     private final String id;
     private final SocketPeer peer;
     private final Consumer<StreamName> checkStream;
     private final Context context;
     private final LargeEventFetcher largeEvents;
-    private final Function<Flowable<Position>, Flowable<Event<byte[]>>> events;
+    private final Flowable<Delivery<byte[]>> events;
     private final Runnable endHandler;
-    private final PublishProcessor<Position> acknowledged = PublishProcessor.create();
+
+    /** Unacknowledged deliveries in order. Filled on the client's event loop. */
+    private final Queue<Delivery<byte[]>> deliveries = new ConcurrentLinkedQueue<>();
+
     private final Deque<SentEvent> unacknowledged = new ArrayDeque<>();
 
     /** Streams that have passed {@link #checkStream}. */
@@ -71,7 +75,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
     /** Total length of the positions in {@link #unacknowledged}. */
     private long unacknowledgedCharacters;
 
-    private EventFlow<Delivery> flow;
+    private EventFlow<EncodedEvent> flow;
     private long permits;
     private long retryUntilNanos;
     private boolean isDisconnected;
@@ -79,7 +83,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
 
     /**
      * @param checkStream throws {@link ProblemException} if the peer may not read a stream
-     * @param events creates the member's event flow from a flow of acknowledged positions
+     * @param events joins the group on subscription
      * @param endHandler called once when the membership ends
      */
     SocketMembership(
@@ -88,7 +92,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
             Consumer<StreamName> checkStream,
             Context context,
             LargeEventFetcher largeEvents,
-            Function<Flowable<Position>, Flowable<Event<byte[]>>> events,
+            Flowable<Delivery<byte[]>> events,
             Runnable endHandler) {
         this.id = id;
         this.peer = peer;
@@ -100,18 +104,18 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
         this.flow = newFlow();
     }
 
-    private EventFlow<Delivery> newFlow() {
+    private EventFlow<EncodedEvent> newFlow() {
         return new EventFlow<>(context, largeEvents, this::delivery, this);
     }
 
-    private Delivery delivery(Event<byte[]> event) {
+    private EncodedEvent delivery(Event<byte[]> event) {
         String position = ReadPositionFormat.format(event.position());
         String segment = event.pointer().segment();
         String stream =
                 SegmentName.parse(segment).map(SegmentName::scopedStream).orElse(segment);
         JsonObject message =
                 SocketMessage.response("event", id).put("stream", stream).put(EventJson.POSITION, position);
-        return new Delivery(peer.format().encode(message, event.value()), stream, position);
+        return new EncodedEvent(peer.format().encode(message, event.value()), stream, position, event.pointer());
     }
 
     /** Joins the group, retrying while a previous reader with the same name is still leaving. */
@@ -123,7 +127,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
 
     private void startFlow() {
         flow.permit(permits);
-        flow.start(events.apply(acknowledged));
+        flow.start(events.doOnNext(deliveries::add).map(Delivery::event));
     }
 
     void permit(long count) {
@@ -145,7 +149,11 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
             last = unacknowledged.remove();
             unacknowledgedCharacters -= last.position.length();
         } while (!last.position.equals(position));
-        acknowledged.onNext(ReadPositionFormat.parsePosition(position));
+        Delivery<byte[]> delivery;
+        do {
+            delivery = deliveries.remove();
+            delivery.ack();
+        } while (!delivery.event().pointer().equals(last.pointer));
         flow.pump();
     }
 
@@ -187,7 +195,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
     }
 
     @Override
-    public int lengthOf(Delivery delivery) {
+    public int lengthOf(EncodedEvent delivery) {
         return delivery.frame.length();
     }
 
@@ -205,7 +213,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
     }
 
     @Override
-    public Future<Void> onEvent(Delivery delivery) {
+    public Future<Void> onEvent(EncodedEvent delivery) {
         if (isDisconnected) {
             return Future.succeededFuture();
         }
@@ -218,7 +226,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.Delivery
                 return Future.succeededFuture();
             }
         }
-        unacknowledged.add(new SentEvent(delivery.position, System.nanoTime()));
+        unacknowledged.add(new SentEvent(delivery.position, delivery.pointer, System.nanoTime()));
         unacknowledgedCharacters += delivery.position.length();
         return peer.send(delivery.frame);
     }

@@ -87,8 +87,8 @@ final class SocketMembershipManager {
         }
         var events =
                 group(reader).reader(reader.name, Serializers.bytes()).with(EventFlow.readerOptions(peer.batchBytes()));
-        SocketMembership member =
-                new SocketMembership(id, peer, access::checkGroupStream, context, largeEvents, events::events, () -> {
+        SocketMembership member = new SocketMembership(
+                id, peer, access::checkGroupStream, context, largeEvents, events.deliveries(), () -> {
                     members.remove(reader);
                     leaveTimesNanos.put(reader, System.nanoTime());
                     endHandler.run();

@@ -3,6 +3,7 @@ package io.headrace.verticles.gateway.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceClient;
@@ -108,6 +109,35 @@ final class SocketMembershipTest {
         public void setAwaitingCapacity(boolean isWaiting) {}
     }
 
+    /** Records its acknowledgement. */
+    private final class RecordingDelivery implements Delivery<byte[]> {
+        private final Event<byte[]> event;
+
+        RecordingDelivery(Event<byte[]> event) {
+            this.event = event;
+        }
+
+        @Override
+        public Event<byte[]> event() {
+            return event;
+        }
+
+        @Override
+        public int attempt() {
+            return 1;
+        }
+
+        @Override
+        public boolean ack() {
+            return acknowledged.add(event.position());
+        }
+
+        @Override
+        public boolean nack(Throwable cause) {
+            throw new AssertionError(cause);
+        }
+    }
+
     private SocketMembership join(Flowable<Event<byte[]>> events) {
         SocketMembership member = new SocketMembership(
                 "g",
@@ -119,10 +149,7 @@ final class SocketMembershipTest {
                 },
                 context,
                 largeEvents,
-                positions -> {
-                    var unused = positions.subscribe(acknowledged::add);
-                    return events;
-                },
+                events.map(RecordingDelivery::new),
                 () -> {});
         context.runOnContext(nothing -> member.join(Integer.MAX_VALUE, false));
         return member;

@@ -1,0 +1,54 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client;
+
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Describes why an event was moved to a dead-letter stream; see {@link FailurePolicy#deadLetter}. A dead letter is a
+ * record with the value, key, timestamp and headers of the original event, followed by one header for each of these
+ * components. The header names are the component names with the prefix {@value #HEADER_PREFIX}, and the values are text.
+ *
+ * @param origin the address of the original event
+ * @param group the reader group that failed to process the event, as {@code scope/name}
+ * @param attempts the number of failed attempts
+ * @param error the error of the last attempt and its causes, limited to 2,000 characters
+ * @param time when the last attempt failed, in ISO 8601 format in the header
+ */
+public record DeadLetter(EventPointer origin, String group, int attempts, String error, Instant time) {
+
+    /** The prefix of all header names that describe a dead letter. */
+    public static final String HEADER_PREFIX = "headrace.dead-letter.";
+
+    /** Returns the description stored in an event, or empty if the event is not a well-formed dead letter. */
+    public static Optional<DeadLetter> of(Event<?> event) {
+        try {
+            return Optional.of(new DeadLetter(
+                    EventPointer.parse(text(event, "origin")),
+                    text(event, "group"),
+                    Integer.parseInt(text(event, "attempts")),
+                    text(event, "error"),
+                    Instant.parse(text(event, "time"))));
+        } catch (IllegalArgumentException | DateTimeException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static String text(Event<?> event, String component) {
+        return event.header(HEADER_PREFIX + component)
+                .orElseThrow(() -> new IllegalArgumentException("missing header " + HEADER_PREFIX + component))
+                .text();
+    }
+
+    /** Returns the headers that store this description. */
+    public List<Header> headers() {
+        return List.of(
+                Header.of(HEADER_PREFIX + "origin", origin.toString()),
+                Header.of(HEADER_PREFIX + "group", group),
+                Header.of(HEADER_PREFIX + "attempts", Integer.toString(attempts)),
+                Header.of(HEADER_PREFIX + "error", error),
+                Header.of(HEADER_PREFIX + "time", time.toString()));
+    }
+}

@@ -1,0 +1,80 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.group;
+
+import io.headrace.client.Position.SegmentPosition;
+import io.vertx.core.Future;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Delivers the events of a member's segments to the subscriber, and tracks which of them have been processed. Confined
+ * to the event loop.
+ *
+ * @param <I> the type of the emitted items
+ */
+interface EventDispatcher<I> {
+
+    /** The member on whose behalf a dispatcher works. */
+    interface Owner {
+
+        /** Returns whether the session is certain to be valid at the given time. Only then may events be delivered. */
+        boolean hasLease(long nanos);
+
+        /** Signals that an item may be available for the subscriber. */
+        void wakeSubscriber();
+
+        /** Signals that a segment has drained or a checkpoint has been passed. */
+        void wakeMember();
+
+        /** Stores offsets as a commit decision. Fails if the member has been removed; see {@link OutputCommitter}. */
+        Future<Void> commit(Map<String, Long> offsets);
+
+        /** Ends the membership with an error. */
+        void fail(Throwable cause);
+    }
+
+    /** Called once, after the member has joined. */
+    void start(Owner owner, GroupState state);
+
+    /** Starts reading a segment; see {@link SegmentSource#open}. */
+    void open(String segment, SegmentPosition position, long endOffset, Runnable onFinished);
+
+    /** Starts winding down a segment that will be released, or that has been read to its end. */
+    void drain(String segment, boolean isReleasing);
+
+    /** Returns whether a segment passed to {@link #drain} has no more events to deliver and none in progress. */
+    boolean isDrained(String segment);
+
+    /** Forgets a segment that the member no longer owns. */
+    void close(String segment);
+
+    /** Returns the offset before which all events have been processed, at which another member would resume. */
+    long processedOffset(String segment);
+
+    /** Returns the offset to report as the member's progress, which is not before {@link #processedOffset}. */
+    long reportedOffset(String segment);
+
+    /**
+     * Sets the checkpoint that the member must pass next. Called repeatedly.
+     *
+     * @param checkpoint the checkpoint name, or null if none is pending
+     * @return whether the checkpoint has been passed
+     */
+    boolean reachCheckpoint(@Nullable String checkpoint);
+
+    /** Returns whether segments drain only at checkpoints. */
+    boolean needsCheckpoints();
+
+    /** Returns whether no background work remains, so that the subscription may complete. */
+    boolean isIdle();
+
+    /** Returns whether an item may be available. */
+    boolean hasNext();
+
+    /** Emits at most one item. */
+    void emitNext(Consumer<I> emitter);
+
+    /** Stops delivering but retains the offsets. The result succeeds once they no longer change. Idempotent. */
+    Future<Void> stop();
+}

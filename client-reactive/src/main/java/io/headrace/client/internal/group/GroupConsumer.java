@@ -1,0 +1,232 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.group;
+
+import io.headrace.client.Administration;
+import io.headrace.client.ConsumerOptions;
+import io.headrace.client.Delivery;
+import io.headrace.client.EventHandler;
+import io.headrace.client.EventReader;
+import io.headrace.client.EventTransformer;
+import io.headrace.client.EventWriter;
+import io.headrace.client.GroupEvent;
+import io.headrace.client.ReaderOptions;
+import io.headrace.client.Serializer;
+import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
+import io.headrace.client.StreamTransactions;
+import io.headrace.client.UnavailableException;
+import io.headrace.client.WriterOptions;
+import io.headrace.client.internal.LoopResources;
+import io.reactivex.rxjava3.core.Completable;
+import io.reactivex.rxjava3.core.Flowable;
+import java.nio.ByteBuffer;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves one subscription to a {@code GroupReader} as a sequence of sessions. Each session is a
+ * {@link GroupSubscription}, and the next one starts if it fails with a transient error. Thread-safe.
+ */
+public final class GroupConsumer<T> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(GroupConsumer.class);
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    /** Counted for each output record besides its contents, so that empty records are limited too. */
+    private static final int RECORD_OVERHEAD_BYTES = 64;
+
+    /** Leaves events serialized, so that a failed one can be retried or dead-lettered. */
+    static final Serializer<ByteBuffer> RAW = new Serializer<>() {
+        @Override
+        public byte[] serialize(ByteBuffer event) {
+            byte[] bytes = new byte[event.remaining()];
+            event.duplicate().get(bytes);
+            return bytes;
+        }
+
+        @Override
+        public ByteBuffer deserialize(ByteBuffer bytes) {
+            return bytes;
+        }
+    };
+
+    /** Creates the API objects for dead letters and output, on the consumer's event loop. */
+    public interface Streams {
+        Administration administration();
+
+        <E> EventWriter<E> writer(StreamName stream, Serializer<E> events, WriterOptions options);
+
+        <E> EventReader<E> reader(StreamName stream, Serializer<E> events);
+
+        StreamTransactions transactions(StreamName stream);
+    }
+
+    private final LoopResources resources;
+    private final StreamName group;
+    private final String name;
+    private final Serializer<T> serializer;
+    private final ReaderOptions readerOptions;
+    private final ConsumerOptions options;
+    private final Streams streams;
+
+    /** Sessions are numbered consecutively from here, so the consumer can recognize its own previous sessions. */
+    private final long firstSession = RANDOM.nextLong();
+
+    private volatile @Nullable GroupSubscription<?, ?> current;
+    private volatile long sessionCount;
+    private volatile boolean hasJoined;
+
+    /** @param group the group's scope and name */
+    public GroupConsumer(
+            LoopResources resources,
+            StreamName group,
+            String name,
+            Serializer<T> serializer,
+            ReaderOptions readerOptions,
+            ConsumerOptions options,
+            Streams streams) {
+        this.resources = resources;
+        this.group = group;
+        this.name = name;
+        this.serializer = serializer;
+        this.readerOptions = readerOptions;
+        this.options = options;
+        this.streams = streams;
+    }
+
+    /** See {@code GroupReader.eventsAndCheckpoints}. */
+    public Flowable<GroupEvent<T>> eventsAndCheckpoints() {
+        return session(
+                serializer,
+                (environment, source, id) -> new CheckpointDispatcher<>(environment, source, options.ackTimeout()));
+    }
+
+    /** See {@code GroupReader.deliveries}. */
+    public Flowable<Delivery<T>> deliveries() {
+        return checkDeadLetterStream()
+                .andThen(Flowable.<Delivery<T>>defer(() -> deliverySession(false, null))
+                        .retry(this::mayRejoin));
+    }
+
+    /** See {@code GroupReader.handle}. */
+    public Completable handle(EventHandler<T> handler) {
+        return process(
+                null, delivery -> new HandlerInvocation<>(delivery, handler, delivery::ack, options.ackTimeout()));
+    }
+
+    /** See {@code GroupReader.transform}. */
+    public <R> Completable transform(
+            StreamName output, Serializer<R> outputSerializer, EventTransformer<T, R> transformer) {
+        return streams.administration().configuration(output).ignoreElement().andThen(process(output, delivery -> {
+            OutputBuffer results = new OutputBuffer(options.maxPendingBytes());
+            return new HandlerInvocation<>(
+                    delivery,
+                    event -> Flowable.fromPublisher(transformer.transform(event))
+                            .doOnNext(record -> results.add(record, outputSerializer))
+                            .ignoreElements(),
+                    () -> delivery.ack(results.records, results.bytes),
+                    options.ackTimeout());
+        }));
+    }
+
+    /** The serialized results of one attempt to transform an event. */
+    private static final class OutputBuffer {
+        final List<StreamRecord<ByteBuffer>> records = new ArrayList<>();
+        long bytes;
+
+        private final long maxBytes;
+
+        OutputBuffer(long maxBytes) {
+            this.maxBytes = maxBytes;
+        }
+
+        <R> void add(StreamRecord<R> record, Serializer<R> serializer) {
+            StreamRecord<ByteBuffer> serialized = record.map(value -> ByteBuffer.wrap(serializer.serialize(value)));
+            records.add(serialized);
+            bytes += RECORD_OVERHEAD_BYTES
+                    + (serialized.isTombstone() ? 0 : serialized.value().remaining())
+                    + serialized.keyBytes().map(ByteBuffer::remaining).orElse(0)
+                    + serialized.headers().stream()
+                            .mapToLong(header -> header.name().length() + (long) header.size())
+                            .sum();
+            if (bytes > maxBytes) {
+                throw new IllegalStateException("the results of one event exceed " + maxBytes
+                        + " bytes; emit less, or increase ConsumerOptions.maxPendingBytes");
+            }
+        }
+    }
+
+    /** Rejoins outside of the handlers, so that the calls of an expired session are disposed first. */
+    private Completable process(@Nullable StreamName output, Function<PendingDelivery<T>, Completable> invocation) {
+        return checkDeadLetterStream()
+                .andThen(Flowable.defer(() -> deliverySession(true, output))
+                        .flatMapCompletable(invocation::apply, false, options.concurrency())
+                        .retry(this::mayRejoin));
+    }
+
+    private Completable checkDeadLetterStream() {
+        return DeadLetterWriter.check(resources, streams, group, options.onFailure());
+    }
+
+    private Flowable<PendingDelivery<T>> deliverySession(boolean isOrdered, @Nullable StreamName output) {
+        DeadLetterWriter deadLetters = new DeadLetterWriter(resources.loop(), streams, group);
+        return this.<ByteBuffer, PendingDelivery<T>>session(
+                        RAW,
+                        (environment, source, id) -> new DeliveryDispatcher<>(
+                                environment,
+                                source,
+                                serializer,
+                                options,
+                                isOrdered,
+                                deadLetters,
+                                output == null
+                                        ? null
+                                        : new OutputCommitter(
+                                                environment,
+                                                new StreamOutputTransactions(resources, streams, output),
+                                                id.session(),
+                                                options.commitInterval())))
+                .doFinally(deadLetters::close);
+    }
+
+    private <E, I> Flowable<I> session(Serializer<E> events, GroupSubscription.DispatcherFactory<E, I> dispatchers) {
+        return Flowable.fromPublisher(subscriber -> {
+            long count = sessionCount;
+            sessionCount = count + 1;
+            MemberId id = new MemberId(name, options.sessionTimeout(), firstSession + count);
+            GroupSubscription<E, I> subscription = new GroupSubscription<>(
+                    resources, group, id, events, readerOptions, options, dispatchers, subscriber);
+            GroupSubscription<?, ?> previous = current;
+            current = subscription;
+            if (previous == null) {
+                subscription.join();
+            } else {
+                subscription.rejoin(previous, this::isOwnSession);
+            }
+        });
+    }
+
+    private boolean isOwnSession(String member) {
+        return MemberId.parse(member)
+                .filter(id -> Long.compareUnsigned(id.session() - firstSession, sessionCount) < 0)
+                .isPresent();
+    }
+
+    /** A reader that has never joined fails instead, because its address may be wrong. */
+    private boolean mayRejoin(Throwable cause) {
+        GroupSubscription<?, ?> failed = current;
+        if (failed != null && failed.hasJoined()) {
+            hasJoined = true;
+        }
+        boolean mayRejoin = hasJoined && cause instanceof UnavailableException;
+        if (mayRejoin) {
+            LOG.warn("Reader {} is rejoining reader group {}: {}", name, group, cause.getMessage());
+        }
+        return mayRejoin;
+    }
+}

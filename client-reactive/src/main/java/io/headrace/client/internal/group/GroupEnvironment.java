@@ -1,0 +1,56 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.group;
+
+import io.headrace.client.StreamCut;
+import io.headrace.client.internal.group.GroupRecord.FutureSegment;
+import io.headrace.client.internal.loop.ClientLoop.Cancellable;
+import io.vertx.core.Future;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/** A member's access to time, the group state and the controller. Confined to the event loop unless stated otherwise. */
+interface GroupEnvironment {
+
+    /** Returns a monotonic clock, like {@link System#nanoTime}. */
+    long nanoTime();
+
+    /** Returns the wall clock, like {@link System#currentTimeMillis}. */
+    long currentTimeMillis();
+
+    Cancellable schedule(Duration delay, Runnable task);
+
+    /** Returns whether the caller is on the event loop. Thread-safe. */
+    boolean inLoop();
+
+    /** Runs a task in a later turn of the event loop. Thread-safe. */
+    void execute(Runnable task);
+
+    /** Fetches the latest group state. Fetches and updates run one at a time, in call order. */
+    Future<GroupState> fetch();
+
+    /** Appends the records computed from the state, unless there are none. Recomputes them if the state has changed. */
+    Future<GroupState> update(Function<GroupState, List<GroupRecord>> changes);
+
+    /** Like {@link #update}, but also raises the session's commit number, atomically with the records. */
+    Future<GroupState> commit(Function<GroupState, List<GroupRecord>> changes);
+
+    /** Returns a number that the next successful {@link #commit} reaches or exceeds, and that no earlier one has. */
+    long nextCommitNumber();
+
+    /** Fetches the commit number of any current or previous session, or a negative number if it has never committed. */
+    Future<Long> commitNumber(long session);
+
+    /** Occasionally replaces the stored records with a snapshot. */
+    Future<Void> compactIfDue();
+
+    /** Resolves the segments that follow a finished segment. */
+    Future<Map<String, FutureSegment>> successors(String segment, GroupState state);
+
+    /** Tells the controller that the group no longer needs the data before a cut. */
+    Future<Void> publishCut(GroupConfig config, StreamCut cut);
+
+    /** Completes a reset whose initiator may have failed. */
+    Future<Void> completeReset();
+}

@@ -1,0 +1,49 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.group;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Identifies one session of a reader. The group state stores it as {@code name~timeoutMillis~session}. Reader names
+ * cannot contain a tilde, so these IDs differ from those of readers without a session, such as the Pravega client's.
+ *
+ * @param name the name that the application chose
+ * @param session a random number that distinguishes sessions with the same name
+ */
+record MemberId(String name, Duration timeout, long session) {
+
+    private static final Pattern FORMAT = Pattern.compile("([^~]+)~([1-9][0-9]{0,8})~([0-9a-f]{1,16})");
+
+    /** The upper half of all commit writer IDs: "headrace" in ASCII. */
+    private static final long COMMIT_WRITER_PREFIX = 0x6865616472616365L;
+
+    /** Parses an ID from the group state. Returns empty for a reader without a session. */
+    static Optional<MemberId> parse(String id) {
+        Matcher parts = FORMAT.matcher(id);
+        return parts.matches()
+                ? Optional.of(new MemberId(
+                        parts.group(1),
+                        Duration.ofMillis(Long.parseLong(parts.group(2))),
+                        Long.parseUnsignedLong(parts.group(3), 16)))
+                : Optional.empty();
+    }
+
+    /** Returns the reader name for any ID in the group state. */
+    static String nameOf(String id) {
+        return parse(id).map(MemberId::name).orElse(id);
+    }
+
+    /** Returns the writer ID under which a session appends its commit decisions; see {@link OutputCommitter}. */
+    static UUID commitWriter(long session) {
+        return new UUID(COMMIT_WRITER_PREFIX, session);
+    }
+
+    @Override
+    public String toString() {
+        return name + '~' + timeout.toMillis() + '~' + Long.toHexString(session);
+    }
+}

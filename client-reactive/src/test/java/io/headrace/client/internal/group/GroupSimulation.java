@@ -1,0 +1,319 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.client.ClosedException;
+import io.headrace.client.ConsumerOptions;
+import io.headrace.client.Event;
+import io.headrace.client.GroupEvent;
+import io.headrace.client.NotFoundException;
+import io.headrace.client.ProcessingException;
+import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
+import io.headrace.client.UnavailableException;
+import io.headrace.client.internal.group.SimulatedClock.SimulatedProcess;
+import io.reactivex.rxjava3.core.Completable;
+import io.reactivex.rxjava3.disposables.CompositeDisposable;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+
+/**
+ * Runs real members and dispatchers against a {@link SimulatedServer}, and checks continuously that events start in key
+ * order, that no stored position skips an unprocessed event, and that a member's memory is bounded.
+ */
+final class GroupSimulation {
+
+    /** The API that the members use. */
+    enum Mode {
+        HANDLE,
+        TRANSFORM,
+        CHECKPOINTS
+    }
+
+    /**
+     * The behavior of one handler call.
+     *
+     * @param millis how long the call takes, or {@link #NEVER}
+     */
+    record Call(long millis, boolean fails) {
+        static final long NEVER = -1;
+    }
+
+    final SimulatedClock clock = new SimulatedClock();
+    final Random random;
+    final SimulatedStream stream;
+    final SimulatedServer server;
+    final List<Member> members = new ArrayList<>();
+
+    /** The events that have been handled or dead-lettered at least once. */
+    final BitSet processed = new BitSet();
+
+    final Set<Integer> deadLetters = new HashSet<>();
+    final List<Throwable> failures = new ArrayList<>();
+
+    /** Chooses the behavior of a handler call for an event. */
+    IntFunction<Call> handler = event -> new Call(1, false);
+
+    /** How long the subscriber takes to pass a checkpoint. */
+    long passMillis = 1;
+
+    int duplicates;
+    int maxConcurrency;
+
+    private final Mode mode;
+    private final ConsumerOptions options;
+
+    GroupSimulation(long seed, Mode mode, int segments, Duration checkpointInterval, ConsumerOptions options) {
+        this.random = new Random(seed);
+        this.mode = mode;
+        this.options = options;
+        this.stream = new SimulatedStream(segments);
+        this.server = new SimulatedServer(
+                clock,
+                random,
+                stream,
+                ReaderGroupConfiguration.of(StreamName.of("sc/st"))
+                        .withCheckpointInterval(checkpointInterval)
+                        .withRetention(ReaderGroupConfiguration.Retention.BY_CHECKPOINT));
+        stream.onChanged = () -> members.forEach(Member::onItemAvailable);
+        server.onUpdated = this::checkPositions;
+    }
+
+    /** Starts a process with one member. */
+    Member start(String name) {
+        return start(name, 0);
+    }
+
+    Member start(String name, long clockSkewMillis) {
+        return new Member(name, new SimulatedProcess(), clockSkewMillis, new HashSet<>());
+    }
+
+    boolean isAllProcessed() {
+        return processed.cardinality() == stream.keys.size();
+    }
+
+    private void checkPositions(GroupState state) {
+        Map<String, Long> offsets = new TreeMap<>(state.unassigned());
+        state.assigned().values().forEach(offsets::putAll);
+        checkResumable(offsets, "the group's position");
+        if (!state.checkpoints().lastPublished()) {
+            checkResumable(state.checkpoints().last(), "the last checkpoint");
+        }
+    }
+
+    /** Verifies that reading from the given offsets reaches every unprocessed event. */
+    private void checkResumable(Map<String, Long> offsets, String description) {
+        for (SimulatedStream.Segment segment : stream.segments.values()) {
+            Long offset = offsets.get(segment.name);
+            if (offset == null && segment.descendsFrom(offsets.keySet())) {
+                continue;
+            }
+            for (Event<ByteBuffer> event : segment.events) {
+                boolean isBehind =
+                        offset == null || offset < 0 || event.pointer().offset() < offset;
+                if (isBehind && !processed.get(number(event))) {
+                    throw new AssertionError(description + " " + offsets + " skips event " + event.pointer());
+                }
+            }
+        }
+    }
+
+    private static int number(Event<ByteBuffer> event) {
+        return event.value().getInt(0);
+    }
+
+    private void checkPredecessor(int event) {
+        int previous = stream.previous.get(event);
+        if (previous >= 0 && !processed.get(previous)) {
+            throw new AssertionError(
+                    "event " + event + " started before event " + previous + " of its key was processed");
+        }
+    }
+
+    private void markProcessed(int event) {
+        duplicates += processed.get(event) ? 1 : 0;
+        processed.set(event);
+    }
+
+    /** One session, with the glue that {@link GroupSubscription} and {@link GroupConsumer} provide in production. */
+    final class Member implements GroupMember.Listener {
+        final String name;
+        final String id;
+        final SimulatedProcess process;
+
+        private final long clockSkewMillis;
+        private final Set<String> ownSessions;
+        private final SimulatedServer.Client client;
+        private final SimulatedSource source = new SimulatedSource(stream, random);
+        private final GroupMember member;
+        private final Runnable emitAll;
+        private final CompositeDisposable calls = new CompositeDisposable();
+        private final Set<Integer> busyKeys = new HashSet<>();
+        private int running;
+        private boolean isTurnScheduled;
+        private boolean isDone;
+
+        private Member(String name, SimulatedProcess process, long clockSkewMillis, Set<String> ownSessions) {
+            MemberId memberId = new MemberId(name, options.sessionTimeout(), random.nextLong());
+            this.name = name;
+            this.id = memberId.toString();
+            this.process = process;
+            this.clockSkewMillis = clockSkewMillis;
+            this.ownSessions = ownSessions;
+            this.client = server.new Client(process, memberId.session(), clockSkewMillis);
+            EventDispatcher<?> dispatcher;
+            if (mode == Mode.CHECKPOINTS) {
+                var checkpoints = new CheckpointDispatcher<>(client, source, options.ackTimeout());
+                dispatcher = checkpoints;
+                emitAll = () -> emitAll(checkpoints, this::onGroupEvent);
+            } else {
+                var deliveries = new DeliveryDispatcher<>(
+                        client,
+                        source,
+                        GroupConsumer.RAW,
+                        options,
+                        true,
+                        (target, event, attempts, cause) -> server.call(process, () -> {
+                                    deadLetters.add(number(event));
+                                    markProcessed(number(event));
+                                    return event;
+                                })
+                                .mapEmpty(),
+                        mode == Mode.TRANSFORM
+                                ? new OutputCommitter(client, client, memberId.session(), options.commitInterval())
+                                : null);
+                dispatcher = deliveries;
+                emitAll = () -> emitAll(deliveries, this::onDelivery);
+            }
+            this.member = new GroupMember(client, "sc/g", memberId, options, dispatcher, this);
+            boolean isFirst = ownSessions.isEmpty();
+            ownSessions.add(id);
+            members.add(this);
+            member.join(namesake -> isFirst || ownSessions.contains(namesake))
+                    .onComplete(joined -> member.start(), member::fail);
+        }
+
+        private <I> void emitAll(EventDispatcher<I> dispatcher, Consumer<I> subscriber) {
+            while (!isDone && running < options.concurrency() && dispatcher.hasNext()) {
+                dispatcher.emitNext(subscriber);
+            }
+        }
+
+        private void onGroupEvent(GroupEvent<ByteBuffer> item) {
+            if (item instanceof GroupEvent.Read<ByteBuffer> read) {
+                checkPredecessor(number(read.event()));
+                markProcessed(number(read.event()));
+            } else {
+                var unused = clock.schedule(process, passMillis, ((GroupEvent.AtCheckpoint<ByteBuffer>) item)::pass);
+            }
+        }
+
+        private void onDelivery(PendingDelivery<ByteBuffer> delivery) {
+            int event = number(delivery.event());
+            int key = stream.keys.get(event);
+            checkPredecessor(event);
+            assertThat(busyKeys.add(key)).as("key %d is not in progress", key).isTrue();
+            assertThat(delivery.entry.window.size()).isLessThanOrEqualTo(options.maxPendingEvents());
+            maxConcurrency = Math.max(maxConcurrency, ++running);
+            Call call = handler.apply(event);
+            Completable work = Completable.create(done -> {
+                done.setCancellable(() -> busyKeys.remove(key));
+                if (call.millis != Call.NEVER) {
+                    var unused = clock.schedule(process, call.millis, () -> {
+                        if (call.fails) {
+                            done.tryOnError(new IllegalStateException("simulated failure"));
+                        } else if (!done.isDisposed()) {
+                            markProcessed(event);
+                            done.onComplete();
+                        }
+                    });
+                }
+            });
+            Runnable ack = () -> delivery.ack(List.of(StreamRecord.of(delivery.value())), Integer.BYTES);
+            var unused = new HandlerInvocation<>(delivery, ignored -> work, ack, options.ackTimeout())
+                    .subscribe(this::onCallEnded, this::onFailed, calls);
+        }
+
+        private void onCallEnded() {
+            running--;
+            onItemAvailable();
+        }
+
+        int segmentCount() {
+            return server.state().segmentsOf(id).size();
+        }
+
+        void kill() {
+            process.isKilled = true;
+            members.remove(this);
+        }
+
+        /** Cancels the subscription. */
+        void leave() {
+            end(() -> {});
+        }
+
+        private void end(Runnable afterLeaving) {
+            if (!isDone) {
+                isDone = true;
+                calls.dispose();
+                member.leave(member::resumeOffsets).onComplete(left -> {
+                    members.remove(this);
+                    afterLeaving.run();
+                });
+            }
+        }
+
+        @Override
+        public void onItemAvailable() {
+            if (!isTurnScheduled) {
+                isTurnScheduled = true;
+                client.execute(() -> {
+                    isTurnScheduled = false;
+                    source.detectEnds();
+                    emitAll.run();
+                });
+            }
+        }
+
+        @Override
+        public void onSegmentDeleted(String segment, NotFoundException cause) {
+            throw new AssertionError(cause);
+        }
+
+        @Override
+        public void onEndOfData() {
+            leave();
+        }
+
+        @Override
+        public void onFailed(Throwable cause) {
+            failures.add(cause);
+            if (!(cause instanceof UnavailableException
+                    || cause instanceof ClosedException
+                    || cause instanceof ProcessingException)) {
+                // Futures would swallow an error thrown here.
+                clock.schedule(0, () -> {
+                    throw new AssertionError("unexpected failure of " + name, cause);
+                });
+            }
+            end(() -> {
+                if (cause instanceof UnavailableException) {
+                    var unused = new Member(name, process, clockSkewMillis, ownSessions);
+                }
+            });
+        }
+    }
+}
