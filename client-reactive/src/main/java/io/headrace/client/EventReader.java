@@ -187,6 +187,10 @@ public final class EventReader<T> {
      * it has been deleted.
      */
     public Single<StreamRecord<T>> fetchRecord(EventPointer pointer) {
+        if (!pointer.hasOffset()) {
+            return Single.error(
+                    new IllegalArgumentException("cannot fetch event " + pointer + ": its offset is unknown"));
+        }
         return StreamSubscription.fetch(resources.get(), pointer, serializer, options);
     }
 }

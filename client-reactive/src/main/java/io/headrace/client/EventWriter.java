@@ -60,19 +60,24 @@ public final class EventWriter<T> {
     }
 
     /**
-     * Writes an event to an arbitrary segment and emits it once it is durable. Otherwise behaves like
+     * Writes an event to an arbitrary segment and emits its pointer once it is durable. Otherwise behaves like
      * {@link #write(String, Object)}.
      */
-    public Single<T> write(T event) {
+    public Single<EventPointer> write(T event) {
         return SingleWrite.of(writer, null, event, serializer);
     }
 
     /**
-     * Writes an event after all previous events with the same routing key, and emits it once it is durable. Every
+     * Writes an event after all previous events with the same routing key, and emits its pointer once it is durable. Every
      * subscription writes the event again, serializing it on the subscribing thread. Fails with
      * {@link OverloadedException} if {@link WriterOptions#maxBytesInFlight} would be exceeded.
+     *
+     * <p>If the acknowledgement is lost with its connection, the writer finds the event in the segment. The pointer is
+     * never wrong, but it lacks an offset ({@link EventPointer#hasOffset}) if that search is inconclusive: another writer
+     * stored identical bytes at the same time, more than 32 MiB would have to be searched, or the data can no longer be
+     * read. The offset can also be missing if Pravega or Headrace 0.2 acknowledges interleaved writers.
      */
-    public Single<T> write(String routingKey, T event) {
+    public Single<EventPointer> write(String routingKey, T event) {
         return SingleWrite.of(writer, routingKey, event, serializer);
     }
 
@@ -80,7 +85,7 @@ public final class EventWriter<T> {
      * Writes a record, using its key as the routing key. Fails with {@link IllegalArgumentException} if the stream's format
      * cannot store the record; the writer remains usable. Otherwise behaves like {@link #write(String, Object)}.
      */
-    public Single<StreamRecord<T>> writeRecord(StreamRecord<T> record) {
+    public Single<EventPointer> writeRecord(StreamRecord<T> record) {
         return SingleWrite.of(writer, record, serializer);
     }
 

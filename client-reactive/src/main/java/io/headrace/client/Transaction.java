@@ -61,7 +61,8 @@ public final class Transaction<T> {
      * durably stored in the transaction. Fails with {@link ConflictException} if the transaction was aborted.
      */
     public Single<T> write(String routingKey, T event) {
-        return SingleWrite.of(writer.events(), routingKey, event, serializer);
+        return SingleWrite.of(
+                writer.events(), event, callback -> PendingEvent.of(routingKey, serializer.serialize(event), callback));
     }
 
     /**

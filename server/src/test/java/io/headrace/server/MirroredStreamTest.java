@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.headrace.client.Administration;
 import io.headrace.client.ConflictException;
 import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
@@ -144,7 +145,7 @@ final class MirroredStreamTest {
         assertThat(admin.head(STREAM).blockingGet().offsets()).isEqualTo(Map.of(LOW, START, HIGH, 0L));
 
         EventWriter<String> writer = client.writer(STREAM, Serializers.utf8());
-        Single<String> early = writer.write("k", "early").cache();
+        Single<EventPointer> early = writer.write("k", "early").cache();
         var subscription = early.subscribe(written -> {}, failure -> {});
         try (StoreClient store = new StoreClient("127.0.0.1:" + server.storePort());
                 StoreClient other = new StoreClient("127.0.0.1:" + server.storePort())) {
@@ -163,7 +164,10 @@ final class MirroredStreamTest {
             assertThat(call(calls -> calls.release(STREAM))).isEqualTo(new State(Optional.empty(), 1));
             assertThat(other.read(AppendSetup.class).requestId()).isEqualTo(7);
         }
-        assertThat(early.timeout(60, TimeUnit.SECONDS).blockingGet()).isEqualTo("early");
+        assertThat(client.reader(STREAM, Serializers.utf8())
+                        .fetch(early.timeout(60, TimeUnit.SECONDS).blockingGet())
+                        .blockingGet())
+                .isEqualTo("early");
         subscription.dispose();
         assertThat(readAll()).containsExactlyInAnyOrder("copied", "copied too", "early");
         assertThatThrownBy(() -> call(calls -> calls.seal(STREAM)))

@@ -147,7 +147,7 @@ public final class Demo {
                 latencies.get(latencies.size() - 1) / 1e6);
     }
 
-    private static Single<Long> measureNanos(Single<String> write) {
+    private static Single<Long> measureNanos(Single<?> write) {
         return Single.defer(() -> {
             long start = System.nanoTime();
             return write.map(done -> System.nanoTime() - start);

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Forwards partition replies to one writer. Each setup on a connection creates a new instance. A partition replies to a
  * writer's appends in order, and unconditional appends that complete together share one acknowledgement.
+ *
+ * <p>An acknowledgement carries only the segment length after its last append. An append that does not directly follow
+ * the writer's previous one is therefore acknowledged alone, so that the client can compute the offset of every event.
  */
 final class WireWriterSession {
     /** Memory overhead per append, in bytes, for its intermediate objects and its reply. */
@@ -40,6 +43,9 @@ final class WireWriterSession {
     private long previousEventNumber;
 
     private long requestId;
+
+    /** The segment length after this writer's latest append, or -1 before the first. */
+    private long endOffset = -1;
 
     /** @param token the token from the setup request */
     WireWriterSession(WireConnection connection, SetupAppend setup, int partition, StoreToken token) {
@@ -99,7 +105,13 @@ final class WireWriterSession {
 
     private void onReply(InFlightAppend append, @Nullable SegmentReply reply, String lostReason) {
         connection.flow().requestBytes().release(append.cost);
-        if (reply instanceof SegmentReply.Appended latest && !append.conditional) {
+        long previousEnd = endOffset;
+        if (reply instanceof SegmentReply.Appended done) {
+            endOffset = done.length();
+        }
+        if (reply instanceof SegmentReply.Appended latest
+                && !append.conditional
+                && endOffset - append.bytes == previousEnd) {
             if (appended == null) {
                 previousEventNumber = latest.previousEventNumber();
                 connection.writers().scheduleAck(this);
@@ -137,6 +149,7 @@ final class WireWriterSession {
         private final long requestId;
         private final long eventNumber;
         private final boolean conditional;
+        private final int bytes;
         private final int cost;
         private final RetainedBuffers buffers;
 
@@ -147,8 +160,9 @@ final class WireWriterSession {
             this.requestId = append.requestId();
             this.eventNumber = append.eventNumber();
             this.conditional = append.expectedOffset() != AppendStream.UNCONDITIONAL;
+            this.bytes = append.data().readableBytes();
             // The buffers also include the block padding.
-            this.cost = Math.max(append.data().readableBytes(), buffers.bytes()) + APPEND_OVERHEAD;
+            this.cost = Math.max(bytes, buffers.bytes()) + APPEND_OVERHEAD;
             this.buffers = buffers;
         }
 

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.codecs.wire.AppendCommand.AppendBlock;
 import io.headrace.codecs.wire.AppendCommand.ConditionalAppend;
 import io.headrace.codecs.wire.AppendCommand.ConditionalBlockEnd;
+import io.headrace.codecs.wire.AppendCommand.SetupAppend;
+import io.headrace.codecs.wire.AppendReply.AppendSetup;
 import io.headrace.codecs.wire.AppendReply.ConditionalCheckFailed;
 import io.headrace.codecs.wire.AppendReply.DataAppended;
 import io.headrace.codecs.wire.FailureReply.InvalidEventNumber;
@@ -98,6 +100,24 @@ final class WireAppendsTest {
             replies++;
         }
         assertThat(replies).isLessThan(50);
+    }
+
+    @Test
+    void acknowledgesAppendAfterAnotherWritersDataAlone() {
+        setUpWriter();
+        UUID other = UUID.randomUUID();
+        client.send(new SetupAppend(ID + 1, other, SEGMENT, "")).read(AppendSetup.class);
+        store.logs.holdAcks();
+        for (int event = 1; event <= 10; event++) {
+            client.append(WRITER, event, 1, DATA, ID).append(other, event, 1, DATA, ID + 1);
+        }
+        client.send(WireCommand.KeepAlive.INSTANCE).read(WireCommand.KeepAlive.class);
+        store.logs.releaseAcks();
+        for (int i = 0; i < 20; i++) {
+            DataAppended appended = client.read(DataAppended.class);
+            assertThat(appended.eventNumber()).isEqualTo(i / 2 + 1);
+            assertThat(appended.currentSegmentWriteOffset()).isEqualTo((i + 1L) * DATA.length);
+        }
     }
 
     @Test

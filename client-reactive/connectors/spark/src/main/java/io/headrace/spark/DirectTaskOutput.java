@@ -22,7 +22,7 @@ final class DirectTaskOutput implements TaskOutput {
     }
 
     @Override
-    public Single<byte[]> write(@Nullable String key, byte[] event) {
+    public Single<?> write(@Nullable String key, byte[] event) {
         return key == null ? writer.write(event) : writer.write(key, event);
     }
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 interface TaskOutput {
 
     /** Writes an event with an optional routing key. */
-    Single<byte[]> write(@Nullable String key, byte[] event);
+    Single<?> write(@Nullable String key, byte[] event);
 
     /**
      * Finishes the output and returns the ID of the transaction for the driver to commit, if any. Blocks. Called after

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.client.ClosedException;
+import io.headrace.client.EventPointer;
 import io.headrace.client.EventWriter;
 import io.headrace.client.KeyRange;
 import io.headrace.client.NotFoundException;
@@ -39,13 +40,13 @@ import org.reactivestreams.Subscription;
 final class WritingTest extends ClientTest {
 
     @Test
-    void emitsEventOnceDurable() {
+    void emitsPointerOnceDurable() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
-        Single<String> write = writer.write("key", "event");
+        Single<EventPointer> write = writer.write("key", "event");
         assertThat(readAll(stream)).isEmpty();
-        assertThat(write.blockingGet()).isEqualTo("event");
-        assertThat(write.blockingGet()).isEqualTo("event");
+        assertThat(write.blockingGet()).isEqualTo(new EventPointer(stream + "/0.#epoch.0", 0, 13));
+        assertThat(write.blockingGet()).isEqualTo(new EventPointer(stream + "/0.#epoch.0", 13, 13));
         assertThat(readAll(stream)).containsExactly("event", "event");
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.write;
 
+import io.headrace.client.EventPointer;
 import io.headrace.client.Header;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.RejectedException;
@@ -35,6 +36,14 @@ public final class PendingEvent {
         void onDurable(long heldBytes);
 
         void onFailed(HeadraceException cause);
+
+        /** Returns whether {@link #onLocated} should be called, which can require additional requests. */
+        default boolean needsPointer() {
+            return false;
+        }
+
+        /** Called before {@link #onDurable} if the callback {@link #needsPointer}. */
+        default void onLocated(EventPointer pointer) {}
 
         /** Called instead of {@link #onFailed} if the stream's format cannot store the event. */
         default void onRejected(IllegalArgumentException cause) {
@@ -195,6 +204,17 @@ public final class PendingEvent {
         PendingEvent linked = next;
         next = null;
         return linked;
+    }
+
+    boolean needsPointer() {
+        return callback.needsPointer();
+    }
+
+    /** Reports where the event is stored. The offset may be {@link EventPointer#UNKNOWN_OFFSET}. */
+    void onLocated(String segment, long offset) {
+        if (callback.needsPointer()) {
+            callback.onLocated(new EventPointer(segment, offset, (int) storedBytes()));
+        }
     }
 
     public void onDurable() {

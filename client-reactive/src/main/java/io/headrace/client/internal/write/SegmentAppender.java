@@ -28,6 +28,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,6 +86,13 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         default Future<Void> onSetUp(StoreConnection connection, long lastNumber) {
             return Future.succeededFuture();
         }
+
+        /**
+         * Called before {@link #onDurable} for the appends that an acknowledgement covers.
+         *
+         * @param length the segment length after the append that ends with event {@code lastNumber}
+         */
+        default void onAcknowledged(long lastNumber, long length) {}
 
         /** Called for each append once it is durable, in order. */
         void onDurable(A append);
@@ -203,6 +212,23 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     public @Nullable A oldest() {
         NumberedAppend<A> first = sent.isEmpty() ? unsent.peek() : sent.peek();
         return first == null ? null : first.append;
+    }
+
+    /** Returns the sent but unacknowledged appends up to the given event number, in order. */
+    List<A> sentUpTo(long number) {
+        List<A> appends = new ArrayList<>();
+        for (NumberedAppend<A> entry : sent) {
+            if (entry.lastNumber > number) {
+                break;
+            }
+            appends.add(entry.append);
+        }
+        return appends;
+    }
+
+    /** Returns whether any unacknowledged append matches. */
+    boolean anyInFlight(Predicate<A> condition) {
+        return Stream.concat(sent.stream(), unsent.stream()).anyMatch(entry -> condition.test(entry.append));
     }
 
     /** Returns the segment length from the last acknowledgement, or -1 if none was received. */
@@ -337,6 +363,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     @Override
     public void onReply(Reply reply) {
         if (reply instanceof DataAppended appended) {
+            handler.onAcknowledged(appended.eventNumber(), appended.currentSegmentWriteOffset());
             writeOffset = Math.max(writeOffset, appended.currentSegmentWriteOffset());
             acknowledge(appended.eventNumber());
             resumeSending();

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.write;
 
+import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.SealedException;
@@ -63,7 +64,33 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     }
 
     /** A batch of events that are appended together. */
-    record Block(List<PendingEvent> events, int bytes) implements SegmentAppender.Append, Consumer<ByteBuf> {
+    static final class Block implements SegmentAppender.Append, Consumer<ByteBuf> {
+        private final List<PendingEvent> events;
+        private final int bytes;
+
+        /** The offset at which the block is stored. */
+        private long offset = EventPointer.UNKNOWN_OFFSET;
+
+        private Block(List<PendingEvent> events, int bytes) {
+            this.events = events;
+            this.bytes = bytes;
+        }
+
+        private boolean needsPointers() {
+            return events.stream().anyMatch(PendingEvent::needsPointer);
+        }
+
+        private ByteBuf storedForm() {
+            ByteBuf out = Unpooled.buffer(bytes);
+            accept(out);
+            return out;
+        }
+
+        @Override
+        public int bytes() {
+            return bytes;
+        }
+
         @Override
         public int eventCount() {
             return events.size();
@@ -100,6 +127,12 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
 
     /** The segment length after the last large event, or -1 if unknown. */
     private long largeOffset = -1;
+
+    /** The segment length at a time when none of the pending events was stored. */
+    private long observedLength;
+
+    /** Counts connections, so that a lookup for an earlier one is ignored. */
+    private int setUps;
 
     /** Whether the segment was deleted while the outcome of a large event was unknown. */
     private boolean isLargeInDoubt;
@@ -222,11 +255,67 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
 
     @Override
     public Future<Void> onSetUp(StoreConnection connection, long lastNumber) {
-        return owner.onSetUp(lastNumber);
+        setUps++;
+        boolean needsPointers =
+                appender.anyInFlight(Block::needsPointers) || unsent.stream().anyMatch(PendingEvent::needsPointer);
+        return needsPointers
+                ? owner.onSetUp(lastNumber).compose(accepted -> locateStored(lastNumber))
+                : owner.onSetUp(lastNumber);
+    }
+
+    /**
+     * Locates the blocks whose acknowledgement was lost, and notes the segment length, which limits the next search.
+     * Never fails, because the blocks are durable whether or not they are found.
+     */
+    private Future<Void> locateStored(long lastNumber) {
+        int setUp = setUps;
+        List<Block> stored = appender.sentUpTo(lastNumber);
+        return AppendLocator.locate(
+                        resources,
+                        segment,
+                        minOffset(),
+                        stored.stream().map(Block::storedForm).toList())
+                .onSuccess(found -> {
+                    if (setUp == setUps) {
+                        observedLength = Math.max(observedLength, found.segmentLength());
+                        for (int i = 0; i < stored.size(); i++) {
+                            stored.get(i).offset = found.offsets().get(i);
+                        }
+                    }
+                })
+                .mapEmpty();
+    }
+
+    /** Returns an offset before which no unacknowledged event can be stored. */
+    private long minOffset() {
+        return Math.max(observedLength, writeOffset());
+    }
+
+    @Override
+    public void onAcknowledged(long lastNumber, long length) {
+        List<Block> blocks = appender.sentUpTo(lastNumber);
+        long bytes = 0;
+        for (Block block : blocks) {
+            bytes += block.bytes;
+        }
+        // Unless the blocks fill the whole range, another writer's data may lie between them.
+        int first = length - bytes == minOffset() ? 0 : blocks.size() - 1;
+        long offset = length;
+        for (int i = blocks.size() - 1; i >= Math.max(0, first); i--) {
+            offset -= blocks.get(i).bytes;
+            blocks.get(i).offset = Math.max(offset, EventPointer.UNKNOWN_OFFSET);
+        }
     }
 
     @Override
     public void onDurable(Block block) {
+        long offset = block.offset;
+        for (PendingEvent event : block.events) {
+            event.onLocated(segment, offset);
+            if (offset != EventPointer.UNKNOWN_OFFSET) {
+                offset += event.storedBytes();
+            }
+        }
         owner.onDurable(block.events);
     }
 
@@ -250,6 +339,8 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         LargeEventAppender append = new LargeEventAppender(resources, segment, event);
         largeAppender = append;
         append.run()
+                .compose(length ->
+                        length >= 0 || !event.needsPointer() ? Future.succeededFuture(length) : locateEnd(event))
                 .onComplete(
                         length -> {
                             if (largeAppender == append) {
@@ -263,8 +354,16 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
                         });
     }
 
+    /** Finds the end offset of a large event whose response was lost, or -1. */
+    private Future<Long> locateEnd(PendingEvent event) {
+        return AppendLocator.locate(resources, segment, minOffset(), List.of(event.storedForm()))
+                .map(found -> found.offsets().get(0))
+                .map(offset -> offset == EventPointer.UNKNOWN_OFFSET ? -1 : offset + event.storedBytes());
+    }
+
     private void onLargeEventDurable(PendingEvent event, long length) {
         largeAppender = null;
+        event.onLocated(segment, length < 0 ? EventPointer.UNKNOWN_OFFSET : length - event.storedBytes());
         largeOffset = Math.max(largeOffset, length);
         unsentBytes -= event.storedBytes();
         unsent.remove();

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.write;
 
+import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.Serializer;
 import io.headrace.client.StreamRecord;
@@ -9,48 +10,55 @@ import io.reactivex.rxjava3.core.SingleObserver;
 import io.reactivex.rxjava3.disposables.Disposable;
 import io.reactivex.rxjava3.exceptions.Exceptions;
 import io.reactivex.rxjava3.plugins.RxJavaPlugins;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one event per subscription and emits it once durable. Implemented directly because an instance is created per
- * event, and the allocations of general-purpose operators would dominate the per-event cost.
+ * Writes one event per subscription and emits a result once it is durable. Implemented directly because an instance is
+ * created per event, and the allocations of general-purpose operators would dominate the per-event cost.
  */
-public final class SingleWrite<T> extends Single<T> {
+public final class SingleWrite<R> extends Single<R> {
     private final StreamWriter writer;
-    private final T event;
     private final Function<PendingEvent.Callback, PendingEvent> factory;
 
-    private SingleWrite(StreamWriter writer, T event, Function<PendingEvent.Callback, PendingEvent> factory) {
+    /** The result, or null to emit the event's pointer. */
+    private final @Nullable R result;
+
+    private SingleWrite(
+            StreamWriter writer, @Nullable R result, Function<PendingEvent.Callback, PendingEvent> factory) {
         this.writer = writer;
-        this.event = event;
+        this.result = result;
         this.factory = factory;
     }
 
-    /** Creates a write for one event. Without a routing key, the event may go to any segment. */
-    public static <T> Single<T> of(
+    /** Creates a write that emits the event's pointer. Without a routing key, the event may go to any segment. */
+    public static <T> Single<EventPointer> of(
             StreamWriter writer, @Nullable String routingKey, T event, Serializer<T> serializer) {
-        return RxJavaPlugins.onAssembly(new SingleWrite<>(
-                writer, event, callback -> PendingEvent.of(routingKey, serializer.serialize(event), callback)));
+        return located(writer, callback -> PendingEvent.of(routingKey, serializer.serialize(event), callback));
     }
 
-    /** Creates a write for one record. */
-    public static <T> Single<StreamRecord<T>> of(
-            StreamWriter writer, StreamRecord<T> record, Serializer<T> serializer) {
-        return of(writer, record, callback -> PendingEvent.of(record, serializer, callback));
+    /** Creates a write that emits the record's pointer. */
+    public static <T> Single<EventPointer> of(StreamWriter writer, StreamRecord<T> record, Serializer<T> serializer) {
+        return located(writer, callback -> PendingEvent.of(record, serializer, callback));
+    }
+
+    private static Single<EventPointer> located(
+            StreamWriter writer, Function<PendingEvent.Callback, PendingEvent> factory) {
+        return RxJavaPlugins.onAssembly(new SingleWrite<EventPointer>(writer, null, factory));
     }
 
     /** Creates a write that stores the event from {@code factory} and then emits {@code result}. */
-    public static <T> Single<T> of(
-            StreamWriter writer, T result, Function<PendingEvent.Callback, PendingEvent> factory) {
-        return RxJavaPlugins.onAssembly(new SingleWrite<>(writer, result, factory));
+    public static <R> Single<R> of(
+            StreamWriter writer, R result, Function<PendingEvent.Callback, PendingEvent> factory) {
+        return RxJavaPlugins.onAssembly(new SingleWrite<>(writer, Objects.requireNonNull(result), factory));
     }
 
     @Override
-    protected void subscribeActual(SingleObserver<? super T> downstream) {
-        SingleObserver<? super T> observer = writer.loop().subscriberContext().bind(downstream);
-        WriteCallback<T> callback = new WriteCallback<>(event, observer);
+    protected void subscribeActual(SingleObserver<? super R> downstream) {
+        SingleObserver<? super R> observer = writer.loop().subscriberContext().bind(downstream);
+        WriteCallback<R> callback = new WriteCallback<>(result, observer);
         observer.onSubscribe(callback);
         if (callback.isDisposed()) {
             return;
@@ -67,21 +75,32 @@ public final class SingleWrite<T> extends Single<T> {
     }
 
     /** Forwards the result to the observer. The boolean value becomes true on termination or disposal. */
-    private static final class WriteCallback<T> extends AtomicBoolean implements PendingEvent.Callback, Disposable {
+    private static final class WriteCallback<R> extends AtomicBoolean implements PendingEvent.Callback, Disposable {
         private static final long serialVersionUID = 1L;
 
-        private final transient T event;
-        private final transient SingleObserver<? super T> observer;
+        private transient @Nullable R result;
+        private final transient SingleObserver<? super R> observer;
 
-        WriteCallback(T event, SingleObserver<? super T> observer) {
-            this.event = event;
+        WriteCallback(@Nullable R result, SingleObserver<? super R> observer) {
+            this.result = result;
             this.observer = observer;
+        }
+
+        @Override
+        public boolean needsPointer() {
+            return result == null;
+        }
+
+        @Override
+        @SuppressWarnings("unchecked") // only writes of pointers start without a result
+        public void onLocated(EventPointer pointer) {
+            result = (R) pointer;
         }
 
         @Override
         public void onDurable(long heldBytes) {
             if (!getAndSet(true)) {
-                observer.onSuccess(event);
+                observer.onSuccess(Objects.requireNonNull(result));
             }
         }
 

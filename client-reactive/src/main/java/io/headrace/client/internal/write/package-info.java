@@ -5,6 +5,10 @@
  * {@link io.headrace.client.internal.write.StreamWriter} and its per-segment writers are confined to one event loop,
  * and their memory use is bounded by the writer options. Other packages also append through
  * {@link io.headrace.client.internal.write.SegmentAppender}. Events with the same routing key must never be reordered.
+ *
+ * <p>An event is serialized on the caller's thread. Its key, timestamp and headers are encoded on the loop, once the
+ * stream's format is known. Its offset follows from the segment length in the acknowledgement, or from a search by
+ * {@code AppendLocator} if the acknowledgement is lost.
  */
 @NullMarked
 package io.headrace.client.internal.write;

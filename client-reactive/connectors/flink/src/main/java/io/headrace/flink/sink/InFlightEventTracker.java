@@ -36,7 +36,7 @@ final class InFlightEventTracker {
      * Sends an event once there is capacity. One event is always allowed in flight. An asynchronous write failure fails
      * the task.
      */
-    void send(Single<byte[]> write, String stream, int length) throws InterruptedException {
+    void send(Single<?> write, String stream, int length) throws InterruptedException {
         long cost = (long) length + OVERHEAD_BYTES;
         task.awaitUntil(() -> {
             long held = bytes.get();
@@ -53,7 +53,7 @@ final class InFlightEventTracker {
         task.awaitUntil(() -> bytes.get() == 0);
     }
 
-    private final class WriteObserver implements SingleObserver<byte[]> {
+    private final class WriteObserver implements SingleObserver<Object> {
         private final String stream;
         private final long cost;
         private final long startNanos = System.nanoTime();
@@ -67,7 +67,7 @@ final class InFlightEventTracker {
         public void onSubscribe(Disposable disposable) {}
 
         @Override
-        public void onSuccess(byte[] event) {
+        public void onSuccess(Object result) {
             lastLatencyMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
             bytes.addAndGet(-cost);
             task.wakeUp();
