@@ -63,6 +63,9 @@ function dump(bytes) {
  * @param decode Avro decoder
  */
 export const reader = (as, decode) => event => {
+  if (event.tombstone) {
+    return { line: '(null)', all: 'This record is a tombstone: its value is null.' }
+  }
   if (as === 'avro' && decode) {
     try {
       const value = decode(bytesOf(event))
@@ -79,7 +82,7 @@ export const reader = (as, decode) => event => {
   return { line: event.text.slice(0, 500), all: truncate(typeof value === 'object' && value ? prettyPrint(event.text) : event.text), value }
 }
 
-/** Creates an event filter from a case-insensitive substring or `field.of.json=value`. */
+/** Creates an event filter from a case-insensitive substring of the value or key, or from `field.of.json=value`. */
 export function matcher(find) {
   const field = find.match(/^([\w.-]+)=(.+)$/)
   const text = find.toLowerCase()
@@ -90,6 +93,6 @@ export function matcher(find) {
         return String(found) === field[2]
       }
     }
-    return (event.text ?? all ?? line).toLowerCase().includes(text)
+    return [event.text ?? all ?? line, event.key ?? ''].some(part => part.toLowerCase().includes(text))
   }
 }

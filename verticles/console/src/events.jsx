@@ -8,9 +8,9 @@ import { avro } from './avro.js'
 import { matcher, reader } from './contents.js'
 import { follow } from './follow.js'
 import { newest, WINDOWS_SECONDS } from './newest.js'
-import { Choice, Code, Commands, Copy, Empty, Field, Form, Collapsible } from './components.jsx'
+import { Choice, Code, Commands, Copy, Empty, Field, Form, Collapsible, PropertyList } from './components.jsx'
 import { get, publish, streamPath } from './server.js'
-import { count } from './units.js'
+import { count, formatTime } from './units.js'
 
 const PAGE = 100
 const SCAN = 1000
@@ -25,6 +25,27 @@ const FROM = { newest: 'Newest', earliest: 'Beginning', time: 'Time', place: 'Po
 
 const kindOf = from => FROM[from] ? from : from.startsWith('time:') ? 'time' : 'place'
 
+const MAX_KEY_CHARACTERS = 40
+
+/** Shows a key or header value, which is text, binary or null. */
+const display = (text, base64) => text === '' ? '(empty)' : text ?? (base64 === undefined ? '(null)' : `base64:${base64}`)
+
+/** A writer can store any 64-bit timestamp, including one that is not a valid date. */
+const timeOf = (millis, format) => Number.isNaN(new Date(millis).getTime()) ? String(millis) : format(millis)
+
+function Metadata({ event: { pointer, timestamp, key, keyBase64, headers = [] } }) {
+  return (
+    <>
+      <PropertyList of={[
+        timestamp !== undefined && ['time', timeOf(timestamp, millis => new Date(millis).toISOString())],
+        (key ?? keyBase64) !== undefined && ['key', display(key, keyBase64)],
+        ['pointer', pointer]
+      ]} />
+      {headers.length > 0 && <pre class="headers" tabIndex={0} aria-label="Headers">{headers.map(({ name, text, base64 }) => `${name}: ${display(text, base64)}`).join('\n')}</pre>}
+    </>
+  )
+}
+
 function EventRow({ event, show, full }) {
   const [isOpen, open] = useState(false)
   const { line, all, isInvalid } = show(event)
@@ -32,11 +53,16 @@ function EventRow({ event, show, full }) {
   return (
     <li>
       <details open={isOpen} onToggle={toggled => open(toggled.currentTarget.open)}>
-        <summary class={isInvalid ? 'problem' : ''}>{line || <span class="quiet">(empty)</span>}</summary>
+        <summary class={isInvalid ? 'problem' : ''}>
+          {event.timestamp !== undefined && <span class="quiet">{timeOf(event.timestamp, formatTime)} </span>}
+          {(event.key ?? event.keyBase64) !== undefined && <b>{display(event.key, event.keyBase64).slice(0, MAX_KEY_CHARACTERS)} </b>}
+          {line || <span class="quiet">(empty)</span>}
+        </summary>
         {isOpen && (
           <div class="event">
             <pre tabIndex={0}>{all}</pre>
-            <p><Copy text={event.text ?? event.base64} label="Copy event" /> <Copy text={event.position} label="Copy position" /> <a href={`#/streams/${full}/events?from=${encodeURIComponent(event.position)}`}>Read after this event</a></p>
+            <Metadata event={event} />
+            <p>{!event.tombstone && <Copy text={event.text ?? event.base64} label="Copy event" />} <Copy text={event.position} label="Copy position" /> <a href={`#/streams/${full}/events?from=${encodeURIComponent(event.position)}`}>Read after this event</a></p>
             <Collapsible title="CLI and Java examples">
               <Code>{`./headrace read ${full} --from ${event.position}`}</Code>
               <Code>{`client.reader(StreamName.of("${full}"), Serializers.utf8())

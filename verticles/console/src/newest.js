@@ -13,8 +13,8 @@ const PAGE_CHARACTERS = 1 << 20
 /** Successive lookback windows, up to one day. */
 export const WINDOWS_SECONDS = [10, 60, 600, 3600, 86_400]
 
-const isFull = events => events.length === PAGE
-  || events.reduce((sum, { position, text, base64 }) => sum + position.length + (text ?? base64).length, 0) >= PAGE_CHARACTERS
+/** Overestimates the size slightly, which costs at most one more request. */
+const isFull = events => events.length === PAGE || JSON.stringify(events).length >= PAGE_CHARACTERS
 
 /** Reads to the tail or the page limit and keeps the last events. */
 async function readToTail(path, from) {

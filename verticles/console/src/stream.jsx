@@ -192,6 +192,7 @@ export function Stream({ scope, name, rest: [tab = ''], query }) {
             ['written', growth.value.rate === undefined ? '…' : perSecond(growth.value.rate)],
             ['size', bytes(growth.value.bytes)],
             ['segments', growth.value.segments.length],
+            ['format', settings.format === 'RECORDS' ? 'records' : 'values'],
             ['scaling', scaling(settings.scalingPolicy)],
             ['retention', retention(settings.retentionPolicy)],
             settings.tags.length > 0 && ['tags', settings.tags.map((tag, i) => <span key={tag}>{i > 0 && ', '}<Link to={['streams']} query={{ text: `tag:${tag}` }}>{tag}</Link></span>)],

@@ -76,14 +76,14 @@ export function useReaders() {
 
 function Create({ scope }) {
   const scopes = usePolling(() => get('/v1/scopes').catch(() => ({ scopes: [] })), ['scopes'], 0)
-  const create = async ({ scopeName, streamName, ...others }) => {
+  const create = async ({ scopeName, streamName, format, ...others }) => {
     await post('/v1/scopes', { scopeName }).catch(error => {
       // The scope already exists or the user cannot create scopes. The next call reports any real problem.
       if (![409, 403].includes(error.status)) {
         throw error
       }
     })
-    await post(`${scopePath(scopeName)}/streams`, { streamName, ...settingsOf(others) })
+    await post(`${scopePath(scopeName)}/streams`, { streamName, format, ...settingsOf(others) })
     go(['streams', scopeName, streamName])
   }
   return (
@@ -92,6 +92,10 @@ function Create({ scope }) {
         <Field label="Scope" name="scopeName" list="scopes" defaultValue={scope} required hint="Created if it does not exist." />
         <datalist id="scopes">{scopes.value?.scopes.map(one => <option key={one.scopeName} value={one.scopeName} />)}</datalist>
         <Field label="Name" name="streamName" required pattern="[A-Za-z0-9.\-]+" title="Letters, digits, dots and hyphens" />
+        <Field label="Format" name="format" hint="Records also store a key, time and headers. Cannot be changed later.">
+          <option value="VALUES">values</option>
+          <option value="RECORDS">records</option>
+        </Field>
         <SettingsFields />
       </Form>
     </Collapsible>

@@ -159,8 +159,16 @@ public final class EventWriter<T> {
      * operation fails with {@link UnavailableException}, but the events may have been committed.
      */
     public Completable writeExactlyOnce(Publisher<? extends T> events, Function<? super T, String> routingKey) {
-        return begin().flatMapCompletable(transaction -> transaction
-                .writeAll(events, routingKey)
+        return inTransaction(transaction -> transaction.writeAll(events, routingKey));
+    }
+
+    /** Writes all records from a finite publisher atomically; see {@link #writeExactlyOnce}. */
+    public Completable writeRecordsExactlyOnce(Publisher<StreamRecord<T>> records) {
+        return inTransaction(transaction -> transaction.writeRecords(records));
+    }
+
+    private Completable inTransaction(Function<Transaction<T>, Completable> writes) {
+        return begin().flatMapCompletable(transaction -> writes.apply(transaction)
                 .andThen(transaction.commit())
                 .onErrorResumeNext(cause -> abortUnlessCommitted(transaction)
                         .flatMapCompletable(

@@ -53,6 +53,7 @@ final class PrintedCommandsIT {
                 "reference/command-line.md",
                 "guides/http.md",
                 "guides/mirror.md",
+                "guides/records.md",
                 "operations/administration.md"
             })
     void printsDocumentedOutput(String page) throws Exception {

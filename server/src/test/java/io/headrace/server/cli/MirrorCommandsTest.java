@@ -22,6 +22,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code headrace mirror} between two servers and an archive. */
 @Tag("long")
@@ -97,6 +99,21 @@ final class MirrorCommandsTest extends CommandTest {
                 .contains("readers");
         ok("more\n", "write", stream, "--controller", secondary());
         assertThat(fails("mirror" + mirrorArgs(backup("one"), secondary()))).contains("exists but is not mirrored");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void copiesRecordsWithTheirFormat(boolean isThroughArchive) {
+        String stream = scope + "/records";
+        ok("scope create " + scope);
+        ok("stream create --format records " + stream);
+        ok(RecordCommandsTest.RECORDS, "write", stream, "--envelope");
+        if (isThroughArchive) {
+            ok("mirror" + mirrorArgs(primary(), backup("records")));
+        }
+        ok("mirror" + mirrorArgs(isThroughArchive ? backup("records") : primary(), secondary()));
+
+        RecordCommandsTest.assertRecords(ok("read --format json " + stream + " --controller " + secondary()));
     }
 
     @Test

@@ -4,7 +4,9 @@ package io.headrace.verticles.gateway;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -102,6 +104,26 @@ public final class JsonBody {
             throw ProblemException.badField(path + name, "must be an object");
         }
         return new JsonBody(object, path + name + ".");
+    }
+
+    /** Returns the elements of an array of objects, or an empty list if it is absent. */
+    public List<JsonBody> objects(String name) {
+        if (!(json.getValue(name, new JsonArray()) instanceof JsonArray array)) {
+            throw badField(name, "must be an array of objects");
+        }
+        List<JsonBody> objects = new ArrayList<>();
+        for (Object element : array) {
+            if (!(element instanceof JsonObject object)) {
+                throw badField(name, "must be an array of objects");
+            }
+            objects.add(new JsonBody(object, path + name + "[" + objects.size() + "]."));
+        }
+        return objects;
+    }
+
+    /** Creates the error for an invalid field of this object. */
+    public ProblemException badField(String name, String problem) {
+        return ProblemException.badField(path + name, problem);
     }
 
     /** Returns the enum constant named by a string field. */

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts stream configurations to and from JSON, using the field names and units of Pravega's REST API. */
 final class StreamJson {
+    static final String FORMAT = "format";
+
     /** Fields allowed in a create or update request. */
     static final Set<String> FIELDS = Set.of(
             "scopeName",
@@ -23,7 +25,8 @@ final class StreamJson {
             "retentionPolicy",
             "streamTags",
             "timestampAggregationTimeout",
-            "rolloverSizeBytes");
+            "rolloverSizeBytes",
+            FORMAT);
 
     private static final long MIB = 1 << 20;
     private static final long MINUTE_MILLIS = 60_000;
@@ -33,6 +36,11 @@ final class StreamJson {
     private enum Retention {
         LIMITED_DAYS,
         LIMITED_SIZE_MB
+    }
+
+    private enum Format {
+        VALUES,
+        RECORDS
     }
 
     private StreamJson() {}
@@ -54,6 +62,10 @@ final class StreamJson {
         RetentionPolicy retention = configuration.retention();
         if (retention != null) {
             json.put("retentionPolicy", retention(retention));
+        }
+        if (configuration.storesRecords()) {
+            // The default is omitted, so that other streams look exactly as they do in Pravega.
+            json.put(FORMAT, Format.RECORDS.name());
         }
         return json.put("tags", new JsonArray(List.copyOf(configuration.tags())))
                 .put("timestampAggregationTimeout", configuration.timestampAggregationTimeoutMillis())
@@ -118,7 +130,8 @@ final class StreamJson {
                 readRetention(body.object("retentionPolicy")),
                 body.number("timestampAggregationTimeout", 0, Long.MAX_VALUE),
                 body.texts("streamTags"),
-                body.number("rolloverSizeBytes", 0, Long.MAX_VALUE));
+                body.number("rolloverSizeBytes", 0, Long.MAX_VALUE),
+                body.has(FORMAT) && body.enumValue(FORMAT, Format.class) == Format.RECORDS);
         if (!configuration.isValid()) {
             throw ProblemException.badRequest("invalid stream configuration: at most " + StreamConfiguration.MAX_TAGS
                     + " tags of at most " + StreamConfiguration.MAX_TAG_LENGTH

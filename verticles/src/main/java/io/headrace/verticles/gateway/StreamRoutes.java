@@ -152,14 +152,25 @@ final class StreamRoutes {
 
     private Future<ApiResponse> update(RoutingContext context) {
         StreamName stream = AdminApi.stream(context);
-        StreamConfiguration configuration =
-                StreamJson.read(AdminApi.body(context).allowOnly(StreamJson.FIELDS));
-        Future<ApiResponse> done = partitions
-                .submit(new StreamCommand.UpdateStream(stream, configuration), UpdateStreamStatus.class)
-                .compose(status -> {
-                    checkStatus(status, stream);
-                    return describeChanged(stream, configuration).map(ApiResponse::ok);
-                });
+        JsonBody body = AdminApi.body(context).allowOnly(StreamJson.FIELDS);
+        StreamConfiguration requested = StreamJson.read(body);
+        Future<ApiResponse> done = configuration(stream).compose(current -> {
+            StreamConfiguration configuration =
+                    requested.withRecords(current.configuration().storesRecords());
+            if (body.has(StreamJson.FORMAT) && !configuration.equals(requested)) {
+                throw new ProblemException(
+                        409,
+                        "the format of stream " + stream + " cannot be changed to " + body.text(StreamJson.FORMAT)
+                                + "; create a new stream instead");
+            }
+            return partitions
+                    .submit(new StreamCommand.UpdateStream(stream, configuration), UpdateStreamStatus.class)
+                    .map(status -> {
+                        checkStatus(status, stream);
+                        return ApiResponse.ok(StreamJson.of(
+                                new StreamReply.Configuration(stream, configuration, current.identity())));
+                    });
+        });
         return auditChange(context, "updateStream", stream, done);
     }
 

@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.codecs.wire.AppendCommand.AppendBlock;
 import io.headrace.codecs.wire.AppendCommand.ConditionalAppend;
 import io.headrace.codecs.wire.AppendCommand.ConditionalBlockEnd;
-import io.headrace.codecs.wire.AppendCommand.SetupAppend;
-import io.headrace.codecs.wire.AppendReply.AppendSetup;
 import io.headrace.codecs.wire.AppendReply.ConditionalCheckFailed;
 import io.headrace.codecs.wire.AppendReply.DataAppended;
 import io.headrace.codecs.wire.FailureReply.InvalidEventNumber;
@@ -106,7 +104,7 @@ final class WireAppendsTest {
     void acknowledgesAppendAfterAnotherWritersDataAlone() {
         setUpWriter();
         UUID other = UUID.randomUUID();
-        client.send(new SetupAppend(ID + 1, other, SEGMENT, "")).read(AppendSetup.class);
+        client.setUp(other, SEGMENT, ID + 1, Long.MIN_VALUE);
         store.logs.holdAcks();
         for (int event = 1; event <= 10; event++) {
             client.append(WRITER, event, 1, DATA, ID).append(other, event, 1, DATA, ID + 1);

@@ -4,6 +4,7 @@ package io.headrace.mirror.archive;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.headrace.client.ProtocolException;
 import io.headrace.client.RejectedException;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.TableConfiguration;
@@ -33,11 +34,16 @@ import java.util.UUID;
 final class RestorePointFormat {
     private static final int FORMAT_VERSION = 1;
 
+    /** Marks a point with a stream of records, which earlier versions would restore as a stream of values. */
+    private static final int RECORDS_VERSION = 2;
+
     private RestorePointFormat() {}
 
     static byte[] toBytes(ArchiveManifest contents, long timeMillis) {
+        boolean hasRecords = contents.streams.values().stream()
+                .anyMatch(stream -> stream.settings().format() == StreamFormat.RECORDS);
         ArchivePoint.Builder point = ArchivePoint.newBuilder()
-                .setFormat(FORMAT_VERSION)
+                .setFormat(hasRecords ? RECORDS_VERSION : FORMAT_VERSION)
                 .setMirror(contents.mirror.toString())
                 .setTimeMillis(timeMillis)
                 .addAllScopes(contents.scopes);
@@ -109,9 +115,9 @@ final class RestorePointFormat {
         } catch (InvalidProtocolBufferException e) {
             throw new ProtocolException("archive is corrupt: cannot parse the latest restore point: " + e);
         }
-        if (point.getFormat() != FORMAT_VERSION) {
+        if (point.getFormat() != FORMAT_VERSION && point.getFormat() != RECORDS_VERSION) {
             throw new RejectedException("unsupported archive format " + point.getFormat() + " (expected "
-                    + FORMAT_VERSION + "); upgrade Headrace");
+                    + FORMAT_VERSION + " or " + RECORDS_VERSION + "); upgrade Headrace");
         }
         ArchiveManifest contents = new ArchiveManifest(UUID.fromString(point.getMirror()));
         contents.scopes.addAll(point.getScopesList());

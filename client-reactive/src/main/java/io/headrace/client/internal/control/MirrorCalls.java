@@ -66,12 +66,17 @@ public final class MirrorCalls {
         MirrorBegin.Builder begin =
                 MirrorBegin.newBuilder().setConfiguration(StreamConfigConverter.toProto(stream, settings));
         history.forEach(epoch -> begin.addHistory(toProtoEpoch(epoch)));
-        return execute(step(stream).setBegin(begin));
+        return execute(step(stream).setBegin(begin)).compose(state -> checkFormat(stream, settings, state));
     }
 
     /** Applies a stream configuration without replacing any segments. */
     public Future<State> configure(StreamName stream, StreamConfiguration settings) {
-        return execute(step(stream).setConfigure(StreamConfigConverter.toProto(stream, settings)));
+        return execute(step(stream).setConfigure(StreamConfigConverter.toProto(stream, settings)))
+                .compose(state -> checkFormat(stream, settings, state));
+    }
+
+    private Future<State> checkFormat(StreamName stream, StreamConfiguration settings, State state) {
+        return new AdminCalls(controller).checkFormat(stream, settings).map(state);
     }
 
     /** Starts the next epoch and seals the segments that are not part of it. */

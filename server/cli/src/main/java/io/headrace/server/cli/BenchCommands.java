@@ -79,7 +79,7 @@ final class BenchCommands {
             StreamCut end = reader.from(ReadFrom.latest()).start().blockingGet();
             BenchMeter meter = createMeter(session, Duration.ZERO);
             reader.until(end).events().blockingForEach(event -> {
-                meter.count(event.value().length);
+                meter.count(event.hasValue() ? event.value().length : 0);
                 meter.tick();
             });
             meter.stop();

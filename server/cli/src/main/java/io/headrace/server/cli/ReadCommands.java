@@ -38,8 +38,9 @@ final class ReadCommands {
         @Option(
                 names = "--format",
                 paramLabel = "text|json|hex|base64",
-                description = "Event format, one event per line; json includes the position. Default: text,"
-                        + " or json with --output json.")
+                description =
+                        "Event format, one event per line; json includes the position, key, timestamp and headers. Default: text,"
+                                + " or json with --output json.")
         EventOutput.@Nullable Format format;
 
         EventOutput createOutput(CommandSession session) {

@@ -111,6 +111,10 @@ final class StreamCommands {
             StreamConfiguration before =
                     session.administration().configuration(stream).blockingGet();
             StreamConfiguration next = settings.applyTo(before);
+            if (next.format() != before.format()) {
+                throw CommandException.failed("the format of stream " + stream
+                        + " cannot be changed; create a new stream with --format instead");
+            }
             session.administration().updateStream(stream, next).blockingAwait();
             session.printer()
                     .printResult(

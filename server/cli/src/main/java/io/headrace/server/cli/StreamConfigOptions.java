@@ -4,6 +4,7 @@ package io.headrace.server.cli;
 import io.headrace.client.RetentionPolicy;
 import io.headrace.client.ScalingPolicy;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.server.cli.text.Units;
 import java.time.Duration;
 import java.util.Locale;
@@ -73,8 +74,17 @@ final class StreamConfigOptions {
     @Option(names = "--tag", paramLabel = "TAG", description = "Tag for finding the stream. May be repeated.")
     String @Nullable [] tags;
 
+    @Option(
+            names = "--format",
+            paramLabel = "values|records",
+            description =
+                    "With records, the stream stores a key, timestamp and headers with each event. Cannot be changed after the stream is created. Default: values.")
+    @Nullable
+    StreamFormat format;
+
     boolean isEmpty() {
-        return segments == null
+        return format == null
+                && segments == null
                 && rateEvents == null
                 && rateBytes == null
                 && scaleFactor == null
@@ -99,6 +109,9 @@ final class StreamConfigOptions {
         }
         if (timestampTimeout != null) {
             next = next.withTimestampTimeout(Units.parseDuration(timestampTimeout));
+        }
+        if (format != null) {
+            next = next.withFormat(format);
         }
         return tags == null ? next : next.withTags(tags);
     }

@@ -75,6 +75,7 @@ final class StreamDescription {
                 .with("id", identity.id().map(UUID::toString).orElse(null))
                 .withJsonOnly("firstSegmentNumber", identity.firstSegmentNumber())
                 .with("state", current.isEmpty() ? "sealed" : "open")
+                .with("format", settings.format().name().toLowerCase(Locale.ROOT))
                 .with("scaling", StreamConfigOptions.format(settings.scaling()))
                 .with("retention", StreamConfigOptions.format(settings.retention()))
                 .with(

@@ -3,6 +3,7 @@ package io.headrace.server.cli;
 
 import io.headrace.client.EventWriter;
 import io.headrace.client.OpenTransaction;
+import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriterOptions;
@@ -13,7 +14,6 @@ import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.EventInput;
 import io.headrace.server.cli.text.OutputRow;
-import io.headrace.server.cli.text.RoutingKeyOptions;
 import io.headrace.server.cli.text.Units;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,7 +54,7 @@ final class TransactionCommands {
         WriterOptions options = WriterOptions.defaults().withLease(lease);
         connection.run(CommandSubject.stream(stream), session -> {
             UUID id = session.client()
-                    .writer(stream, WriteCommand.eventSerializer(), options)
+                    .writer(stream, Serializers.bytes(), options)
                     .begin()
                     .blockingGet()
                     .id();
@@ -91,7 +91,7 @@ final class TransactionCommands {
             EventInput input = options.read(files, session.console());
             try {
                 resume(session, stream, id)
-                        .writeAll(input.flow(), RoutingKeyOptions.KeyedEvent::key)
+                        .writeRecords(input.flow().map(options.decorator(true)))
                         .blockingAwait();
             } catch (CommandException e) {
                 throw CommandException.failed(
@@ -222,10 +222,8 @@ final class TransactionCommands {
         });
     }
 
-    private static Transaction<RoutingKeyOptions.KeyedEvent> resume(
-            CommandSession session, StreamName stream, UUID id) {
-        EventWriter<RoutingKeyOptions.KeyedEvent> writer =
-                session.client().writer(stream, WriteCommand.eventSerializer());
+    private static Transaction<byte[]> resume(CommandSession session, StreamName stream, UUID id) {
+        EventWriter<byte[]> writer = session.client().writer(stream, Serializers.bytes());
         return writer.resume(id).blockingGet();
     }
 

@@ -3,8 +3,9 @@ package io.headrace.server.cli;
 
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceException;
-import io.headrace.client.Serializer;
+import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.CommandSubject;
 import io.headrace.server.cli.session.ErrorAdvisor;
@@ -12,9 +13,8 @@ import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.EventInput;
 import io.headrace.server.cli.text.OutputRow;
-import io.headrace.server.cli.text.RoutingKeyOptions;
 import io.headrace.server.cli.text.Units;
-import java.nio.ByteBuffer;
+import io.reactivex.rxjava3.core.Flowable;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -60,11 +60,12 @@ final class WriteCommand implements Callable<Integer> {
         CommandSubject subject = CommandSubject.stream(stream);
         connection.run(subject, session -> {
             EventInput input = options.read(files, session.console());
-            EventWriter<RoutingKeyOptions.KeyedEvent> writer = session.client().writer(stream, eventSerializer());
+            EventWriter<byte[]> writer = session.client().writer(stream, Serializers.bytes());
+            Flowable<StreamRecord<byte[]>> records = input.flow().map(options.decorator(transaction));
             if (transaction) {
-                writeAtomically(writer, input);
+                writeAtomically(writer, records);
             } else {
-                write(session, subject, writer, input, options.keys.isConfigured());
+                write(session, subject, writer, input, records);
             }
             if (input.count() == 0) {
                 // No event was sent, so check explicitly that the stream exists.
@@ -82,11 +83,9 @@ final class WriteCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private static void writeAtomically(EventWriter<RoutingKeyOptions.KeyedEvent> writer, EventInput input) {
+    private static void writeAtomically(EventWriter<byte[]> writer, Flowable<StreamRecord<byte[]>> records) {
         try {
-            // Without a key option, all events share the empty key and therefore stay in order.
-            writer.writeExactlyOnce(input.flow(), RoutingKeyOptions.KeyedEvent::key)
-                    .blockingAwait();
+            writer.writeRecordsExactlyOnce(records).blockingAwait();
         } catch (CommandException e) {
             throw CommandException.failed(e.getMessage() + "; nothing was written");
         }
@@ -95,14 +94,18 @@ final class WriteCommand implements Callable<Integer> {
     private static void write(
             CommandSession session,
             CommandSubject subject,
-            EventWriter<RoutingKeyOptions.KeyedEvent> writer,
+            EventWriter<byte[]> writer,
             EventInput input,
-            boolean hasKeys) {
+            Flowable<StreamRecord<byte[]>> records) {
         AtomicLong durable = new AtomicLong();
         try {
-            writer.writeAll(input.flow(), event -> hasKeys ? event.key() : null, durable)
-                    .blockingAwait();
+            writer.writeRecords(records, durable).blockingAwait();
         } catch (CommandException e) {
+            throw CommandException.failed(
+                    e.getMessage() + "; " + Units.events(durable.get()) + " already written to " + subject.name());
+        } catch (IllegalArgumentException e) {
+            // The stream's format rejected an event. The preceding ones may still be in flight.
+            writer.close().blockingAwait();
             throw CommandException.failed(
                     e.getMessage() + "; " + Units.events(durable.get()) + " already written to " + subject.name());
         } catch (HeadraceException e) {
@@ -113,21 +116,5 @@ final class WriteCommand implements Callable<Integer> {
                             .getMessage() + "; " + Units.events(durable.get()) + " stored, "
                     + Units.count(input.count() - durable.get()) + " in flight with unknown outcome");
         }
-    }
-
-    static Serializer<RoutingKeyOptions.KeyedEvent> eventSerializer() {
-        return new Serializer<>() {
-            @Override
-            public byte[] serialize(RoutingKeyOptions.KeyedEvent event) {
-                return event.event();
-            }
-
-            @Override
-            public RoutingKeyOptions.KeyedEvent deserialize(ByteBuffer bytes) {
-                byte[] event = new byte[bytes.remaining()];
-                bytes.get(event);
-                return new RoutingKeyOptions.KeyedEvent("", event);
-            }
-        };
     }
 }

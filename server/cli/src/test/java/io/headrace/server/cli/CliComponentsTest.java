@@ -4,6 +4,7 @@ package io.headrace.server.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.client.StreamRecord;
 import io.headrace.server.cli.session.ContextStore;
 import io.headrace.server.cli.session.Identity;
 import io.headrace.server.cli.session.ServerContext;
@@ -120,7 +121,7 @@ final class CliComponentsTest {
     }
 
     private static List<byte[]> events(EventInput input) {
-        return input.flow().map(RoutingKeyOptions.KeyedEvent::event).toList().blockingGet();
+        return input.flow().map(StreamRecord::value).toList().blockingGet();
     }
 
     @Test
@@ -135,7 +136,7 @@ final class CliComponentsTest {
         assertThat(key(byTab, "k\tv\tw")).isEqualTo("k");
         assertThat(byTab.extractor()
                         .apply("k\tv\tw".getBytes(StandardCharsets.UTF_8))
-                        .event())
+                        .value())
                 .asString(StandardCharsets.UTF_8)
                 .isEqualTo("v\tw");
         assertThatThrownBy(keys("--key-separator=\\t", "--key-field=a")::extractor)
@@ -146,9 +147,9 @@ final class CliComponentsTest {
     void preservesBytesAfterKeySeparator() {
         RoutingKeyOptions keys = keys("--key-separator=§");
         byte[] line = {'k', (byte) 0xc2, (byte) 0xa7, (byte) 0xff, 0, (byte) 0xc2};
-        RoutingKeyOptions.KeyedEvent keyed = keys.extractor().apply(line);
-        assertThat(keyed.key()).isEqualTo("k");
-        assertThat(keyed.event()).containsExactly(0xff, 0, 0xc2);
+        StreamRecord<byte[]> keyed = keys.extractor().apply(line);
+        assertThat(keyed.key()).contains("k");
+        assertThat(keyed.value()).containsExactly(0xff, 0, 0xc2);
     }
 
     private static RoutingKeyOptions keys(String... options) {
@@ -156,7 +157,10 @@ final class CliComponentsTest {
     }
 
     private static String key(RoutingKeyOptions keys, String line) {
-        return keys.extractor().apply(line.getBytes(StandardCharsets.UTF_8)).key();
+        return keys.extractor()
+                .apply(line.getBytes(StandardCharsets.UTF_8))
+                .key()
+                .orElse("");
     }
 
     @ParameterizedTest

@@ -5,14 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Administration;
 import io.headrace.client.EventWriter;
+import io.headrace.client.Header;
 import io.headrace.client.RetentionPolicy;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.server.TestServer;
 import io.reactivex.rxjava3.core.Flowable;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -232,6 +235,37 @@ final class ConsoleIT {
                         + " name: 'Return', fields: [{ name: 'id', type: 'long' }, { name: 'what', type: 'string' }] });"
                         + " schema.dispatchEvent(new Event('input', { bubbles: true })) }");
         page.await("document.querySelector('.events summary')?.innerText === '{\"id\":150,\"what\":\"tea\"}'");
+    }
+
+    @Test
+    void createsStreamOfRecordsAndShowsTheirMetadata() throws Exception {
+        page.navigate("#/streams");
+        page.click("New stream");
+        page.fill("scopeName", "keyed");
+        page.fill("streamName", "orders");
+        page.select("VALUES", "RECORDS");
+        page.click("Create stream");
+        page.await("location.hash === '#/streams/keyed/orders'");
+        page.awaitText("records");
+        shop.client()
+                .writer(new StreamName("keyed", "orders"), Serializers.utf8())
+                .writeRecords(Flowable.just(
+                        StreamRecord.of("tea")
+                                .withKey("ann")
+                                .withTimestamp(Instant.parse("2026-01-02T03:04:05.678Z"))
+                                .withHeader(Header.of("source", "<b>web</b>")),
+                        StreamRecord.<String>tombstone()
+                                .withKey(new byte[] {-1})
+                                .withTimestamp(Instant.ofEpochMilli(Long.MAX_VALUE))))
+                .blockingAwait();
+
+        page.navigate("#/streams/keyed/orders/events?from=earliest");
+        page.awaitText("ann tea");
+        page.awaitText("base64:/w== (null)");
+        page.evaluate("document.querySelectorAll('.events > li > details > summary').forEach(one => one.click())");
+        page.awaitText("2026-01-02T03:04:05.678Z");
+        page.awaitText("source: <b>web</b>");
+        page.awaitText("This record is a tombstone");
     }
 
     @Test

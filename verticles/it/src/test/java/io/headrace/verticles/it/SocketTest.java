@@ -67,7 +67,7 @@ final class SocketTest extends GatewayTest {
                 publisher.send(publish("p" + i, "k", "event-" + i));
             }
             for (int i = 0; i < 10; i++) {
-                assertThat(publisher.nextJson()).isEqualTo(message("published", "p" + i));
+                publisher.expectPublished("p" + i);
             }
             assertThat(texts(subscriber, 2)).containsExactly("event-0", "event-1");
             subscriber.send(message("permit", "s").put("permits", 3));
@@ -118,7 +118,7 @@ final class SocketTest extends GatewayTest {
                 TestWebSocketPeer second = new TestWebSocketPeer()) {
             String from = first.send(subscribe("s", "latest", 0)).nextJson().getString("from");
             first.send(publish("p", "k", "between"));
-            assertThat(first.nextJson()).isEqualTo(message("published", "p"));
+            first.expectPublished("p");
             second.send(subscribe("s", from, 1));
             assertThat(second.nextJson()).isEqualTo(message("subscribed", "s").put("from", from));
             assertThat(texts(second, 1)).containsExactly("between");
@@ -130,7 +130,7 @@ final class SocketTest extends GatewayTest {
         createStream("a", 1);
         try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             peer.send(publish("p", "k", "last"));
-            assertThat(peer.nextJson()).isEqualTo(message("published", "p"));
+            peer.expectPublished("p");
             seal("a");
             peer.send(subscribe("s", "earliest", 10));
             assertThat(peer.nextJson()).isEqualTo(message("subscribed", "s"));
@@ -180,7 +180,7 @@ final class SocketTest extends GatewayTest {
             assertThat(peer.nextJson()).isEqualTo(message("subscribed", "s"));
             assertError(peer, subscribe("s", "latest", 0).encode(), 400, "id");
             peer.send(publish("p", "k", "still here"));
-            assertThat(peer.nextJson()).isEqualTo(message("published", "p"));
+            peer.expectPublished("p");
         }
     }
 
@@ -213,7 +213,9 @@ final class SocketTest extends GatewayTest {
             var unused = socket.writeTextMessage(
                     publish("p", "k", "x".repeat(1_000_000)).encode());
             assertThat(received.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
-                    .isEqualTo(message("published", "p").encode());
+                    .isEqualTo(message("published", "p")
+                            .put("pointer", scope + "/a/0.#epoch.0:0-1000008")
+                            .encode());
             unused = socket.writeTextMessage("x".repeat((1 << 20) + 1));
             assertThat(received.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo("closed 1009");
         } finally {

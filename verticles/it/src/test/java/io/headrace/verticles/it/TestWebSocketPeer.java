@@ -3,6 +3,7 @@ package io.headrace.verticles.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.EventPointer;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
@@ -113,6 +114,14 @@ final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseable {
     @Nullable
     String poll() {
         return received.poll();
+    }
+
+    /** Asserts that the next message acknowledges a plain publish request, with the event's pointer. */
+    void expectPublished(String id) throws InterruptedException {
+        JsonObject response = nextJson();
+        assertThat(response).isEqualTo(message("published", id).put("pointer", response.getString("pointer")));
+        assertThat(EventPointer.parse(response.getString("pointer")).hasOffset())
+                .isTrue();
     }
 
     JsonObject nextJson() throws InterruptedException {

@@ -53,9 +53,7 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
 
     @Override
     public int lengthOf(JsonObject event) {
-        return event.getString(EventJson.POSITION).length()
-                + event.getString(EventJson.TEXT, event.getString(EventJson.BASE64))
-                        .length();
+        return EventJson.lengthOf(event);
     }
 
     @Override

@@ -1,14 +1,19 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.client.EventPointer;
 import io.headrace.client.EventReader;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.QueryParameters;
+import io.headrace.verticles.gateway.data.NdjsonPublisher.Published;
+import io.headrace.verticles.gateway.data.NdjsonPublisher.RecordParser;
+import io.headrace.verticles.gateway.data.format.EventJson;
 import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
@@ -69,33 +74,60 @@ final class EventRoutes {
     private void publish(RoutingContext context) {
         StreamName stream = stream(context);
         String type = context.request().getHeader("Content-Type");
-        NdjsonPublisher.KeyExtractor keyExtractor = keyExtractor(context);
-        Future<Integer> published = type != null && type.startsWith("application/x-ndjson")
+        RecordParser parser = parser(context);
+        Future<Published> published = type != null && type.startsWith("application/x-ndjson")
                 ? bodyReader.read(
                         context,
                         NdjsonPublisher.LINES_PER_BATCH,
-                        body -> NdjsonPublisher.publish(publisher, stream, keyExtractor, body.getBytes()))
-                : bodyReader.read(context, body -> publishSingle(stream, keyExtractor, body.getBytes()));
-        published.map(count -> new JsonObject().put("events", count)).onComplete(done -> respond(context, done));
+                        body -> NdjsonPublisher.publish(publisher, stream, parser, body.getBytes()))
+                : bodyReader.read(context, body -> publishSingle(stream, parser, body.getBytes()));
+        published.map(EventRoutes::toJson).onComplete(done -> respond(context, done));
     }
 
-    private Future<Integer> publishSingle(StreamName stream, NdjsonPublisher.KeyExtractor keyExtractor, byte[] event) {
-        String key;
+    private static JsonObject toJson(Published published) {
+        JsonObject json = new JsonObject().put("events", published.events());
+        EventPointer last = published.last();
+        return last == null ? json : EventJson.putPointer(json, last);
+    }
+
+    private Future<Published> publishSingle(StreamName stream, RecordParser parser, byte[] body) {
+        StreamRecord<byte[]> record;
         try {
-            key = keyExtractor.extract(event);
+            record = parser.parse(body);
         } catch (IllegalArgumentException e) {
             throw ProblemException.badRequest("request body " + e.getMessage());
         }
-        return publisher.publish(stream, key, event).map(1);
+        return publisher.publish(stream, record).map(pointer -> new Published(1, pointer));
     }
 
-    private static NdjsonPublisher.KeyExtractor keyExtractor(RoutingContext context) {
+    private static RecordParser parser(RoutingContext context) {
         String key = QueryParameters.get(context, "routingKey", "");
         String field = QueryParameters.get(context, "routingKeyField", "");
         if (!key.isEmpty() && !field.isEmpty()) {
             throw ProblemException.badField("routingKeyField", "cannot be combined with routingKey");
         }
-        return field.isEmpty() ? event -> key.isEmpty() ? null : key : new JsonKeyExtractor(field)::extract;
+        if (usesEnvelope(context)) {
+            if (!key.isEmpty() || !field.isEmpty()) {
+                throw ProblemException.badField("envelope", "cannot be combined with routingKey or routingKeyField");
+            }
+            return EventJson::parseEnvelope;
+        }
+        if (!field.isEmpty()) {
+            JsonKeyExtractor keys = new JsonKeyExtractor(field);
+            return event -> StreamRecord.of(event).withKey(keys.extract(event));
+        }
+        return key.isEmpty()
+                ? StreamRecord::of
+                : event -> StreamRecord.of(event).withKey(key);
+    }
+
+    /** Returns whether events are JSON objects that contain the value and its metadata. */
+    static boolean usesEnvelope(RoutingContext context) {
+        String envelope = QueryParameters.get(context, "envelope", "none");
+        if (!envelope.equals("none") && !envelope.equals("json")) {
+            throw ProblemException.badField("envelope", "must be none or json, got \"" + envelope + "\"");
+        }
+        return envelope.equals("json");
     }
 
     private void read(RoutingContext context) {

@@ -1,11 +1,15 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.client.EventPointer;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.OverloadedException;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriterOptions;
 import io.headrace.verticles.gateway.ResponseDeadline;
@@ -16,7 +20,6 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes events for all connections, using one writer per stream. Per-connection writers would leave writer state in
@@ -55,21 +58,24 @@ final class GatewayPublisher {
     }
 
     /** Publishes an event. The future completes on the event loop once the event is durable. */
-    Future<Void> publish(StreamName stream, @Nullable String key, byte[] event) {
+    Future<EventPointer> publish(StreamName stream, StreamRecord<byte[]> event) {
         CachedWriter cached = writers.computeIfAbsent(
                 stream, name -> new CachedWriter(client.writer(name, Serializers.bytes(), options)));
         cached.inFlight++;
         closeEldest();
-        return RxFutureAdapter.toFuture(
-                        context, key == null ? cached.writer.write(event) : cached.writer.write(key, event))
-                .<Void>mapEmpty()
+        return RxFutureAdapter.toFuture(context, cached.writer.writeRecord(event))
                 .onComplete(done -> cached.inFlight--)
                 .onFailure(failure -> {
-                    if (!(failure instanceof OverloadedException)) {
+                    if (!(failure instanceof OverloadedException || failure instanceof IllegalArgumentException)) {
                         // A writer rejects all events after a failed write, so replace it.
                         writers.remove(stream, cached);
                     }
                 });
+    }
+
+    Future<StreamFormat> format(StreamName stream) {
+        return RxFutureAdapter.toFuture(
+                context, client.administration().configuration(stream).map(StreamConfiguration::format));
     }
 
     /** Begins a transaction. */

@@ -9,6 +9,7 @@ import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.OverloadedException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.WriterOptions;
 import io.headrace.verticles.gateway.ProblemException;
 import io.reactivex.rxjava3.core.Single;
@@ -98,16 +99,13 @@ final class ProducerRegistry {
     }
 
     /** Publishes an event. Completes with true once it is durable, or with false if it is a duplicate. */
-    Future<Boolean> publish(Name name, Owner owner, long sequence, @Nullable String key, byte[] event) {
+    Future<Boolean> publish(Name name, Owner owner, long sequence, StreamRecord<byte[]> event) {
         ProducerState state = acquire(name, owner);
         boolean isFirstTime = state.last != UNKNOWN && sequence > state.last;
         if (isFirstTime) {
             state.last = sequence;
         }
-        return withWriter(
-                        name,
-                        state,
-                        writer -> key == null ? writer.write(sequence, event) : writer.write(sequence, key, event))
+        return withWriter(name, state, writer -> writer.writeRecord(sequence, event))
                 .compose(isNew -> {
                     if (isNew && state.owner == owner) {
                         state.last = Math.max(state.last, sequence);

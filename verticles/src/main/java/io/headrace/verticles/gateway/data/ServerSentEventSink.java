@@ -19,6 +19,7 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Base64;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,9 +42,13 @@ final class ServerSentEventSink implements EventFlow.Sink<String> {
     private static final Logger LOG = LoggerFactory.getLogger(ServerSentEventSink.class);
 
     private final RoutingContext request;
+    private final Function<Event<byte[]>, String> encoder;
     private final HttpServerResponse response;
 
+    /** @throws ProblemException if a query parameter is invalid */
     ServerSentEventSink(RoutingContext request) {
+        this.encoder =
+                EventRoutes.usesEnvelope(request) ? ServerSentEventSink::encodeEnvelope : ServerSentEventSink::encode;
         this.request = request;
         this.response = request.response();
     }
@@ -62,19 +67,18 @@ final class ServerSentEventSink implements EventFlow.Sink<String> {
         ReadFrom from = lastEventId == null || lastEventId.isEmpty()
                 ? EventRoutes.startPosition(request, stream, "latest")
                 : ReadPositionFormat.parse(stream, lastEventId);
+        ServerSentEventSink sink = new ServerSentEventSink(request);
         EventReader<byte[]> reader = client.reader(stream, Serializers.bytes()).with(EventFlow.DEFAULT_READER_OPTIONS);
         RxFutureAdapter.toFuture(request.vertx().getOrCreateContext(), ReadPositionFormat.resolve(client, stream, from))
                 .onFailure(failure -> request.fail(HttpErrorMapper.map(failure)))
-                .onSuccess(start -> new ServerSentEventSink(request)
-                        .start(reader.from(start).events(), start, largeEvents, pingMillis));
+                .onSuccess(start -> sink.start(reader.from(start).events(), start, largeEvents, pingMillis));
     }
 
     void start(Flowable<Event<byte[]>> events, ReadFrom start, LargeEventFetcher largeEvents, long pingMillis) {
         if (response.closed()) {
             return;
         }
-        EventFlow<String> flow =
-                new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, ServerSentEventSink::encode, this);
+        EventFlow<String> flow = new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, encoder, this);
         response.setChunked(true)
                 .putHeader("Content-Type", CONTENT_TYPE)
                 // Compressing proxies would buffer the events.
@@ -106,8 +110,16 @@ final class ServerSentEventSink implements EventFlow.Sink<String> {
                 : ":\n\n";
     }
 
+    private static String encodeEnvelope(Event<byte[]> event) {
+        JsonObject json = EventJson.of(event);
+        return "id: " + json.remove(EventJson.POSITION) + "\ndata: " + json.encode() + "\n\n";
+    }
+
     static String encode(Event<byte[]> event) {
         StringBuilder out = new StringBuilder("id: ").append(ReadPositionFormat.format(event.position()));
+        if (event.isTombstone()) {
+            return out.append("\nevent: tombstone\ndata: {}\n\n").toString();
+        }
         String text = EventJson.decodeUtf8(event.value());
         if (text == null || text.indexOf('\r') >= 0) {
             out.append("\nevent: base64");

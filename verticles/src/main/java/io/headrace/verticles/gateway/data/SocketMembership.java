@@ -115,7 +115,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
                 SegmentName.parse(segment).map(SegmentName::scopedStream).orElse(segment);
         JsonObject message =
                 SocketMessage.response("event", id).put("stream", stream).put(EventJson.POSITION, position);
-        return new EncodedEvent(peer.format().encode(message, event.value()), stream, position, event.pointer());
+        return new EncodedEvent(peer.format().encodeEvent(message, event), stream, position, event.pointer());
     }
 
     /** Joins the group, retrying while a previous reader with the same name is still leaving. */

@@ -2,9 +2,11 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.ProducerRegistry.Name;
+import io.headrace.verticles.gateway.data.format.EventJson;
 import io.headrace.verticles.gateway.data.format.SocketMessage;
 import io.headrace.verticles.gateway.data.format.SocketOp;
 import io.vertx.core.Context;
@@ -14,7 +16,6 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Publishes the plain, producer-sequenced and transactional events of one WebSocket. */
 final class SocketPublishHandler implements ProducerRegistry.Owner {
@@ -51,31 +52,32 @@ final class SocketPublishHandler implements ProducerRegistry.Owner {
 
     /** @param bytes the message size */
     void publish(String id, SocketMessage message, int bytes) {
-        String key = message.key();
-        byte[] event = message.event();
+        StreamRecord<byte[]> event = message.record();
         if (message.hasTransaction()) {
             UUID transaction = message.transaction();
             transactions.checkOpen(transaction);
             store(id, bytes, () -> transactions
-                    .publish(transaction, key, event)
+                    .publish(transaction, event)
                     .map(SocketMessage.response("published", id)));
         } else if (message.hasProducer()) {
             Name name = claim(new Name(message.stream(), message.producer()));
-            publishNumbered(id, bytes, name, message.sequence(), key, event);
+            publishNumbered(id, bytes, name, message.sequence(), event);
         } else {
             StreamName stream = message.stream();
-            store(id, bytes, () -> publisher.publish(stream, key, event).map(SocketMessage.response("published", id)));
+            store(id, bytes, () -> publisher
+                    .publish(stream, event)
+                    .map(pointer -> EventJson.putPointer(SocketMessage.response("published", id), pointer)));
         }
     }
 
-    private void publishNumbered(String id, int bytes, Name name, long sequence, @Nullable String key, byte[] event) {
+    private void publishNumbered(String id, int bytes, Name name, long sequence, StreamRecord<byte[]> event) {
         JsonObject response = SocketMessage.response("published", id).put("sequence", sequence);
         store(id, bytes, () -> {
             if (takenOver.contains(name)) {
                 return Future.failedFuture(name.takenOver());
             }
             return producers
-                    .publish(name, this, sequence, key, event)
+                    .publish(name, this, sequence, event)
                     .map(isNew -> isNew ? response : response.put("duplicate", true));
         });
     }

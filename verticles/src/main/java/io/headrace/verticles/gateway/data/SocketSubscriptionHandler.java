@@ -98,7 +98,7 @@ final class SocketSubscriptionHandler {
     private static SocketFrame frame(SocketFormat format, String id, Event<byte[]> event) {
         JsonObject message = SocketMessage.response("event", id)
                 .put(EventJson.POSITION, ReadPositionFormat.format(event.position()));
-        return format.encode(message, event.value());
+        return format.encodeEvent(message, event);
     }
 
     private void checkCanSubscribe(String id) {

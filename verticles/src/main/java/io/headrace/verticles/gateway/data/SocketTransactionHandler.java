@@ -2,6 +2,7 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.format.SocketMessage;
@@ -14,7 +15,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Manages the transactions of one WebSocket. Their leases are renewed while the connection is open, and then expire
@@ -84,11 +84,10 @@ final class SocketTransactionHandler {
         find(transaction);
     }
 
-    Future<Void> publish(UUID transaction, @Nullable String key, byte[] event) {
+    Future<Void> publish(UUID transaction, StreamRecord<byte[]> event) {
         Transaction<byte[]> target = find(transaction);
-        Future<Void> done = RxFutureAdapter.toFuture(
-                        context, key == null ? target.write(event) : target.write(key, event))
-                .mapEmpty();
+        Future<Void> done =
+                RxFutureAdapter.toFuture(context, target.writeRecord(event)).mapEmpty();
         pendingWrites.merge(transaction, done, (previous, last) -> previous.transform(ended -> last));
         return done;
     }

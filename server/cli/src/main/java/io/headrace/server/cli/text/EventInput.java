@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli.text;
 
-import io.headrace.server.cli.text.RoutingKeyOptions.KeyedEvent;
+import io.headrace.client.StreamRecord;
 import io.headrace.server.settings.IoErrorMessages;
 import io.headrace.verticles.gateway.data.format.EventLineReader;
 import io.reactivex.rxjava3.core.Emitter;
@@ -35,7 +35,7 @@ public final class EventInput {
     private final InputStream standardInput;
     private final boolean wholeFiles;
     private final boolean skipsBlankLines;
-    private final Function<byte[], KeyedEvent> keys;
+    private final Function<byte[], StreamRecord<byte[]>> keys;
     private final AtomicLong eventCount = new AtomicLong();
 
     /** Name of the current input. */
@@ -90,17 +90,17 @@ public final class EventInput {
     }
 
     /** Returns the events. May be subscribed to only once. Blocking reads run on an I/O thread. */
-    public Flowable<KeyedEvent> flow() {
-        return Flowable.<KeyedEvent>generate(this::next).subscribeOn(Schedulers.io());
+    public Flowable<StreamRecord<byte[]>> flow() {
+        return Flowable.<StreamRecord<byte[]>>generate(this::next).subscribeOn(Schedulers.io());
     }
 
-    private void next(Emitter<KeyedEvent> emitter) {
+    private void next(Emitter<StreamRecord<byte[]>> emitter) {
         try {
             byte[] event = wholeFiles ? nextFile() : nextLine();
             if (event == null) {
                 emitter.onComplete();
             } else {
-                KeyedEvent keyed = keyed(event);
+                StreamRecord<byte[]> keyed = keyed(event);
                 eventCount.incrementAndGet();
                 emitter.onNext(keyed);
             }
@@ -109,7 +109,7 @@ public final class EventInput {
         }
     }
 
-    private KeyedEvent keyed(byte[] event) {
+    private StreamRecord<byte[]> keyed(byte[] event) {
         try {
             return keys.apply(event);
         } catch (IllegalArgumentException e) {

@@ -2,7 +2,7 @@
 package io.headrace.server.cli.text;
 
 import io.headrace.client.Event;
-import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
+import io.headrace.verticles.gateway.data.format.EventJson;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -19,7 +19,7 @@ public final class EventOutput {
         /** The raw bytes. */
         TEXT,
         /**
-         * A JSON object with the payload ({@code text}, or {@code base64} if not valid UTF-8), the event pointer and
+         * A JSON object with the payload ({@code text}, or {@code base64} if not valid UTF-8), any key, timestamp and headers, the event pointer and
          * the resume position.
          */
         JSON,
@@ -39,12 +39,13 @@ public final class EventOutput {
     }
 
     public void print(Event<byte[]> event) {
+        byte[] value = event.isTombstone() ? new byte[0] : event.value();
         byte[] line =
                 switch (format) {
-                    case TEXT -> event.value();
-                    case HEX -> ascii(HexFormat.of().formatHex(event.value()));
-                    case BASE64 -> ascii(Base64.getEncoder().encodeToString(event.value()));
-                    case JSON -> json(event).encode().getBytes(StandardCharsets.UTF_8);
+                    case TEXT -> value;
+                    case HEX -> ascii(HexFormat.of().formatHex(value));
+                    case BASE64 -> ascii(Base64.getEncoder().encodeToString(value));
+                    case JSON -> EventJson.of(event).encode().getBytes(StandardCharsets.UTF_8);
                 };
         buffer.writeBytes(line);
         buffer.write('\n');
@@ -62,12 +63,6 @@ public final class EventOutput {
         console.out().write(buffer.toByteArray(), 0, buffer.size());
         buffer.reset();
         console.checkOpen();
-    }
-
-    private static JsonObject json(Event<byte[]> event) {
-        return put(new JsonObject(), "text", event.value())
-                .put("pointer", event.pointer().toString())
-                .put("position", ReadPositionFormat.format(event.position()));
     }
 
     /** Adds the bytes as text under {@code name} if they are valid UTF-8, otherwise under {@code base64}. */

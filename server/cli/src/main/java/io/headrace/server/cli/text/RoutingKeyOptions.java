@@ -1,7 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli.text;
 
+import io.headrace.client.StreamRecord;
 import io.headrace.verticles.gateway.data.JsonKeyExtractor;
+import io.headrace.verticles.gateway.data.format.EventJson;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.Function;
@@ -12,25 +14,6 @@ import picocli.CommandLine.Option;
 
 /** Options that define how the routing key is extracted from an event. */
 public final class RoutingKeyOptions {
-
-    /** An event and its routing key, which is empty if the event has none. */
-    public static final class KeyedEvent {
-        private final String key;
-        private final byte[] event;
-
-        public KeyedEvent(String key, byte[] event) {
-            this.key = key;
-            this.event = event;
-        }
-
-        public String key() {
-            return key;
-        }
-
-        public byte[] event() {
-            return event;
-        }
-    }
 
     @Option(
             names = "--key-field",
@@ -54,8 +37,14 @@ public final class RoutingKeyOptions {
     @Nullable
     String separator;
 
+    @Option(
+            names = "--envelope",
+            description =
+                    "Parses events as JSON objects with a value, key, timestamp and headers, as printed by headrace read --format json.")
+    boolean hasEnvelope;
+
     public boolean isConfigured() {
-        return field != null || pattern != null || separator != null;
+        return field != null || pattern != null || separator != null || hasEnvelope;
     }
 
     /**
@@ -64,25 +53,31 @@ public final class RoutingKeyOptions {
      *
      * @throws CommandException if the options conflict
      */
-    public Function<byte[], KeyedEvent> extractor() {
+    public Function<byte[], StreamRecord<byte[]>> extractor() {
         String path = field;
         Pattern regex = pattern;
         String text = separator;
         if ((path == null ? 0 : 1) + (regex == null ? 0 : 1) + (text == null ? 0 : 1) > 1) {
             throw CommandException.badUsage("--key-field, --key and --key-separator are mutually exclusive");
         }
+        if (hasEnvelope) {
+            if (path != null || regex != null || text != null) {
+                throw CommandException.badUsage("--envelope cannot be combined with a routing key option");
+            }
+            return EventJson::parseEnvelope;
+        }
         if (path != null) {
             JsonKeyExtractor keyField = new JsonKeyExtractor(path);
-            return line -> new KeyedEvent(keyField.extract(line), line);
+            return line -> StreamRecord.of(line).withKey(keyField.extract(line));
         }
         if (regex != null) {
-            return line -> new KeyedEvent(matchKey(regex, line), line);
+            return line -> StreamRecord.of(line).withKey(matchKey(regex, line));
         }
         if (text != null) {
             byte[] bytes = text.replace("\\t", "\t").getBytes(StandardCharsets.UTF_8);
             return line -> split(bytes, line);
         }
-        return line -> new KeyedEvent("", line);
+        return StreamRecord::of;
     }
 
     private static String matchKey(Pattern regex, byte[] line) {
@@ -98,11 +93,12 @@ public final class RoutingKeyOptions {
     }
 
     /** Splits a line at the separator. The event is copied as bytes, since it need not be text. */
-    private static KeyedEvent split(byte[] separator, byte[] line) {
+    private static StreamRecord<byte[]> split(byte[] separator, byte[] line) {
         for (int at = 0; at <= line.length - separator.length; at++) {
             int end = at + separator.length;
             if (Arrays.equals(line, at, end, separator, 0, separator.length)) {
-                return new KeyedEvent(text(Arrays.copyOf(line, at)), Arrays.copyOfRange(line, end, line.length));
+                return StreamRecord.of(Arrays.copyOfRange(line, end, line.length))
+                        .withKey(text(Arrays.copyOf(line, at)));
             }
         }
         throw new IllegalArgumentException("has no \"" + text(separator) + "\" separator");

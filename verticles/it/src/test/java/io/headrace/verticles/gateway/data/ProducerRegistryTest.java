@@ -9,6 +9,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.server.TestServer;
 import io.headrace.verticles.gateway.ProblemException;
 import io.vertx.core.Context;
@@ -70,7 +71,7 @@ final class ProducerRegistryTest {
     }
 
     private boolean publish(ProducerRegistry registry, ProducerRegistry.Owner owner, int sequence) throws Exception {
-        return callOnContext(() -> registry.publish(NAME, owner, sequence, null, new byte[] {1}));
+        return callOnContext(() -> registry.publish(NAME, owner, sequence, StreamRecord.of(new byte[] {1})));
     }
 
     private void expireIdleWriters() throws Exception {

@@ -2,29 +2,191 @@
 package io.headrace.verticles.gateway.data.format;
 
 import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
+import io.headrace.client.Header;
+import io.headrace.client.StreamRecord;
+import io.headrace.codecs.record.RecordTrailer;
+import io.headrace.verticles.gateway.JsonBody;
+import io.headrace.verticles.gateway.ProblemException;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Encodes events as JSON, in a {@code text} field if they are valid UTF-8 and in {@code base64} otherwise. */
+/**
+ * Converts events to and from JSON. Values, including those of headers, are in a {@code text} field if they are valid
+ * UTF-8 and in {@code base64} otherwise. Keys are in {@code key} or {@code keyBase64}.
+ */
 public final class EventJson {
     public static final String TEXT = "text";
     public static final String BASE64 = "base64";
     public static final String POSITION = "position";
+    public static final String POINTER = "pointer";
+
+    private static final String KEY = "key";
+    private static final String KEY_BASE64 = "keyBase64";
+    private static final String TIMESTAMP = "timestamp";
+    private static final String HEADERS = "headers";
+    private static final String TOMBSTONE = "tombstone";
+    private static final String NAME = "name";
+
+    /** Includes the fields that only reads produce, so that their output can be written again. */
+    private static final Set<String> ENVELOPE_FIELDS =
+            Set.of(TEXT, BASE64, KEY, KEY_BASE64, TIMESTAMP, HEADERS, TOMBSTONE, POINTER, POSITION);
+
+    private static final Set<String> HEADER_FIELDS = Set.of(NAME, TEXT, BASE64);
+
+    /** The length of an empty header in JSON. */
+    private static final int HEADER_OVERHEAD = 11;
 
     private EventJson() {}
 
     public static JsonObject of(Event<byte[]> event) {
-        return put(new JsonObject(), event.value()).put(POSITION, ReadPositionFormat.format(event.position()));
+        JsonObject json = event.isTombstone() ? new JsonObject() : put(new JsonObject(), event.value());
+        return putMetadata(json, event).put(POSITION, ReadPositionFormat.format(event.position()));
+    }
+
+    /** Adds the fields of an event other than its value and position. */
+    static JsonObject putMetadata(JsonObject json, Event<byte[]> event) {
+        if (event.isTombstone()) {
+            json.put(TOMBSTONE, true);
+        }
+        event.keyBytes().ifPresent(key -> {
+            byte[] bytes = new byte[key.remaining()];
+            key.get(bytes);
+            put(json, KEY, KEY_BASE64, bytes);
+        });
+        event.timestamp().ifPresent(time -> json.put(TIMESTAMP, time.toEpochMilli()));
+        if (!event.headers().isEmpty()) {
+            JsonArray headers = new JsonArray();
+            for (Header header : event.headers()) {
+                JsonObject entry = new JsonObject().put(NAME, header.name());
+                headers.add(header.isNull() ? entry : put(entry, header.value()));
+            }
+            json.put(HEADERS, headers);
+        }
+        return putPointer(json, event.pointer());
+    }
+
+    /** Adds a pointer, unless its offset is unknown. */
+    public static JsonObject putPointer(JsonObject json, EventPointer pointer) {
+        return pointer.hasOffset() ? json.put(POINTER, pointer.toString()) : json;
+    }
+
+    /** Estimates the length of an encoded event in characters. The estimate is never too high. */
+    public static int lengthOf(JsonObject event) {
+        int length = 0;
+        for (Map.Entry<String, Object> field : event) {
+            if (field.getValue() instanceof String text) {
+                length += text.length();
+            } else if (field.getValue() instanceof JsonArray headers) {
+                for (int i = 0; i < headers.size(); i++) {
+                    length += HEADER_OVERHEAD + lengthOf(headers.getJsonObject(i));
+                }
+            }
+        }
+        return length;
+    }
+
+    /**
+     * Parses a JSON object in the form that {@link #of} produces.
+     *
+     * @throws IllegalArgumentException if it is invalid; the message is meant to follow a subject such as "line 5"
+     */
+    public static StreamRecord<byte[]> parseEnvelope(byte[] json) {
+        String text = decodeUtf8(json);
+        if (text == null) {
+            throw new IllegalArgumentException("is not valid UTF-8");
+        }
+        try {
+            return parse(JsonBody.parse(text).allowOnly(ENVELOPE_FIELDS), null);
+        } catch (ProblemException e) {
+            throw new IllegalArgumentException("is not a valid envelope: " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Reads a record from the fields of a request.
+     *
+     * @param rawValue the value if it is sent outside the JSON object
+     * @throws ProblemException if a field is invalid
+     */
+    static StreamRecord<byte[]> parse(JsonBody body, byte @Nullable [] rawValue) {
+        byte[] value = rawValue == null ? bytes(body, TEXT, BASE64) : rawValue;
+        StreamRecord<byte[]> record;
+        if (body.flag(TOMBSTONE)) {
+            if (value != null && (rawValue == null || rawValue.length > 0)) {
+                throw body.badField(TOMBSTONE, "cannot be combined with a value");
+            }
+            record = StreamRecord.tombstone();
+        } else if (value == null) {
+            throw body.badField(TEXT, "or base64 is required, but not both");
+        } else {
+            record = StreamRecord.of(value);
+        }
+        byte[] key = bytes(body, KEY, KEY_BASE64);
+        if (key != null) {
+            record = record.withKey(key);
+        }
+        if (body.has(TIMESTAMP)) {
+            record = record.withTimestamp(Instant.ofEpochMilli(body.number(TIMESTAMP, Long.MIN_VALUE, Long.MAX_VALUE)));
+        }
+        return body.has(HEADERS) ? record.withHeaders(parseHeaders(body)) : record;
+    }
+
+    private static List<Header> parseHeaders(JsonBody body) {
+        List<JsonBody> entries = body.objects(HEADERS);
+        if (entries.size() > RecordTrailer.MAX_HEADERS) {
+            throw body.badField(
+                    HEADERS, "must have at most " + RecordTrailer.MAX_HEADERS + " elements, got " + entries.size());
+        }
+        List<Header> headers = new ArrayList<>();
+        for (JsonBody entry : entries) {
+            String name = entry.allowOnly(HEADER_FIELDS).text(NAME);
+            byte[] value = bytes(entry, TEXT, BASE64);
+            headers.add(value == null ? Header.ofNull(name) : Header.of(name, value));
+        }
+        return headers;
+    }
+
+    /** Returns the bytes in either of two fields, or null if both are absent. */
+    private static byte @Nullable [] bytes(JsonBody body, String textField, String base64Field) {
+        if (body.has(textField)) {
+            if (body.has(base64Field)) {
+                throw body.badField(textField, "or " + base64Field + " is required, but not both");
+            }
+            byte[] bytes = encodeUtf8(body.text(textField));
+            if (bytes == null) {
+                throw body.badField(
+                        textField, "contains an unpaired surrogate; send the bytes as " + base64Field + " instead");
+            }
+            return bytes;
+        }
+        try {
+            return body.has(base64Field) ? Base64.getDecoder().decode(body.text(base64Field)) : null;
+        } catch (IllegalArgumentException e) {
+            throw body.badField(base64Field, "is invalid: " + e.getMessage());
+        }
     }
 
     public static JsonObject put(JsonObject json, byte[] bytes) {
+        return put(json, TEXT, BASE64, bytes);
+    }
+
+    private static JsonObject put(JsonObject json, String textField, String base64Field, byte[] bytes) {
         String text = decodeUtf8(bytes);
-        return text == null ? json.put(BASE64, Base64.getEncoder().encodeToString(bytes)) : json.put(TEXT, text);
+        return text == null
+                ? json.put(base64Field, Base64.getEncoder().encodeToString(bytes))
+                : json.put(textField, text);
     }
 
     /** Encodes text as UTF-8, or returns null if it contains an unpaired surrogate. */

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data.format;
 
+import io.headrace.client.Event;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
@@ -80,4 +81,10 @@ public enum SocketFormat {
     public abstract SocketFrame encode(JsonObject message);
 
     public abstract SocketFrame encode(JsonObject message, byte[] event);
+
+    /** Encodes a message together with an event's value and metadata. */
+    public SocketFrame encodeEvent(JsonObject message, Event<byte[]> event) {
+        EventJson.putMetadata(message, event);
+        return event.isTombstone() ? encode(message) : encode(message, event.value());
+    }
 }

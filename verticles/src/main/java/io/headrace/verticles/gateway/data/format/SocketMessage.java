@@ -5,13 +5,13 @@ import io.headrace.client.NumberedWriter;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.verticles.gateway.JsonBody;
 import io.headrace.verticles.gateway.ProblemException;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.UUID;
@@ -107,36 +107,9 @@ public final class SocketMessage {
         }
     }
 
-    @Nullable
-    public String key() {
-        return body.has("key") ? body.text("key") : null;
-    }
-
     /** Returns the event to publish. */
-    public byte[] event() {
-        if (event != null) {
-            return event;
-        }
-        List<String> given = List.of(EventJson.TEXT, EventJson.BASE64).stream()
-                .filter(body::has)
-                .toList();
-        if (given.size() != 1) {
-            throw ProblemException.badField(EventJson.TEXT, "or base64 is required, but not both");
-        }
-        String text = body.text(given.get(0));
-        if (given.get(0).equals(EventJson.TEXT)) {
-            byte[] bytes = EventJson.encodeUtf8(text);
-            if (bytes == null) {
-                throw ProblemException.badField(
-                        EventJson.TEXT, "contains an unpaired surrogate; send the bytes as base64 instead");
-            }
-            return bytes;
-        }
-        try {
-            return Base64.getDecoder().decode(text);
-        } catch (IllegalArgumentException e) {
-            throw ProblemException.badField(EventJson.BASE64, "is invalid: " + e.getMessage());
-        }
+    public StreamRecord<byte[]> record() {
+        return EventJson.parse(body, event);
     }
 
     public boolean hasProducer() {

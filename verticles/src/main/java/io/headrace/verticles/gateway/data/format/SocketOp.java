@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * neither may change.
  */
 public enum SocketOp {
-    PUBLISH(1, "publish", "stream key producer sequence transaction text base64"),
+    PUBLISH(1, "publish", "stream key keyBase64 timestamp headers tombstone producer sequence transaction text base64"),
     SUBSCRIBE(2, "subscribe", "stream from permits"),
     PERMIT(3, "permit", "permits"),
     UNSUBSCRIBE(4, "unsubscribe", ""),

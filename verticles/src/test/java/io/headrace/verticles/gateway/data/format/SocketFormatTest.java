@@ -34,10 +34,10 @@ final class SocketFormatTest {
         assertThat(message.op()).isEqualTo(SocketOp.PUBLISH);
         assertThat(message.id()).isEqualTo("p");
         assertThat(message.stream()).isEqualTo(StreamName.of("a/b"));
-        assertThat(message.key()).isEqualTo("k");
+        assertThat(message.record().key()).contains("k");
         assertThat(message.hasProducer()).isTrue();
         assertThat(message.sequence()).isEqualTo(7);
-        assertThat(message.event()).containsExactly(0xff, 0, 0xfe);
+        assertThat(message.record().value()).containsExactly(0xff, 0, 0xfe);
     }
 
     @Test

@@ -94,10 +94,12 @@ public final class SocketMessageTest {
     @Test
     void rejectsUnpairedSurrogate() {
         String publish = "{\"op\": \"publish\", \"stream\": \"a/b\", \"text\": \"%s\"}";
-        assertThat(SocketMessage.parse(publish.formatted("\\ud83d\\ude00")).event())
+        assertThat(SocketMessage.parse(publish.formatted("\\ud83d\\ude00"))
+                        .record()
+                        .value())
                 .containsExactly(0xf0, 0x9f, 0x98, 0x80);
         SocketMessage unpaired = SocketMessage.parse(publish.formatted("a\\ud83d"));
-        assertThatThrownBy(unpaired::event).hasMessageContaining("unpaired surrogate");
+        assertThatThrownBy(unpaired::record).hasMessageContaining("unpaired surrogate");
     }
 
     /** Reads every field. */
@@ -105,8 +107,7 @@ public final class SocketMessageTest {
         message.id();
         switch (message.op()) {
             case PUBLISH -> {
-                message.key();
-                message.event();
+                message.record();
                 if (message.hasTransaction()) {
                     message.transaction();
                 } else {
