@@ -3,10 +3,13 @@ package io.headrace.client.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.ByteStreamWriter;
 import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
 import io.headrace.client.EventReader;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.HeadraceException;
 import io.headrace.client.KeyRange;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.NumberedWriter;
@@ -15,6 +18,9 @@ import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration.Bounds;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.RecreatedException;
+import io.headrace.client.Revision;
+import io.headrace.client.RevisionedStream;
+import io.headrace.client.SealedException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamIdentity;
@@ -23,10 +29,12 @@ import io.headrace.client.StreamLag.Deleted;
 import io.headrace.client.StreamName;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
+import io.headrace.client.Transaction;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.WriterOptions;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
+import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -93,6 +101,9 @@ final class RecreationTest extends GroupTestBase {
                         .from(ReadFrom.cut(head))
                         .events()
                         .ignoreElements());
+        ByteStreamWriter bytes = user.byteWriter(stream);
+        bytes.write(ByteBuffer.allocate(8)).andThen(bytes.flush()).blockingAwait();
+        calls.put("byte write", bytes.write(ByteBuffer.allocate(8)).andThen(bytes.flush()));
         calls.put("ranges", reader.from(ReadFrom.cut(head)).ranges().ignoreElements());
         calls.put(
                 "successors", user.administration().successors(stream, segment).ignoreElement());
@@ -138,6 +149,32 @@ final class RecreationTest extends GroupTestBase {
                     .asString()
                     .contains("stream " + stream));
         }
+        if (fate != Fate.DELETED) {
+            assertThat(readAll(stream)).containsExactly(event(100), event(101));
+        }
+    }
+
+    /** These APIs name a segment directly, so they need no lookup to avoid the new stream. */
+    @ParameterizedTest
+    @EnumSource
+    void rejectsPointersRevisionsAndTransactionsOfDeletedStream(Fate fate) {
+        StreamName stream = stream("a", 1);
+        RevisionedStream<String> log = client.revisionedStream(stream, Serializers.utf8());
+        Revision oldest = log.oldest().blockingGet();
+        log.write("old").blockingAwait();
+        EventReader<String> reader = client.reader(stream, Serializers.utf8());
+        EventPointer pointer = reader.events().blockingFirst().pointer();
+        Transaction<String> transaction =
+                client.writer(stream, Serializers.utf8()).begin().blockingGet();
+        transaction.write("stale").ignoreElement().blockingAwait();
+        replace(stream, fate);
+
+        assertThat(failureOf(reader.fetch(pointer).ignoreElement())).containsInstanceOf(NotFoundException.class);
+        assertThat(failureOf(log.read(oldest).ignoreElements())).containsInstanceOf(NotFoundException.class);
+        assertThat(failureOf(log.writeIf(oldest, "stale").ignoreElement()))
+                .containsInstanceOf(
+                        fate == Fate.RECREATED_AND_SEALED ? SealedException.class : NotFoundException.class);
+        assertThat(failureOf(transaction.commit())).containsInstanceOf(HeadraceException.class);
         if (fate != Fate.DELETED) {
             assertThat(readAll(stream)).containsExactly(event(100), event(101));
         }

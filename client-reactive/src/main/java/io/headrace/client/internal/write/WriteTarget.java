@@ -91,7 +91,12 @@ interface WriteTarget {
 
             @Override
             public Future<List<StreamSegment>> successors(long segmentId) {
-                return Future.succeededFuture(List.of());
+                // The segment is either sealed or deleted together with its stream.
+                return resources
+                        .streams()
+                        .identities()
+                        .verify(stream, segmentId)
+                        .map(List.of());
             }
 
             @Override
