@@ -309,7 +309,7 @@ final class ConsumerTest extends GroupTestBase {
                 .hasMessageContaining("dead-letter stream " + scope + "/absent does not exist");
         assertThat(deadLetterError(group, stream("plain", 1)))
                 .isInstanceOf(ConflictException.class)
-                .hasMessageContaining("set its format to records");
+                .hasMessageContaining("use a stream with the format records");
         assertThat(deadLetterError(group, stream))
                 .isInstanceOf(ConflictException.class)
                 .hasMessageContaining("would circulate");

@@ -61,7 +61,7 @@ final class DeadLetterWriter implements DeliveryDispatcher.DeadLetterSink {
                         settings -> require(
                                 settings.format() == StreamFormat.RECORDS,
                                 subject
-                                        + " has the format values, which cannot store the origin and error; set its format to records"));
+                                        + " has the format values, which cannot store the origin and error; use a stream with the format records"));
         Completable isNotRead = resources
                 .loop()
                 .single(() -> new GroupCalls(resources.controller()).get(group.scope(), group.name()))

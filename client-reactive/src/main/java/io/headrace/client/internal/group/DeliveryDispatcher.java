@@ -15,6 +15,7 @@ import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.group.DeliveryWindow.Entry;
 import io.headrace.client.internal.group.DeliveryWindow.State;
 import io.headrace.client.internal.loop.ClientLoop.Cancellable;
+import io.headrace.client.internal.read.EventDecoder;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -248,7 +249,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         entry.attempts++;
         Event<T> event;
         try {
-            event = entry.event.map(bytes -> deserialize(entry.event.pointer(), bytes));
+            event = entry.event.map(bytes -> EventDecoder.value(serializer, entry.event.pointer(), bytes.duplicate()));
         } catch (DeserializationException e) {
             onFailed(entry, e);
             return;
@@ -256,14 +257,6 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         PendingDelivery<T> delivery = new PendingDelivery<>(this, entry, event, nowNanos);
         entry.delivery = delivery;
         emitter.accept(delivery);
-    }
-
-    private T deserialize(EventPointer pointer, ByteBuffer bytes) {
-        try {
-            return Objects.requireNonNull(serializer.deserialize(bytes.duplicate()), "the serializer returned null");
-        } catch (RuntimeException e) {
-            throw new DeserializationException(pointer, bytes, e);
-        }
     }
 
     /**

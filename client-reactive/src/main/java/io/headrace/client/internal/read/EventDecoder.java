@@ -22,7 +22,7 @@ import java.util.Objects;
  * Converts stored payloads to values and records. A payload that does not end like a record is a bare value in any
  * stream, so readers look up the format only when they meet one that does.
  */
-final class EventDecoder {
+public final class EventDecoder {
     private EventDecoder() {}
 
     /** Fetches the format of the stream that a segment belongs to. */
@@ -33,7 +33,7 @@ final class EventDecoder {
     }
 
     /** Deserializes all of {@code bytes}, or throws {@link DeserializationException}. */
-    static <T> T value(Serializer<T> serializer, EventPointer pointer, ByteBuffer bytes) {
+    public static <T> T value(Serializer<T> serializer, EventPointer pointer, ByteBuffer bytes) {
         int position = bytes.position();
         int limit = bytes.limit();
         try {
