@@ -15,13 +15,16 @@ import io.headrace.client.FailurePolicy;
 import io.headrace.client.GroupReader;
 import io.headrace.client.Header;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.HeadraceException;
 import io.headrace.client.JsonSerializer;
 import io.headrace.client.KeyRange;
 import io.headrace.client.NotFoundException;
+import io.headrace.client.OpenTransaction;
 import io.headrace.client.ProcessingException;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderOptions;
+import io.headrace.client.RejectedException;
 import io.headrace.client.RetryPolicy;
 import io.headrace.client.SealedException;
 import io.headrace.client.Serializers;
@@ -32,6 +35,7 @@ import io.headrace.client.StreamRecord;
 import io.headrace.server.SubscriberAwaiter;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.observers.TestObserver;
 import io.reactivex.rxjava3.schedulers.Schedulers;
 import io.reactivex.rxjava3.subjects.CompletableSubject;
@@ -393,6 +397,53 @@ final class ConsumerTest extends GroupTestBase {
         assertThat(failedTwice).hasSize(3);
         await(client.transactions(output).open().isEmpty(), isEmpty -> isEmpty);
         assertOrder(readAll(output), 7, 300);
+    }
+
+    /** The first member fails after storing its position, as if it had crashed before committing its transaction. */
+    @Test
+    void commitsTransactionThatPredecessorDecided() {
+        groupOf(records("a", 1), 14);
+        StreamName output = records("out", 1);
+        try (FaultyControllerProxy proxy =
+                        FaultyControllerProxy.withoutMethod(server.controller(), "commitTransaction");
+                HeadraceClient failing = HeadraceClient.connect(proxy.address())) {
+            assertThat(errorOf(copy(failing, output))).isInstanceOf(RejectedException.class);
+        }
+        assertThat(client.transactions(output).open().toList().blockingGet())
+                .singleElement()
+                .matches(OpenTransaction::isPrepared);
+        assertThat(readAll(output)).isEmpty();
+
+        assertCopiedOnce(output, 14);
+    }
+
+    @Test
+    void abortsTransactionThatPredecessorOnlyPrepared() {
+        groupOf(records("a", 1), 14);
+        StreamName output = records("out", 1);
+        try (FaultyControllerProxy proxy =
+                        FaultyControllerProxy.droppingResponses(server.controller(), "prepareTransaction");
+                HeadraceClient zombie = HeadraceClient.connect(proxy.address())) {
+            TestObserver<Void> stuck = copy(zombie, output).test();
+            await(Single.fromCallable(proxy::droppedResponses), dropped -> dropped > 0);
+
+            assertCopiedOnce(output, 14);
+
+            proxy.heal();
+            awaitDone(stuck).assertError(HeadraceException.class);
+        }
+        assertOrder(readAll(output), 7, 14);
+    }
+
+    private Completable copy(HeadraceClient from, StreamName output) {
+        return reader(from.readerGroups(scope).group("g"))
+                .transform(output, Serializers.utf8(), event -> Flowable.just(StreamRecord.from(event)));
+    }
+
+    private void assertCopiedOnce(StreamName output, int events) {
+        awaitDone(copy(client, output).test()).assertComplete();
+        await(client.transactions(output).open().isEmpty(), isEmpty -> isEmpty);
+        assertOrder(readAll(output), 7, events);
     }
 
     @Test
