@@ -8,6 +8,7 @@ import io.headrace.client.EventWriter;
 import io.headrace.client.FailurePolicy;
 import io.headrace.client.Header;
 import io.headrace.client.NotFoundException;
+import io.headrace.client.RejectedException;
 import io.headrace.client.SegmentRange;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
@@ -52,11 +53,7 @@ final class DeadLetterWriter implements DeliveryDispatcher.DeadLetterSink {
         String subject = "dead-letter stream " + stream;
         Completable hasRecords = streams.administration()
                 .configuration(stream)
-                .onErrorResumeNext(cause -> Single.error(
-                        cause instanceof NotFoundException
-                                ? new NotFoundException(
-                                        subject + " does not exist; create it with the format records", cause)
-                                : cause))
+                .onErrorResumeNext(cause -> Single.error(explain(subject, cause)))
                 .flatMapCompletable(
                         settings -> require(
                                 settings.format() == StreamFormat.RECORDS,
@@ -70,6 +67,15 @@ final class DeadLetterWriter implements DeliveryDispatcher.DeadLetterSink {
                         subject + " is read by reader group " + group
                                 + ", so failed events would circulate; use another stream"));
         return hasRecords.andThen(isNotRead);
+    }
+
+    private static Throwable explain(String subject, Throwable cause) {
+        if (cause instanceof NotFoundException) {
+            return new NotFoundException(subject + " does not exist; create it with the format records", cause);
+        }
+        return cause instanceof RejectedException
+                ? new RejectedException("cannot use " + subject + ": " + cause.getMessage(), cause)
+                : cause;
     }
 
     private static Completable require(boolean condition, String message) {
