@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.vertx.core.tracing.TracingPolicy;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +22,9 @@ import java.util.Optional;
  * @param certificate a PEM file with a client certificate and its unencrypted private key (PKCS #8, PKCS #1 or
  *     SEC 1), used to authenticate
  *     instead of credentials; requires TLS
+ * @param tracing when a client from {@link HeadraceClient#create} reports spans to the tracer of its Vert.x instance.
+ *     With {@code PROPAGATE}, a write is traced if the caller has an active span, and a handler call if the event
+ *     carries one.
  */
 public record ClientOptions(
         List<URI> controllers,
@@ -28,7 +32,8 @@ public record ClientOptions(
         Duration deadline,
         Optional<Credentials> credentials,
         Optional<Path> trust,
-        Optional<Path> certificate) {
+        Optional<Path> certificate,
+        TracingPolicy tracing) {
     private static final String TLS = "tls";
     private static final int MAX_LOOPS = 64;
     private static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(60);
@@ -54,6 +59,17 @@ public record ClientOptions(
         }
     }
 
+    /** Creates options that propagate existing traces. */
+    public ClientOptions(
+            List<URI> controllers,
+            int loops,
+            Duration deadline,
+            Optional<Credentials> credentials,
+            Optional<Path> trust,
+            Optional<Path> certificate) {
+        this(controllers, loops, deadline, credentials, trust, certificate, TracingPolicy.PROPAGATE);
+    }
+
     /** Creates options for servers that do not require authentication. */
     public ClientOptions(List<URI> controllers, int loops, Duration deadline) {
         this(controllers, loops, deadline, Optional.empty(), Optional.empty(), Optional.empty());
@@ -66,29 +82,36 @@ public record ClientOptions(
 
     /** Returns a copy with the given number of event loops, from 1 to 64. */
     public ClientOptions withLoops(int number) {
-        return new ClientOptions(controllers, number, deadline, credentials, trust, certificate);
+        return new ClientOptions(controllers, number, deadline, credentials, trust, certificate, tracing);
     }
 
     /** Returns a copy with the given call deadline, which must be at least 1 ms. */
     public ClientOptions withDeadline(Duration newDeadline) {
-        return new ClientOptions(controllers, loops, newDeadline, credentials, trust, certificate);
+        return new ClientOptions(controllers, loops, newDeadline, credentials, trust, certificate, tracing);
     }
 
     /** Returns a copy that authenticates with the given credentials. */
     public ClientOptions withCredentials(Credentials newCredentials) {
-        return new ClientOptions(controllers, loops, deadline, Optional.of(newCredentials), trust, certificate);
+        return new ClientOptions(
+                controllers, loops, deadline, Optional.of(newCredentials), trust, certificate, tracing);
     }
 
     /** Returns a copy that trusts the certificates in the given PEM file. */
     public ClientOptions withTrust(Path certificates) {
-        return new ClientOptions(controllers, loops, deadline, credentials, Optional.of(certificates), certificate);
+        return new ClientOptions(
+                controllers, loops, deadline, credentials, Optional.of(certificates), certificate, tracing);
     }
 
     /**
      * Returns a copy that authenticates with the certificate and private key in the given PEM file. Requires TLS.
      */
     public ClientOptions withCertificate(Path pemFile) {
-        return new ClientOptions(controllers, loops, deadline, credentials, trust, Optional.of(pemFile));
+        return new ClientOptions(controllers, loops, deadline, credentials, trust, Optional.of(pemFile), tracing);
+    }
+
+    /** Returns a copy with the given tracing policy. The default is {@code PROPAGATE}. */
+    public ClientOptions withTracing(TracingPolicy policy) {
+        return new ClientOptions(controllers, loops, deadline, credentials, trust, certificate, policy);
     }
 
     /** Returns whether connections use TLS. */

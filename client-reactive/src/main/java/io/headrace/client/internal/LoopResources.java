@@ -17,6 +17,7 @@ import io.vertx.core.net.OpenSSLEngineOptions;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
 import io.vertx.core.net.SocketAddress;
+import io.vertx.core.tracing.TracingPolicy;
 import io.vertx.grpc.client.GrpcClient;
 import io.vertx.grpc.client.GrpcClientOptions;
 import java.nio.file.Path;
@@ -52,6 +53,7 @@ public record LoopResources(
         HttpClientOptions controllerOptions = new HttpClientOptions()
                 .setProtocolVersion(HttpVersion.HTTP_2)
                 .setHttp2ClearTextUpgrade(false)
+                .setTracingPolicy(TracingPolicy.IGNORE)
                 .setConnectTimeout(CONNECT_TIMEOUT_MILLIS)
                 .setSsl(options.isEncrypted())
                 .setUseAlpn(options.isEncrypted());

@@ -19,6 +19,7 @@ import io.headrace.client.WriterOptions;
 import io.headrace.server.SubscriberAwaiter;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.schedulers.Schedulers;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
 import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
@@ -99,6 +100,23 @@ final class VertxClientTest extends ClientTest {
         subscribeOn(context, writer.write("late").toFlowable()).assertError(ClosedException.class);
         subscribeOn(context, shared.shutdown().toFlowable()).assertComplete();
         subscribeOn(context, shared.administration().scopes()).assertError(ClosedException.class);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void callsHandlersOnSubscriberContext(Caller caller) {
+        Context context = contextOf(caller);
+        StreamName stream = filled(20);
+        admin.sealStream(stream).blockingAwait();
+        Set<Boolean> onContext = ConcurrentHashMap.newKeySet();
+        Completable handling = createGroup(stream)
+                .reader("reader", Serializers.utf8())
+                .handle(event -> {
+                    onContext.add(isOn(context));
+                    return Completable.complete().subscribeOn(Schedulers.single());
+                });
+        subscribeOn(context, handling.toFlowable()).assertComplete();
+        assertThat(onContext).containsExactly(true);
     }
 
     @Test

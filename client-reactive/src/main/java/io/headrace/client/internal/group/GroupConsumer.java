@@ -16,6 +16,7 @@ import io.headrace.client.StreamRecord;
 import io.headrace.client.StreamTransactions;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
+import io.headrace.client.internal.EventTracer;
 import io.headrace.client.internal.LoopResources;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
@@ -115,8 +116,9 @@ public final class GroupConsumer<T> {
 
     /** See {@code GroupReader.handle}. */
     public Completable handle(EventHandler<T> handler) {
+        EventHandler<T> traced = traced(handler);
         return process(
-                null, delivery -> new HandlerInvocation<>(delivery, handler, delivery::ack, options.ackTimeout()));
+                null, delivery -> new HandlerInvocation<>(delivery, traced, delivery::ack, options.ackTimeout()));
     }
 
     /** See {@code GroupReader.transform}. */
@@ -126,12 +128,19 @@ public final class GroupConsumer<T> {
             OutputBuffer results = new OutputBuffer(options.maxPendingBytes());
             return new HandlerInvocation<>(
                     delivery,
-                    event -> Flowable.fromPublisher(transformer.transform(event))
+                    traced(event -> Flowable.fromPublisher(transformer.transform(event))
                             .doOnNext(record -> results.add(record, outputSerializer))
-                            .ignoreElements(),
+                            .ignoreElements()),
                     () -> delivery.ack(results.records, results.bytes),
                     options.ackTimeout());
         }));
+    }
+
+    private EventHandler<T> traced(EventHandler<T> handler) {
+        EventTracer tracer = EventTracer.of(resources);
+        return tracer == null
+                ? handler
+                : event -> tracer.traceHandler(group.name(), event, Completable.defer(() -> handler.handle(event)));
     }
 
     /** The serialized results of one attempt to transform an event. */
@@ -163,10 +172,11 @@ public final class GroupConsumer<T> {
 
     /** Rejoins outside of the handlers, so that the calls of an expired session are disposed first. */
     private Completable process(@Nullable StreamName output, Function<PendingDelivery<T>, Completable> invocation) {
-        return checkDeadLetterStream()
-                .andThen(Flowable.defer(() -> deliverySession(true, output))
-                        .flatMapCompletable(invocation::apply, false, options.concurrency())
-                        .retry(this::mayRejoin));
+        Completable handling = Flowable.defer(() -> deliverySession(true, output))
+                .flatMapCompletable(invocation::apply, false, options.concurrency())
+                .retry(this::mayRejoin);
+        // The last handler may complete on any thread.
+        return resources.loop().onSubscriberContext(checkDeadLetterStream().andThen(handling));
     }
 
     private Completable checkDeadLetterStream() {

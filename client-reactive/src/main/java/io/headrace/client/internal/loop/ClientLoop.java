@@ -53,7 +53,8 @@ public final class ClientLoop {
         this.isShared = isShared;
     }
 
-    Context context() {
+    /** Returns the loop's own context, which belongs to no verticle. */
+    public Context context() {
         return context;
     }
 
@@ -228,7 +229,12 @@ public final class ClientLoop {
 
     /** Like {@link Completable#create}, but signals each observer on its {@link #subscriberContext}. */
     public Completable createCompletable(CompletableOnSubscribe source) {
-        return Completable.create(source).lift(observer -> subscriberContext().bind(observer));
+        return onSubscriberContext(Completable.create(source));
+    }
+
+    /** Moves the result of {@code source} to each observer's {@link #subscriberContext}. */
+    public Completable onSubscriberContext(Completable source) {
+        return source.lift(observer -> subscriberContext().bind(observer));
     }
 
     /** Returns a {@link Single} that runs the operation on this loop for each subscription. */

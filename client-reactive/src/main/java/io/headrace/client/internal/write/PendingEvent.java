@@ -9,12 +9,16 @@ import io.headrace.client.Serializer;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.internal.EventTracer;
 import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.vertx.MessageSpan;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +73,11 @@ public final class PendingEvent {
 
     /** The encoded metadata, which follows the payload in a stream of records. Accessed only on the event loop. */
     private byte[] trailer = NO_BYTES;
+
+    /** The span of the write and the headers that propagate it. Set before the event is passed to the loop. */
+    private @Nullable MessageSpan span;
+
+    private List<Header> traceHeaders = List.of();
 
     /** Whether the payload is stored with an event header. */
     private final boolean framed;
@@ -142,6 +151,34 @@ public final class PendingEvent {
         return new PendingEvent(bytes, null, null, false, 0, callback);
     }
 
+    /** Starts the span of this write, on the thread that offers the event. Pieces of a byte stream are not traced. */
+    void startSpan(EventTracer tracer, StreamName stream) {
+        if (framed) {
+            traceHeaders = new ArrayList<>(1);
+            span = tracer.startWrite(stream, traceHeaders::add);
+        }
+    }
+
+    /** Returns the metadata with the trace headers, which replace those that a forwarded record already has. */
+    private StreamRecord<byte[]> tracedRecord() {
+        StreamRecord<byte[]> base = record;
+        if (base == null) {
+            base = routingKey == null
+                    ? StreamRecord.of(payload)
+                    : StreamRecord.of(payload).withKey(routingKey);
+        }
+        List<Header> headers = new ArrayList<>(base.headers());
+        traceHeaders.forEach(trace -> headers.removeIf(header -> header.name().equals(trace.name())));
+        headers.addAll(traceHeaders);
+        return base.withHeaders(headers);
+    }
+
+    private void endSpan(@Nullable Throwable failure) {
+        if (span != null) {
+            ClientLoop.invokeSafely(started -> started.end(failure), span);
+        }
+    }
+
     /**
      * Encodes the metadata as the stream's format requires. Must be called once, before the event is routed.
      *
@@ -153,7 +190,9 @@ public final class PendingEvent {
             return new IllegalArgumentException("an earlier event for stream " + stream + " has failed");
         }
         try {
-            if (format == StreamFormat.RECORDS) {
+            if (format == StreamFormat.RECORDS && !traceHeaders.isEmpty()) {
+                trailer = RecordEncoder.trailer(tracedRecord());
+            } else if (format == StreamFormat.RECORDS) {
                 trailer = record == null ? RecordEncoder.trailer(routingKey) : RecordEncoder.trailer(record);
             } else if (record != null) {
                 RecordEncoder.checkBareValue(record);
@@ -218,14 +257,17 @@ public final class PendingEvent {
     }
 
     public void onDurable() {
+        endSpan(null);
         ClientLoop.invokeSafely(target -> target.onDurable(heldBytes()), callback);
     }
 
     public void onFailed(HeadraceException cause) {
+        endSpan(cause);
         ClientLoop.invokeSafely(target -> target.onFailed(cause), callback);
     }
 
     void onRejected(IllegalArgumentException cause) {
+        endSpan(cause);
         ClientLoop.invokeSafely(target -> target.onRejected(cause), callback);
     }
 

@@ -10,6 +10,7 @@ import io.headrace.client.StreamSegment;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
 import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.EventTracer;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.reactivex.rxjava3.core.Completable;
@@ -48,6 +49,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
     private final WriteTarget target;
     private final WriterOptions options;
     private final boolean isRecoverable;
+    private final @Nullable EventTracer tracer;
 
     private final PendingEventQueue offered = new PendingEventQueue();
     private final AtomicLong heldBytes = new AtomicLong();
@@ -106,6 +108,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
         this.target = target;
         this.options = options;
         this.isRecoverable = isRecoverable;
+        this.tracer = EventTracer.of(resources);
     }
 
     /** Accepts an event, or fails it if it would exceed the in-flight limit. */
@@ -132,6 +135,9 @@ public final class StreamWriter implements SegmentWriter.Owner {
      * limit.
      */
     public void offerUnchecked(PendingEvent event) {
+        if (tracer != null) {
+            event.startSpan(tracer, stream);
+        }
         heldBytes.addAndGet(event.heldBytes());
         if (offered.offer(event) && !loop.execute(this::drain)) {
             rejectOffered();
