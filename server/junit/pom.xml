@@ -14,6 +14,8 @@
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
+    <!-- To build only the example: mvn verify -Plong -pl server/junit -am -DskipTests -Dexample.skip=false -->
+    <example.skip>${skipTests}</example.skip>
   </properties>
 
   <dependencies>
@@ -51,4 +53,55 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <id>long</id>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- Tests the example service as a separate project. Headrace is installed into a repository under target. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-invoker-plugin</artifactId>
+            <configuration>
+              <skipInstallation>${example.skip}</skipInstallation>
+              <skipInvocation>${example.skip}</skipInvocation>
+              <projectsDirectory>${project.basedir}/../../client-reactive/examples</projectsDirectory>
+              <pomIncludes>
+                <pomInclude>service/pom.xml</pomInclude>
+              </pomIncludes>
+              <cloneProjectsTo>${project.build.directory}/examples</cloneProjectsTo>
+              <localRepositoryPath>${project.build.directory}/repository</localRepositoryPath>
+              <settingsFile>src/test/invoker-settings.xml</settingsFile>
+              <mergeUserSettings>true</mergeUserSettings>
+              <streamLogsOnFailures>true</streamLogsOnFailures>
+              <failIfNoProjects>true</failIfNoProjects>
+              <goals>
+                <goal>test</goal>
+              </goals>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>install</goal>
+                  <goal>run</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>named-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <example.skip>true</example.skip>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -77,6 +77,15 @@ final class DocumentedClientExamplesTest extends ClientTest {
                 .contains("```java\n" + tour.substring(tour.indexOf("public class")) + "```\n");
     }
 
+    /** Compares only the source, because the service is built and tested as a separate project. */
+    @Test
+    void matchesServiceListing() throws IOException {
+        String service = Files.readString(
+                ROOT.resolve("client-reactive/examples/service/src/main/java/example/OrderService.java"));
+        assertThat(Files.readString(ROOT.resolve("docs/guides/vertx.md")))
+                .contains("```java\n" + service.substring(service.indexOf("public class")) + "```\n");
+    }
+
     private static String session(String name, String output) {
         return "```\n$ java -cp \"server/target/headrace/lib/*\" client-reactive/examples/reactive/" + name + ".java\n"
                 + output + "```\n";
