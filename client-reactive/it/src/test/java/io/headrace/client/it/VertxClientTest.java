@@ -119,6 +119,15 @@ final class VertxClientTest extends ClientTest {
         assertThat(onContext).containsExactly(true);
     }
 
+    /** Vert.x clients refer to their state weakly, and rely on the context that created them to retain it. */
+    @Test
+    void survivesGarbageCollection() {
+        System.gc();
+        StreamName stream = stream("events", 1);
+        shared.writer(stream, Serializers.utf8()).write("1").ignoreElement().blockingAwait();
+        assertThat(readAll(stream)).containsExactly("1");
+    }
+
     @Test
     void runsOnEventLoopOfCreatingVerticle() {
         Thread signalling = shared.administration()

@@ -22,6 +22,10 @@ public final class ClientLoopGroup {
     private final List<ClientLoop> all;
     private final Queue<Supplier<Future<Void>>> clients = new ConcurrentLinkedQueue<>();
     private final boolean isShared;
+
+    /** Owns the Vert.x clients of shared loops. */
+    private final Context detached;
+
     private final AtomicBoolean isClosing = new AtomicBoolean();
     private final Promise<Void> closed = Promise.promise();
 
@@ -29,6 +33,7 @@ public final class ClientLoopGroup {
         this.vertx = vertx;
         this.all = contexts.map(context -> new ClientLoop(context, isShared)).toList();
         this.isShared = isShared;
+        this.detached = ApplicationContexts.createDetached(all.get(0).context());
     }
 
     /** Starts {@code count} event loops on daemon threads. */
@@ -73,7 +78,7 @@ public final class ClientLoopGroup {
      * close their connections while group members are still leaving.
      */
     public <T> T callDetached(Supplier<T> action) {
-        return isShared ? ApplicationContexts.callDetached(all.get(0).context(), action) : action.get();
+        return isShared ? ApplicationContexts.callAs(detached, action) : action.get();
     }
 
     public Vertx vertx() {

@@ -31,21 +31,26 @@ public final class ApplicationContexts {
     }
 
     /**
-     * Calls {@code action} on the calling thread, but outside the caller's context. Vert.x does not close the clients
-     * that the action creates, and completes the futures that it creates on the event loop of {@code loop}.
+     * Creates a context on the event loop of {@code other} whose clients Vert.x does not close. The caller must retain
+     * the context while they are in use: it holds the only strong reference to their state.
      */
-    public static <T> T callDetached(Context loop, Supplier<T> action) {
-        ContextInternal template = (ContextInternal) loop;
-        ContextInternal detached = template.owner()
+    public static Context createDetached(Context other) {
+        ContextInternal context = (ContextInternal) other;
+        return context.owner()
                 .contextBuilder()
-                .withEventLoop(template.nettyEventLoop())
+                .withEventLoop(context.nettyEventLoop())
                 .withCloseFuture(new CloseFuture())
                 .build();
-        ContextInternal previous = detached.beginDispatch();
+    }
+
+    /** Like {@link #runAs}, for an action with a result. */
+    public static <T> T callAs(Context context, Supplier<T> action) {
+        ContextInternal target = (ContextInternal) context;
+        ContextInternal previous = target.beginDispatch();
         try {
             return action.get();
         } finally {
-            detached.endDispatch(previous);
+            target.endDispatch(previous);
         }
     }
 
