@@ -9,12 +9,32 @@ import org.jspecify.annotations.Nullable;
 public final class ClosedException extends HeadraceException {
     private static final long serialVersionUID = 1L;
 
+    private final boolean isReplaced;
+
     public ClosedException(String message) {
         this(message, null);
     }
 
     public ClosedException(String message, @Nullable Throwable cause) {
+        this(message, cause, false);
+    }
+
+    private ClosedException(String message, @Nullable Throwable cause, boolean isReplaced) {
         super(message, cause);
+        this.isReplaced = isReplaced;
+    }
+
+    /** Returns an exception for a reader whose name has been taken by a newer one; see {@link #isReplaced}. */
+    public static ClosedException replaced(String message) {
+        return new ClosedException(message, null, true);
+    }
+
+    /**
+     * Returns whether a newer reader with the same name has replaced this one. Such a reader should not rejoin
+     * automatically, because the two would keep replacing each other.
+     */
+    public boolean isReplaced() {
+        return isReplaced;
     }
 
     @Override

@@ -201,7 +201,7 @@ final class GroupMember implements EventDispatcher.Owner {
     }
 
     HeadraceException fencedError() {
-        return new ClosedException("reader " + memberId.name() + " in reader group " + group
+        return ClosedException.replaced("reader " + memberId.name() + " in reader group " + group
                 + " was replaced by another reader with the same name; give each reader its own name");
     }
 

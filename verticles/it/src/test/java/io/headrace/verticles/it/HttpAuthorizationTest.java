@@ -201,7 +201,7 @@ final class HttpAuthorizationTest {
         Set<SocketOp> readOps = EnumSet.of(SocketOp.SUBSCRIBE, SocketOp.STATUS);
         // These operations refer to earlier state on the same connection, which does not exist here.
         Set<SocketOp> followUpOps = EnumSet.of(
-                SocketOp.PERMIT, SocketOp.UNSUBSCRIBE, SocketOp.COMMIT, SocketOp.ABORT, SocketOp.ACKNOWLEDGE);
+                SocketOp.PERMIT, SocketOp.UNSUBSCRIBE, SocketOp.COMMIT, SocketOp.ABORT, SocketOp.ACKNOWLEDGE, SocketOp.ACK, SocketOp.NACK);
         for (String user : List.of(GUEST, READER)) {
             WebSocket socket = socket(user);
             for (SocketOp op : SocketOp.values()) {
@@ -212,7 +212,9 @@ final class HttpAuthorizationTest {
                 if (op != SocketOp.PUBLISH && op.fields().contains("transaction")) {
                     message.put("transaction", new UUID(1, 2).toString());
                 }
-                if (followUpOps.contains(op)) {
+                if (op == SocketOp.PING) {
+                    assertThat(exchange(socket, message).getString("op")).isEqualTo("pong");
+                } else if (followUpOps.contains(op)) {
                     assertThat(exchange(socket, message).getString("op"))
                             .as("%s by %s", op, user)
                             .isEqualTo("error");
@@ -253,6 +255,11 @@ final class HttpAuthorizationTest {
                 .isEqualTo(403);
         assertThat(status(HttpMethod.GET, "/v1/scopes/s/readergroups/new", "admin"))
                 .isEqualTo(404);
+        JsonObject deadLettering = join.copy()
+                .put("streams", List.of("s/t"))
+                .put("onFailure", "deadLetter")
+                .put("deadLetterStream", "s/secret");
+        assertThat(exchange(socket, deadLettering).getInteger("status")).isEqualTo(403);
         assertThat(exchange(socket, join.put("streams", List.of("s/t"))).getString("op"))
                 .isEqualTo("joined");
     }

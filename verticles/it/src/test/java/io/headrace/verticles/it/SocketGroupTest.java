@@ -5,6 +5,12 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.ClosedException;
+import io.headrace.client.DeadLetter;
+import io.headrace.testkit.net.FaultProxy;
+import java.util.concurrent.TimeUnit;
+import java.net.URI;
+import java.util.Map;
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
@@ -13,6 +19,8 @@ import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
@@ -119,11 +127,7 @@ final class SocketGroupTest extends GatewayTest {
                 }
             }
             first.send(acknowledge(last));
-            // A duplicate reader name and an already acknowledged position are both rejected.
-            try (TestWebSocketPeer other = new TestWebSocketPeer()) {
-                other.send(join("r", 1));
-                assertThat(other.nextJson().getInteger("status")).isEqualTo(409);
-            }
+            // An already acknowledged position is rejected.
             first.send(acknowledge(last));
             JsonObject rejected = first.nextJson();
             while (!rejected.getString("op").equals("error")) {
@@ -234,53 +238,144 @@ final class SocketGroupTest extends GatewayTest {
             assertThat(peer.nextJson().getInteger("status")).isEqualTo(400);
             peer.send(join("r", 1).put("group", "nowhere"));
             assertThat(peer.nextJson().getString("field")).isEqualTo("group");
+            for (Map.Entry<String, Object> invalid : Map.<String, Object>of(
+                            "sessionTimeout", 1, "maxAttempts", 0, "onFailure", "retry", "deadLetterStream", "a/b")
+                    .entrySet()) {
+                peer.send(join("r", 1).put(invalid.getKey(), invalid.getValue()));
+                assertThat(peer.nextJson().getString("field")).isEqualTo(invalid.getKey());
+            }
             peer.send(acknowledge(new JsonObject().put("position", "position:AAAA")));
             assertThat(peer.nextJson().getString("field")).isEqualTo("id");
         }
     }
 
-    /** Takeover frees the segments of a reader whose server crashed, but must not evict a live member. */
     @Test
-    void rejectsTakeoverOfConnectedMember() throws Exception {
+    void replacesMemberWithSameName() throws Exception {
         createStream("a", 1);
         createGroup();
-        write(0, 1);
-        try (TestWebSocketPeer member = new TestWebSocketPeer();
-                TestWebSocketPeer other = new TestWebSocketPeer()) {
-            member.send(join("r", 10));
-            assertJoined(member);
-            number(member.nextJson());
-            assertThat(other.send(join("r", 10).put("takeover", true))
-                            .nextJson()
-                            .getInteger("status"))
-                    .isEqualTo(409);
-            try (HeadraceClient watcher = HeadraceClient.connect(server.controller())) {
-                assertThat(watcher.readerGroups(scope).group("g").readers().blockingGet())
-                        .hasSize(1);
-            }
+        write(0, 2);
+        try (TestWebSocketPeer older = new TestWebSocketPeer();
+                TestWebSocketPeer newer = new TestWebSocketPeer()) {
+            assertJoined(older.send(join("r", 1)));
+            JsonObject first = older.nextJson();
+            assertJoined(newer.send(join("r", 1).put("takeover", true)));
+            assertThat(number(newer.nextJson())).isZero();
+            assertError(older, 409, "was replaced by another reader with the same name");
+            assertError(newer.send(answer("ack", first)), 400, "does not belong to this membership");
+
+            // The same applies to members of other nodes, which use another client.
+            TestSubscriber<Delivery<String>> remote =
+                    group.reader("r", Serializers.utf8()).deliveries().test();
+            assertError(newer, 409, "was replaced");
+            assertJoined(newer.send(join("r", 1)));
+            assertThat(number(newer.nextJson())).isZero();
+            remote.awaitDone(TIMEOUT.toSeconds(), TimeUnit.SECONDS).assertError(ClosedException.class);
         }
     }
 
     @Test
-    void takesOverReaderOfCrashedServer() throws Exception {
+    void replacesMemberOfHalfOpenConnection() throws Exception {
         createStream("a", 1);
         createGroup();
-        write(0, 10);
-        HeadraceClient lost = HeadraceClient.connect(server.controller());
-        TestSubscriber<Event<String>> reading = lost.readerGroups(scope)
-                .group("g")
-                .reader("r", Serializers.utf8())
-                .deliveries()
-                .doOnNext(Delivery::ack)
-                .map(Delivery::event)
-                .test(3);
-        SubscriberAwaiter.await(reading, 3);
-        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
-            peer.send(join("r", 10));
-            assertJoined(peer);
-            number(peer.nextJson());
+        write(0, 1);
+        try (FaultProxy network = FaultProxy.to(server.http().getPort());
+                TestWebSocketPeer lost = connectThrough(network);
+                TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            assertJoined(lost.send(join("r", 1).put("sessionTimeout", 600)));
+            number(lost.nextJson());
+            network.blackhole();
+            assertJoined(peer.send(join("r", 1)));
+            assertThat(number(peer.nextJson())).isZero();
         }
-        lost.close();
+    }
+
+    /** The idle member sends nothing but pongs. */
+    @Test
+    void removesSilentMemberButKeepsIdleMember() throws Exception {
+        createStream("a", 1);
+        createGroup();
+        write(0, 1);
+        try (FaultProxy network = FaultProxy.to(server.http().getPort());
+                TestWebSocketPeer silent = connectThrough(network);
+                TestWebSocketPeer idle = new TestWebSocketPeer()) {
+            assertJoined(silent.send(join("silent", 1).put("sessionTimeout", 4)));
+            number(silent.nextJson());
+            assertJoined(idle.send(join("idle", 1).put("sessionTimeout", 3)));
+            network.hold(FaultProxy.Direction.TO_SERVER);
+            assertError(silent, 408, "silent for 4 seconds");
+            assertThat(number(idle.nextJson())).isZero();
+            assertThat(idle.send(message("ping", "h")).nextJson()).isEqualTo(message("pong", "h"));
+        }
+    }
+
+    @Test
+    void resumesAtFirstUnacknowledgedEvent() throws Exception {
+        createStream("a", 1);
+        createGroup();
+        write(0, 3);
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            assertJoined(peer.send(join("r", 3)));
+            List<JsonObject> events = List.of(peer.nextJson(), peer.nextJson(), peer.nextJson());
+            peer.send(answer("ack", events.get(2))).send(answer("ack", events.get(0)));
+            assertError(peer.send(answer("nack", events.get(0))), 400, "has already been answered");
+            assertThat(peer.send(message("unsubscribe", "g")).nextJson()).isEqualTo(message("ended", "g"));
+            assertJoined(peer.send(join("r", 1)));
+            assertThat(number(peer.nextJson())).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void appliesFailurePolicyAfterLastAttempt() throws Exception {
+        createStream("a", 1);
+        createGroup();
+        write(0, 3);
+        StreamName failed = new StreamName(scope, "failed");
+        JsonObject deadLettering = join("r", 1)
+                .put("maxAttempts", 1)
+                .put("onFailure", "deadLetter")
+                .put("deadLetterStream", failed.toString());
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            assertJoined(peer.send(join("r", 1).put("maxAttempts", 2)));
+            JsonObject retried = rejectAndGetNext(peer, peer.nextJson());
+            assertThat(number(retried)).isZero();
+            assertThat(retried.getInteger("attempt")).isEqualTo(2);
+            assertError(peer.send(answer("nack", retried).put("error", "no stock")), 422, "failed: no stock;");
+
+            assertJoined(peer.send(deadLettering));
+            assertError(peer, 404, "dead-letter stream " + failed + " does not exist");
+            client.administration().createStream(failed, StreamConfiguration.fixed(1).withFormat(StreamFormat.RECORDS)).ignoreElement().blockingAwait();
+            assertJoined(peer.send(deadLettering));
+            assertThat(number(rejectAndGetNext(peer, peer.nextJson()))).isEqualTo(1);
+            Event<String> letter =
+                    client.reader(failed, Serializers.utf8()).events().blockingFirst();
+            assertThat(letter.value()).isEqualTo("0");
+            assertThat(DeadLetter.of(letter).orElseThrow().error()).isEqualTo("no stock");
+            assertThat(peer.send(message("unsubscribe", "g")).nextJson()).isEqualTo(message("ended", "g"));
+
+            assertJoined(peer.send(join("r", 1).put("maxAttempts", 1).put("onFailure", "skip")));
+            assertThat(number(rejectAndGetNext(peer, peer.nextJson()))).isEqualTo(2);
+        }
+    }
+
+    private static JsonObject rejectAndGetNext(TestWebSocketPeer peer, JsonObject event) throws InterruptedException {
+        return peer.send(answer("nack", event).put("error", "no stock"))
+                .send(message("permit", "g").put("permits", 1))
+                .nextJson();
+    }
+
+    private static JsonObject answer(String op, JsonObject event) {
+        return message(op, "g").put("delivery", event.getString("delivery"));
+    }
+
+    private static void assertError(TestWebSocketPeer peer, int status, String detail) throws InterruptedException {
+        JsonObject error = peer.nextJson();
+        assertThat(error.getInteger("status")).as(error.encode()).isEqualTo(status);
+        assertThat(error.getString("detail")).contains(detail);
+    }
+
+    private static TestWebSocketPeer connectThrough(FaultProxy network) {
+        return new TestWebSocketPeer(
+                true, TestWebSocketPeer.JSON, URI.create("ws://" + network.address() + "/v1/socket"));
     }
 
     /** Every event is read, and acknowledged events are read exactly once, despite scaling and disconnects. */

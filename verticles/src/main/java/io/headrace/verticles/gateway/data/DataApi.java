@@ -101,7 +101,6 @@ public final class DataApi {
     /** Called once per ping interval. */
     void tick() {
         producers.tick();
-        memberships.tick();
         List.copyOf(sessions).forEach(SocketSession::tick);
     }
 
@@ -118,6 +117,10 @@ public final class DataApi {
         SocketSession session = new SocketSession(socket, channel, this, principal);
         sessions.add(session);
         session.start(() -> sessions.remove(session));
+    }
+
+    Vertx vertx() {
+        return context.owner();
     }
 
     DataOptions options() {

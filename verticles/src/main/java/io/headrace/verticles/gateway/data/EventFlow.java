@@ -21,7 +21,7 @@ import org.reactivestreams.Subscription;
  *
  * @param <M> the message type that events are converted to on the client's event loop
  */
-final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
+final class EventFlow<M> implements FlowableSubscriber<EventFlow.Item<M>> {
     /**
      * A batch ends once it reaches this size, and the next one starts after it has been written. Vert.x backpressure is
      * not sufficient: it reports a full write queue only at sixteen messages, regardless of their size.
@@ -33,6 +33,14 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
 
     /** Reader options for a peer with a single subscription. */
     static final ReaderOptions DEFAULT_READER_OPTIONS = readerOptions(BATCH_BYTES);
+
+    /**
+     * An event to forward.
+     *
+     * @param encoder converts the event once its value is available; called on the client's event loop
+     * @param onSkipped called instead if the event lies in a damaged range that an operator has skipped
+     */
+    record Item<M>(Event<byte[]> event, Function<Event<byte[]>, M> encoder, Runnable onSkipped) {}
 
     /** Receives the events of a flow. */
     interface Sink<M> {
@@ -64,7 +72,6 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
 
     private final Context context;
     private final LargeEventFetcher largeEvents;
-    private final Function<Event<byte[]>, M> encoder;
     private final Sink<M> sink;
 
     private @Nullable Subscription upstream;
@@ -89,10 +96,9 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
     /** Completes when the most recent large event has been sent. */
     private Future<Void> pendingFetch = Future.succeededFuture();
 
-    EventFlow(Context context, LargeEventFetcher largeEvents, Function<Event<byte[]>, M> encoder, Sink<M> sink) {
+    EventFlow(Context context, LargeEventFetcher largeEvents, Sink<M> sink) {
         this.context = context;
         this.largeEvents = largeEvents;
-        this.encoder = encoder;
         this.sink = sink;
     }
 
@@ -107,8 +113,13 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
                 .withMaxEventBytes(32 << 20);
     }
 
-    void start(Flowable<Event<byte[]>> events) {
-        events.subscribe(this);
+    /** @param encoder converts each event; called on the client's event loop */
+    void start(Flowable<Event<byte[]>> events, Function<Event<byte[]>, M> encoder) {
+        start(events.map(event -> new Item<>(event, encoder, () -> {})));
+    }
+
+    void start(Flowable<Item<M>> items) {
+        items.subscribe(this);
     }
 
     /** Adds permits for the given number of events; {@link Long#MAX_VALUE} means unbounded. */
@@ -155,14 +166,15 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
     }
 
     @Override
-    public void onNext(Event<byte[]> event) {
+    public void onNext(Item<M> item) {
+        Event<byte[]> event = item.event;
         remaining--;
         if (!event.hasValue() && !event.isTombstone()) {
             // The event exceeds the batch size, so it ends this batch.
-            context.runOnContext(nothing -> fetch(event));
+            context.runOnContext(nothing -> fetch(item));
             return;
         }
-        M message = encoder.apply(event);
+        M message = item.encoder.apply(event);
         // Measure the message, not the event: its position lists all segments.
         bytes += sink.lengthOf(message);
         boolean isLast = remaining == 0 || bytes >= batchBytes;
@@ -177,23 +189,24 @@ final class EventFlow<M> implements FlowableSubscriber<Event<byte[]>> {
         }
     }
 
-    private void fetch(Event<byte[]> event) {
+    private void fetch(Item<M> item) {
         pendingFetch = largeEvents
-                .withReservation(sink.channel(), event, reservation -> fetch(event, reservation))
+                .withReservation(sink.channel(), item.event, reservation -> fetch(item, reservation))
                 .onComplete(done -> onBatchSent(), this::failed);
     }
 
-    private Future<Void> fetch(Event<byte[]> event, UnsentBytesLimiter.Reservation reservation) {
+    private Future<Void> fetch(Item<M> item, UnsentBytesLimiter.Reservation reservation) {
         if (isTerminated) {
             return Future.succeededFuture();
         }
-        long length = event.pointer().length();
+        long length = item.event.pointer().length();
         return largeEvents
-                .fetch(event, encoder)
+                .fetch(item.event, item.encoder)
                 .compose(message -> reservation.trackWrite(length, deliver(message)), cause -> {
                     if (cause instanceof DamagedDataException damage && damage.resumeOffset() >= 0) {
                         // The event overlaps a range skipped by an operator, so return its permit.
                         addPermits(1);
+                        item.onSkipped.run();
                         return Future.succeededFuture();
                     }
                     return Future.failedFuture(cause);

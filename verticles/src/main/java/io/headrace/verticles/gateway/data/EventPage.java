@@ -39,11 +39,11 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
             return;
         }
         EventFlow<JsonObject> flow =
-                new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, EventJson::of, this);
+                new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, this);
         // Runs when the response ends or the peer disconnects.
         request.addEndHandler(ended -> flow.cancel());
         flow.permit(remaining);
-        flow.start(source);
+        flow.start(source, EventJson::of);
     }
 
     @Override

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.client.ProcessingException;
 import io.headrace.client.ClosedException;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceException;
@@ -40,6 +41,8 @@ final class HttpErrorMapper {
             return 410;
         } else if (failure instanceof RejectedException) {
             return 400;
+        } else if (failure instanceof ProcessingException) {
+            return 422;
         } else if (failure instanceof OverloadedException
                 || failure instanceof UnavailableException
                 || failure instanceof ClosedException) {

@@ -78,7 +78,7 @@ final class ServerSentEventSink implements EventFlow.Sink<String> {
         if (response.closed()) {
             return;
         }
-        EventFlow<String> flow = new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, encoder, this);
+        EventFlow<String> flow = new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, this);
         response.setChunked(true)
                 .putHeader("Content-Type", CONTENT_TYPE)
                 // Compressing proxies would buffer the events.
@@ -97,7 +97,7 @@ final class ServerSentEventSink implements EventFlow.Sink<String> {
         });
         var unused = send(greeting(start));
         flow.permit(Long.MAX_VALUE);
-        flow.start(events);
+        flow.start(events, encoder);
     }
 
     /**

@@ -4,6 +4,7 @@ package io.headrace.verticles.gateway.data;
 import static io.headrace.security.Permission.read;
 import static io.headrace.security.Permission.update;
 
+import io.headrace.client.FailurePolicy;
 import io.headrace.client.StreamName;
 import io.headrace.security.AuditEvent.Origin;
 import io.headrace.security.Permission;
@@ -52,9 +53,13 @@ final class SocketAuthorizer {
                         new Permission(Resource.scope(group.scope()), auth.requiredReaderLevel()),
                         new Permission(Resource.readerGroup(group.scope(), group.name()), auth.requiredReaderLevel())));
                 message.streams().forEach(stream -> all.add(read(stream(stream))));
+                if (message.consumerOptions().onFailure() instanceof FailurePolicy.SendToDeadLetters policy) {
+                    // The gateway writes dead letters with its own credentials.
+                    all.add(update(stream(policy.stream())));
+                }
                 yield all;
             }
-            case PERMIT, UNSUBSCRIBE, COMMIT, ABORT, ACKNOWLEDGE -> List.of();
+            case PERMIT, UNSUBSCRIBE, COMMIT, ABORT, ACKNOWLEDGE, ACK, NACK, PING -> List.of();
         };
     }
 

@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
-import io.headrace.client.ConflictException;
+import io.headrace.client.ClosedException;
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
-import io.headrace.client.EventPointer;
+import io.headrace.client.ProcessingException;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
 import io.headrace.codecs.name.SegmentName;
@@ -18,72 +18,85 @@ import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.time.Duration;
 import java.util.HashSet;
-import java.util.Queue;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * Acts as a regular reader group member on behalf of a WebSocket. An event counts as read once the peer acknowledges
- * it, and another member would resume after that event. The membership briefly outlives a lost connection, so no
- * segments are reassigned if the peer reconnects in time under the same name.
+ * Acts as a regular reader group member on behalf of a WebSocket, and forwards the peer's acknowledgements to the
+ * client. The client's heartbeats show that this node is alive, so the member leaves when the peer goes silent. It
+ * briefly outlives a lost connection, so no segments are reassigned if the peer reconnects in time under the same name.
  */
 final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedEvent> {
     /** Delivery pauses at this number of unacknowledged events. */
-    private static final int MAX_UNACKNOWLEDGED = 1_000;
+    static final int MAX_PENDING_EVENTS = 1_000;
 
-    /**
-     * Delivery pauses when the unacknowledged positions reach this total length. Each position lists all of the
-     * member's segments.
-     */
-    private static final int MAX_UNACKNOWLEDGED_CHARACTERS = 1 << 20;
+    /** Delivery pauses when the unacknowledged events and their positions reach this size. */
+    static final int MAX_PENDING_BYTES = 1 << 20;
 
-    /** Acknowledgement timeout. An unacknowledged event holds back the group's position. */
-    private static final long MAX_UNACKNOWLEDGED_MINUTES = 5;
+    /** How long a membership outlives its connection, unless its session timeout is shorter. */
+    private static final long GRACE_MILLIS = 3_000;
 
-    private static final long RETRY_MILLIS = 50;
+    /** A delivery that the peer must answer. Its position lists all of the member's segments. */
+    private record SentEvent(Delivery<byte[]> delivery, String position) {
+        /** Includes large events, which are fetched again if they become dead letters. */
+        long bytes() {
+            return (long) position.length() + delivery.event().pointer().length();
+        }
+    }
 
-    /** How long to wait for a previous reader with the same name to leave the group. */
-    static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** An encoded event with its stream name and delivery ID. */
+    record EncodedEvent(
+            SocketFrame frame, String stream, String position, String deliveryId, Delivery<byte[]> delivery) {}
 
-    /** An encoded event with its stream name and serialized position. */
-    record EncodedEvent(SocketFrame frame, String stream, String position, EventPointer pointer) {}
+    /** The failure that a peer reported with {@code nack}. */
+    private static final class PeerFailure extends Exception {
+        private static final long serialVersionUID = 1L;
 
-    /** The position and send time of an unacknowledged event. */
-    private record SentEvent(String position, EventPointer pointer, long nanos) {}
+        /** Replaces control characters, because the text is logged. */
+        PeerFailure(String error) {
+            super(error.replaceAll("\\p{Cc}", " "), null, false, false);
+        }
+
+        @Override
+        @SuppressWarnings("OverrideThrowableToString") // Dead letters record the peer's text, not a server class name.
+        public String toString() {
+            return String.valueOf(getMessage());
+        }
+    }
 
     private final String id;
     private final SocketPeer peer;
     private final Consumer<StreamName> checkStream;
     private final Context context;
-    private final LargeEventFetcher largeEvents;
-    private final Flowable<Delivery<byte[]>> events;
+    private final Duration sessionTimeout;
     private final Runnable endHandler;
+    private final EventFlow<EncodedEvent> flow;
 
-    /** Unacknowledged deliveries in order. Filled on the client's event loop. */
-    private final Queue<Delivery<byte[]>> deliveries = new ConcurrentLinkedQueue<>();
+    /** Makes delivery IDs unique, so that a late response cannot match another event after the peer has rejoined. */
+    private final String deliveryPrefix =
+            Long.toUnsignedString(ThreadLocalRandom.current().nextLong(), Character.MAX_RADIX) + "-";
 
-    private final Deque<SentEvent> unacknowledged = new ArrayDeque<>();
+    private final AtomicLong deliveryCount = new AtomicLong();
+
+    /** Keyed by delivery ID, in delivery order. */
+    private final Map<String, SentEvent> unacknowledged = new LinkedHashMap<>();
 
     /** Streams that have passed {@link #checkStream}. */
     private final Set<String> checked = new HashSet<>();
 
-    /** Total length of the positions in {@link #unacknowledged}. */
-    private long unacknowledgedCharacters;
-
-    private EventFlow<EncodedEvent> flow;
-    private long permits;
-    private long retryUntilNanos;
+    private long unacknowledgedBytes;
+    private Runnable stopWatching = () -> {};
     private boolean isDisconnected;
     private boolean hasLeft;
 
     /**
      * @param checkStream throws {@link ProblemException} if the peer may not read a stream
-     * @param events joins the group on subscription
      * @param endHandler called once when the membership ends
      */
     SocketMembership(
@@ -92,46 +105,45 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
             Consumer<StreamName> checkStream,
             Context context,
             LargeEventFetcher largeEvents,
-            Flowable<Delivery<byte[]>> events,
+            Duration sessionTimeout,
             Runnable endHandler) {
         this.id = id;
         this.peer = peer;
         this.checkStream = checkStream;
         this.context = context;
-        this.largeEvents = largeEvents;
-        this.events = events;
+        this.sessionTimeout = sessionTimeout;
         this.endHandler = endHandler;
-        this.flow = newFlow();
+        this.flow = new EventFlow<>(context, largeEvents, this);
     }
 
-    private EventFlow<EncodedEvent> newFlow() {
-        return new EventFlow<>(context, largeEvents, this::delivery, this);
+    /** Joins the group by subscribing to its deliveries. */
+    void join(Flowable<Delivery<byte[]>> deliveries, long permits) {
+        stopWatching = peer.watchSilence(
+                sessionTimeout,
+                () -> onFailure(new ProblemException(
+                        408,
+                        "reader was removed from its group because its connection was silent for "
+                                + sessionTimeout.toSeconds() + " seconds; join again")));
+        flow.permit(permits);
+        flow.start(deliveries.map(
+                delivery -> new EventFlow.Item<>(delivery.event(), event -> encode(delivery, event), delivery::ack)));
     }
 
-    private EncodedEvent delivery(Event<byte[]> event) {
+    private EncodedEvent encode(Delivery<byte[]> delivery, Event<byte[]> event) {
         String position = ReadPositionFormat.format(event.position());
         String segment = event.pointer().segment();
         String stream =
                 SegmentName.parse(segment).map(SegmentName::scopedStream).orElse(segment);
-        JsonObject message =
-                SocketMessage.response("event", id).put("stream", stream).put(EventJson.POSITION, position);
-        return new EncodedEvent(peer.format().encodeEvent(message, event), stream, position, event.pointer());
-    }
-
-    /** Joins the group, retrying while a previous reader with the same name is still leaving. */
-    void join(long initialPermits, boolean isLeaving) {
-        permits = initialPermits;
-        retryUntilNanos = System.nanoTime() + (isLeaving ? MAX_RETRY_NANOS : 0);
-        startFlow();
-    }
-
-    private void startFlow() {
-        flow.permit(permits);
-        flow.start(events.doOnNext(deliveries::add).map(Delivery::event));
+        String deliveryId = deliveryPrefix + deliveryCount.incrementAndGet();
+        JsonObject message = SocketMessage.response("event", id)
+                .put("stream", stream)
+                .put(EventJson.POSITION, position)
+                .put(SocketMessage.DELIVERY, deliveryId)
+                .put("attempt", delivery.attempt());
+        return new EncodedEvent(peer.format().encodeEvent(message, event), stream, position, deliveryId, delivery);
     }
 
     void permit(long count) {
-        permits += count;
         flow.permit(count);
     }
 
@@ -139,51 +151,63 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
         flow.pump();
     }
 
-    /** Acknowledges all events up to and including the given position. */
-    void acknowledge(String position) {
-        if (unacknowledged.stream().noneMatch(sent -> sent.position.equals(position))) {
+    /** Acknowledges all unanswered deliveries up to and including the one with the given position. */
+    void acknowledgeUpTo(String position) {
+        if (unacknowledged.values().stream().noneMatch(sent -> sent.position.equals(position))) {
             throw ProblemException.badField(EventJson.POSITION, "must identify a delivered, unacknowledged event");
         }
         SentEvent last;
+        boolean isAccepted;
         do {
-            last = unacknowledged.remove();
-            unacknowledgedCharacters -= last.position.length();
+            last = remove(unacknowledged.keySet().iterator().next());
+            isAccepted = last.delivery.ack();
         } while (!last.position.equals(position));
-        Delivery<byte[]> delivery;
-        do {
-            delivery = deliveries.remove();
-            delivery.ack();
-        } while (!delivery.event().pointer().equals(last.pointer));
-        flow.pump();
+        onAnswered(isAccepted);
     }
 
-    /** Ends the membership if the oldest unacknowledged event has timed out as of {@code nowNanos}. */
-    void checkAckTimeout(long nowNanos) {
-        SentEvent oldest = unacknowledged.peek();
-        if (oldest != null && nowNanos - oldest.nanos > TimeUnit.MINUTES.toNanos(MAX_UNACKNOWLEDGED_MINUTES)) {
-            leave();
-            peer.sendError(
-                    id,
-                    new ProblemException(
-                            408,
-                            "reader was removed from its group because it did not acknowledge an event" + " within "
-                                    + MAX_UNACKNOWLEDGED_MINUTES + " minutes; join again"));
+    void ack(String deliveryId) {
+        onAnswered(remove(deliveryId).delivery.ack());
+    }
+
+    void nack(String deliveryId, String error) {
+        onAnswered(remove(deliveryId).delivery.nack(new PeerFailure(error)));
+    }
+
+    private SentEvent remove(String deliveryId) {
+        SentEvent sent = unacknowledged.remove(deliveryId);
+        if (sent == null) {
+            throw ProblemException.badField(
+                    SocketMessage.DELIVERY,
+                    deliveryId.startsWith(deliveryPrefix)
+                            ? "has already been answered; send ack or nack only once for each delivery"
+                            : "does not belong to this membership; unacknowledged events are delivered again, with a"
+                                    + " new ID, after each join");
+        }
+        unacknowledgedBytes -= sent.bytes();
+        return sent;
+    }
+
+    private void onAnswered(boolean isAccepted) {
+        flow.pump();
+        if (!isAccepted) {
+            throw ProblemException.badField(
+                    SocketMessage.DELIVERY,
+                    "is stale because the reader's session was interrupted; the event will be delivered again");
         }
     }
 
-    /** Marks the connection as lost. */
-    void markDisconnected() {
+    /** Starts the grace period after the connection has been lost. */
+    void onConnectionLost() {
         isDisconnected = true;
+        stopWatching.run();
+        context.owner().setTimer(Math.min(GRACE_MILLIS, sessionTimeout.toMillis()), timer -> leave());
     }
 
-    boolean isDisconnected() {
-        return isDisconnected;
-    }
-
-    /** Leaves the group. Other members resume after the last acknowledged event. */
+    /** Leaves the group. Other members resume at the first unacknowledged event of each segment. */
     void leave() {
         if (!hasLeft) {
             hasLeft = true;
+            stopWatching.run();
             flow.cancel();
             endHandler.run();
         }
@@ -195,8 +219,8 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
     }
 
     @Override
-    public int lengthOf(EncodedEvent delivery) {
-        return delivery.frame.length();
+    public int lengthOf(EncodedEvent event) {
+        return event.frame.length();
     }
 
     @Override
@@ -208,27 +232,28 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
     public boolean isFull() {
         return isDisconnected
                 || peer.isFull()
-                || unacknowledged.size() >= MAX_UNACKNOWLEDGED
-                || unacknowledgedCharacters >= MAX_UNACKNOWLEDGED_CHARACTERS;
+                || unacknowledged.size() >= MAX_PENDING_EVENTS
+                || unacknowledgedBytes >= MAX_PENDING_BYTES;
     }
 
     @Override
-    public Future<Void> onEvent(EncodedEvent delivery) {
+    public Future<Void> onEvent(EncodedEvent event) {
         if (isDisconnected) {
             return Future.succeededFuture();
         }
         // Authorize each stream: the gateway reads with its own credentials, and any member can modify the group state.
-        if (checked.add(delivery.stream)) {
+        if (checked.add(event.stream)) {
             try {
-                checkStream.accept(StreamName.of(delivery.stream));
+                checkStream.accept(StreamName.of(event.stream));
             } catch (ProblemException | IllegalArgumentException e) {
                 onFailure(e);
                 return Future.succeededFuture();
             }
         }
-        unacknowledged.add(new SentEvent(delivery.position, delivery.pointer, System.nanoTime()));
-        unacknowledgedCharacters += delivery.position.length();
-        return peer.send(delivery.frame);
+        SentEvent sent = new SentEvent(event.delivery, event.position);
+        unacknowledged.put(event.deliveryId, sent);
+        unacknowledgedBytes += sent.bytes();
+        return peer.send(event.frame);
     }
 
     @Override
@@ -239,23 +264,28 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
 
     @Override
     public void onFailure(Throwable cause) {
-        boolean canRetry = System.nanoTime() - retryUntilNanos < 0 && unacknowledged.isEmpty();
-        if (cause instanceof ConflictException && canRetry && !hasLeft) {
-            context.owner().setTimer(RETRY_MILLIS, timer -> {
-                if (!hasLeft) {
-                    flow = newFlow();
-                    startFlow();
-                }
-            });
-        } else {
-            leave();
-            peer.sendError(id, withRecoveryHint(cause));
-        }
+        leave();
+        peer.sendError(id, toProblem(cause));
     }
 
-    private static Throwable withRecoveryHint(Throwable cause) {
-        return cause instanceof TruncatedException
-                ? new ProblemException(410, cause.getMessage() + "; join again to resume at the oldest available event")
-                : cause;
+    /** Restates the client's remedies in terms of the WebSocket protocol. */
+    private static Throwable toProblem(Throwable cause) {
+        if (cause instanceof TruncatedException) {
+            return new ProblemException(
+                    410, cause.getMessage() + "; join again to resume at the oldest available event");
+        } else if (cause instanceof ClosedException closed && closed.isReplaced()) {
+            return new ProblemException(409, String.valueOf(cause.getMessage()));
+        } else if (cause instanceof ProcessingException timeout && timeout.getCause() == null) {
+            return new ProblemException(
+                    408,
+                    "reader was removed from its group because it did not acknowledge event " + timeout.pointer()
+                            + " in time; join again");
+        } else if (cause instanceof ProcessingException failed && failed.getCause() instanceof PeerFailure failure) {
+            return new ProblemException(
+                    422,
+                    "the last attempt to process event " + failed.pointer() + " failed: " + failure
+                            + "; fix the cause and join again, or set onFailure to skip or deadLetter");
+        }
+        return cause;
     }
 }

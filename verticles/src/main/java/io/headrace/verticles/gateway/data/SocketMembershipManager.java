@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.client.GroupReader;
+import io.headrace.client.ConsumerOptions;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
@@ -17,21 +19,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Tracks reader group members across all WebSockets. Confined to the gateway's event loop. */
+/** Creates the reader group members of all WebSockets. Confined to the gateway's event loop. */
 final class SocketMembershipManager {
-    /** How long a membership outlives its connection. */
-    private static final long LEASE_MILLIS = TimeUnit.SECONDS.toMillis(3);
-
     /** Identifies a reader in a group. Groups have scoped names, like streams. */
     record Reader(StreamName group, String name) {}
 
     private final HeadraceClient client;
     private final Context context;
     private final LargeEventFetcher largeEvents;
-    private final Map<Reader, SocketMembership> members = new HashMap<>();
-
-    /** Leave times of readers that may briefly remain registered in their group. */
-    private final Map<Reader, Long> leaveTimesNanos = new HashMap<>();
 
     SocketMembershipManager(HeadraceClient client, Context context, LargeEventFetcher largeEvents) {
         this.client = client;
@@ -44,16 +39,11 @@ final class SocketMembershipManager {
      * leave repeatedly.
      *
      * @param streams the streams to create the group with if it does not exist
-     * @param takeover whether to evict a stale reader of the same name left by a crashed server
      */
-    Future<Void> prepare(Reader reader, List<StreamName> streams, boolean takeover) {
+    Future<Void> prepare(Reader reader, List<StreamName> streams) {
         Completable created =
                 streams.isEmpty() ? group(reader).configuration().ignoreElement() : createGroup(reader, streams);
-        // A local member is not stale: it either leaves at its acknowledged position or stays.
-        Completable evicted = takeover && !members.containsKey(reader)
-                ? group(reader).readerOffline(reader.name)
-                : Completable.complete();
-        return RxFutureAdapter.toFuture(context, created.andThen(evicted).toSingleDefault(true))
+        return RxFutureAdapter.toFuture(context, created.toSingleDefault(true))
                 .mapEmpty();
     }
 
@@ -75,40 +65,23 @@ final class SocketMembershipManager {
                         : Completable.error(cause));
     }
 
-    /** Joins the group, first removing any disconnected member with the same name. */
+    /** Joins the group. The client replaces any member with the same name, on this or another node. */
     SocketMembership join(
-            Reader reader, String id, SocketPeer peer, SocketAuthorizer access, long permits, Runnable endHandler) {
-        SocketMembership previous = members.get(reader);
-        if (previous != null && !previous.isDisconnected()) {
-            throw new ProblemException(409, "reader " + reader.name + " is already connected to group " + reader.group);
-        }
-        if (previous != null) {
-            previous.leave();
-        }
-        var events =
-                group(reader).reader(reader.name, Serializers.bytes()).with(EventFlow.readerOptions(peer.batchBytes()));
+            Reader reader,
+            ConsumerOptions options,
+            String id,
+            SocketPeer peer,
+            SocketAuthorizer access,
+            long permits,
+            Runnable endHandler) {
+        GroupReader<byte[]> groupReader = group(reader)
+                .reader(reader.name, Serializers.bytes())
+                .with(EventFlow.readerOptions(peer.batchBytes()))
+                .with(options.withMaxPending(SocketMembership.MAX_PENDING_EVENTS, SocketMembership.MAX_PENDING_BYTES));
         SocketMembership member = new SocketMembership(
-                id, peer, access::checkGroupStream, context, largeEvents, events.deliveries(), () -> {
-                    members.remove(reader);
-                    leaveTimesNanos.put(reader, System.nanoTime());
-                    endHandler.run();
-                });
-        members.put(reader, member);
-        member.join(permits, leaveTimesNanos.containsKey(reader));
+                id, peer, access::checkGroupStream, context, largeEvents, options.sessionTimeout(), endHandler);
+        member.join(groupReader.deliveries(), permits);
         return member;
-    }
-
-    /** Removes members that have exceeded the acknowledgement timeout. Called periodically. */
-    void tick() {
-        long now = System.nanoTime();
-        List.copyOf(members.values()).forEach(member -> member.checkAckTimeout(now));
-        leaveTimesNanos.values().removeIf(leftAt -> now - leftAt > SocketMembership.MAX_RETRY_NANOS);
-    }
-
-    /** Starts the grace period of a member whose connection was lost. */
-    void onConnectionLost(SocketMembership member) {
-        member.markDisconnected();
-        context.owner().setTimer(LEASE_MILLIS, timer -> member.leave());
     }
 
     private ReaderGroup group(Reader reader) {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import java.time.Duration;
 import io.headrace.verticles.gateway.data.format.SocketFormat;
 import io.headrace.verticles.gateway.data.format.SocketFrame;
 import io.netty.channel.Channel;
@@ -37,6 +38,13 @@ interface SocketPeer {
 
     /** Sets whether a message is waiting for the shared budget. Message handling is suspended while it waits. */
     void setAwaitingCapacity(boolean isWaiting);
+
+    /**
+     * Pings the peer while it is idle, and reports once if it stays silent for the given time.
+     *
+     * @return an action that stops watching
+     */
+    Runnable watchSilence(Duration timeout, Runnable onSilent);
 
     /** Counts a controller call as in-flight bytes until it completes. */
     default <T> Future<T> trackCall(Future<T> call) {

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.vertx.core.Vertx;
+import java.time.Duration;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.security.AuditEvent.Origin;
@@ -65,6 +67,7 @@ final class SocketSession implements SocketPeer {
 
     private final ServerWebSocket socket;
     private final Channel channel;
+    private final Vertx vertx;
     private final SocketFormat format;
     private final DataOptions options;
     private final SocketAuthorizer access;
@@ -108,6 +111,8 @@ final class SocketSession implements SocketPeer {
 
     private boolean isClosed;
     private int idleTicks;
+    private long reads;
+    private long completedWrites;
 
     /**
      * Creates a session without starting it.
@@ -118,6 +123,7 @@ final class SocketSession implements SocketPeer {
     SocketSession(ServerWebSocket socket, Channel channel, DataApi api, Principal principal) {
         this.socket = socket;
         this.channel = channel;
+        this.vertx = api.vertx();
         this.format = SocketFormat.of(socket.subProtocol());
         this.options = api.options();
         this.access = new SocketAuthorizer(
@@ -142,6 +148,7 @@ final class SocketSession implements SocketPeer {
             }
         });
         Channels.onReceived(channel, bytes -> {
+            reads++;
             partialFrameBytes += bytes;
             enforceQuota();
             // Also needed for control frames: Vert.x responds to pings, and the peer may not read the pongs.
@@ -252,6 +259,50 @@ final class SocketSession implements SocketPeer {
         }
     }
 
+    @Override
+    public Runnable watchSilence(Duration timeout, Runnable onSilent) {
+        SilenceTimer timer = new SilenceTimer(timeout, onSilent);
+        timer.schedule();
+        return timer::cancel;
+    }
+
+    /** Drives a {@link PeerWatchdog}. Uses one-shot timers, which do not fire in a burst after a process pause. */
+    private final class SilenceTimer {
+        private final PeerWatchdog watchdog = new PeerWatchdog(sample());
+        private final Duration timeout;
+        private final Runnable onSilent;
+        private long timerId;
+
+        SilenceTimer(Duration timeout, Runnable onSilent) {
+            this.timeout = timeout;
+            this.onSilent = onSilent;
+        }
+
+        void schedule() {
+            timerId = vertx.setTimer(PeerWatchdog.intervalMillis(timeout), id -> check());
+        }
+
+        void cancel() {
+            vertx.cancelTimer(timerId);
+        }
+
+        private void check() {
+            PeerWatchdog.Action action = watchdog.onSample(sample());
+            if (action == PeerWatchdog.Action.EXPIRE) {
+                onSilent.run();
+                return;
+            }
+            schedule();
+            if (action == PeerWatchdog.Action.PING) {
+                var unused = socket.writePing(Buffer.buffer());
+            }
+        }
+    }
+
+    private PeerWatchdog.Sample sample() {
+        return new PeerWatchdog.Sample(reads, completedWrites, isFull() || !channel.isWritable(), isReadDeferred());
+    }
+
     private void close(short code, String reason) {
         var unused = socket.close(code, reason);
     }
@@ -306,6 +357,9 @@ final class SocketSession implements SocketPeer {
             case STATUS -> publishHandler.transactions().status(id, message);
             case JOIN -> subscriptionHandler.join(id, message);
             case ACKNOWLEDGE -> subscriptionHandler.acknowledge(id, message);
+            case ACK -> subscriptionHandler.ack(id, message);
+            case NACK -> subscriptionHandler.nack(id, message);
+            case PING -> respond(SocketMessage.response("pong", id));
         }
     }
 
@@ -338,7 +392,8 @@ final class SocketSession implements SocketPeer {
     public Future<Void> send(SocketFrame frame) {
         return isClosed()
                 ? Future.succeededFuture()
-                : UnsentBytesLimiter.trackWrite(channel, frame.length(), frame.sendTo(socket));
+                : UnsentBytesLimiter.trackWrite(channel, frame.length(), frame.sendTo(socket))
+.onSuccess(written -> completedWrites++);
     }
 
     @Override
@@ -403,6 +458,11 @@ final class SocketSession implements SocketPeer {
     }
 
     private boolean shouldPause() {
-        return isFull() || isAwaitingCapacity || isThrottled || bytesInFlight >= options.maxConnectionBytes();
+        return isFull() || isReadDeferred();
+    }
+
+    /** Returns whether reads are paused for a reason other than the peer's failure to read. */
+    private boolean isReadDeferred() {
+        return isAwaitingCapacity || isThrottled || bytesInFlight >= options.maxConnectionBytes();
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReadFrom;
@@ -66,7 +67,7 @@ final class SocketSubscriptionHandler {
         StreamName stream = message.stream();
         ReadFrom from = message.from(stream);
         EventFlow<SocketFrame> flow = new EventFlow<>(
-                context, largeEvents, event -> frame(peer.format(), id, event), new SubscriptionSink(id));
+                context, largeEvents, new SubscriptionSink(id));
         flow.permit(message.permits());
         subscriptions.put(id, flow);
         // The call stays counted until it completes, even if the peer unsubscribes and reuses the ID.
@@ -92,7 +93,7 @@ final class SocketSubscriptionHandler {
         flow.start(client.reader(stream, Serializers.bytes())
                 .with(EventFlow.readerOptions(peer.batchBytes()))
                 .from(start)
-                .events());
+                .events(), event -> frame(peer.format(), id, event));
     }
 
     private static SocketFrame frame(SocketFormat format, String id, Event<byte[]> event) {
@@ -121,11 +122,12 @@ final class SocketSubscriptionHandler {
     void join(String id, SocketMessage message) {
         checkCanSubscribe(id);
         long permits = message.permits();
+        ConsumerOptions options = message.consumerOptions();
         String name = message.reader();
         Reader reader = new Reader(message.group(), name == null ? "socket-" + UUID.randomUUID() : name);
         // The group may already exist with different streams.
         Future<Void> preparing = memberships
-                .prepare(reader, message.streams(), message.isTakeover())
+                .prepare(reader, message.streams())
                 .compose(prepared -> RxFutureAdapter.toFuture(
                         context,
                         client.readerGroups(reader.group().scope())
@@ -144,14 +146,14 @@ final class SocketSubscriptionHandler {
             if (prepared.failed()) {
                 peer.sendError(id, prepared.cause());
             } else {
-                join(id, reader, permits);
+                join(id, reader, options, permits);
             }
         });
     }
 
-    private void join(String id, Reader reader, long permits) {
+    private void join(String id, Reader reader, ConsumerOptions options, long permits) {
         try {
-            SocketMembership member = memberships.join(reader, id, peer, access, permits, () -> members.remove(id));
+            SocketMembership member = memberships.join(reader, options, id, peer, access, permits, () -> members.remove(id));
             members.put(id, member);
             peer.respond(SocketMessage.response("joined", id).put("reader", reader.name()));
         } catch (ProblemException | IllegalArgumentException e) {
@@ -170,7 +172,15 @@ final class SocketSubscriptionHandler {
     }
 
     void acknowledge(String id, SocketMessage message) {
-        member(id).acknowledge(message.position());
+        member(id).acknowledgeUpTo(message.position());
+    }
+
+    void ack(String id, SocketMessage message) {
+        member(id).ack(message.delivery());
+    }
+
+    void nack(String id, SocketMessage message) {
+        member(id).nack(message.delivery(), message.error());
     }
 
     void unsubscribe(String id) {
@@ -202,7 +212,7 @@ final class SocketSubscriptionHandler {
         isClosed = true;
         subscriptions.values().forEach(EventFlow::cancel);
         subscriptions.clear();
-        List.copyOf(members.values()).forEach(memberships::onConnectionLost);
+        List.copyOf(members.values()).forEach(SocketMembership::onConnectionLost);
         members.clear();
     }
 

@@ -25,10 +25,10 @@
  *       writes to, which is too costly for each {@code curl} request.
  *   <li><b>Producers</b> use the client's numbered writers, and the gateway caches recently used ones. A producer is
  *       owned by the connection that used it last.
- *   <li><b>Reader group members</b> are regular readers that outlive their connection by a few seconds. Events count as
- *       read once the peer acknowledges them. A member therefore passes a checkpoint when all its events are
- *       acknowledged, and the next reader resumes after them. Because all members wait for a checkpoint, a member that
- *       leaves an event unacknowledged for several minutes is removed.
+ *   <li><b>Reader group members</b> are regular readers of the client, which provides their sessions, retries and
+ *       acknowledgement timeout, and replaces a member when its name is used again. The members of a dead node therefore
+ *       expire without its help. The gateway adds only what concerns the connection: a member leaves when its peer
+ *       goes silent ({@link PeerWatchdog}), or a few seconds after the connection closes.
  *   <li><b>The API specifications</b> ({@code openapi.json}, {@code asyncapi.json}) are maintained by hand. A test
  *       compares them with the routes and messages, and validates their examples.
  *   <li><b>The console</b> ({@link io.headrace.verticles.gateway.ConsoleRoutes}) uses only public endpoints, so all its

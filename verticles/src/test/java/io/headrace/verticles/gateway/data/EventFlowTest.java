@@ -111,13 +111,13 @@ final class EventFlowTest {
     void requestsLargeEventsOneAtATime() throws Exception {
         AtomicLong emitted = new AtomicLong();
         RecordingSink peer = new RecordingSink(3);
-        EventFlow<Integer> flow = new EventFlow<>(context, largeEvents, read -> read.value().length, peer);
+        EventFlow<Integer> flow = new EventFlow<>(context, largeEvents, peer);
         context.runOnContext(nothing -> {
             flow.permit(Long.MAX_VALUE);
             flow.start(Flowable.range(1, 1000).subscribeOn(Schedulers.single()).map(number -> {
                 emitted.incrementAndGet();
                 return event(1 << 20);
-            }));
+            }), read -> read.value().length);
         });
         assertThat(peer.full.future().await(60, TimeUnit.SECONDS)).hasSize(3);
         assertThat(emitted).hasValue(3);
@@ -128,13 +128,13 @@ final class EventFlowTest {
         AtomicLong requested = new AtomicLong();
         Promise<Void> written = Promise.promise();
         RecordingSink peer = new RecordingSink(2, written.future());
-        EventFlow<Integer> flow = new EventFlow<>(context, largeEvents, read -> read.value().length, peer);
+        EventFlow<Integer> flow = new EventFlow<>(context, largeEvents, peer);
         context.runOnContext(nothing -> {
             flow.permit(Long.MAX_VALUE);
             flow.start(Flowable.range(1, 1000)
                     .subscribeOn(Schedulers.single())
                     .map(number -> event(1 << 20))
-                    .doOnRequest(number -> requested.incrementAndGet()));
+                    .doOnRequest(number -> requested.incrementAndGet()), read -> read.value().length);
         });
         var unused = peer.first.future().await(60, TimeUnit.SECONDS);
         Promise<Long> later = Promise.promise();
@@ -147,11 +147,11 @@ final class EventFlowTest {
     @Test
     void limitsDeliveryToPermits() throws Exception {
         RecordingSink peer = new RecordingSink(100);
-        EventFlow<Integer> flow = new EventFlow<>(context, largeEvents, read -> read.value().length, peer);
+        EventFlow<Integer> flow = new EventFlow<>(context, largeEvents, peer);
         context.runOnContext(nothing -> {
             flow.permit(70);
             flow.permit(30);
-            flow.start(Flowable.range(1, 1000).subscribeOn(Schedulers.single()).map(EventFlowTest::event));
+            flow.start(Flowable.range(1, 1000).subscribeOn(Schedulers.single()).map(EventFlowTest::event), read -> read.value().length);
         });
         List<Integer> expected = Flowable.range(1, 100).toList().blockingGet();
         assertThat(peer.full.future().await(60, TimeUnit.SECONDS)).isEqualTo(expected);

@@ -2,7 +2,10 @@
 package io.headrace.verticles.gateway.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.headrace.client.ProcessingException;
+import java.time.Duration;
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
@@ -107,21 +110,16 @@ final class SocketMembershipTest {
 
         @Override
         public void setAwaitingCapacity(boolean isWaiting) {}
-    }
-
-    /** Records its acknowledgement. */
-    private final class RecordingDelivery implements Delivery<byte[]> {
-        private final Event<byte[]> event;
-
-        RecordingDelivery(Event<byte[]> event) {
-            this.event = event;
-        }
 
         @Override
-        public Event<byte[]> event() {
-            return event;
+        public Runnable watchSilence(Duration timeout, Runnable onSilent) {
+            return () -> {};
         }
+    }
 
+    /** Records its acknowledgement, unless it is stale. */
+    private record TestDelivery(Event<byte[]> event, BlockingQueue<Position> acknowledged, boolean isStale)
+            implements Delivery<byte[]> {
         @Override
         public int attempt() {
             return 1;
@@ -129,16 +127,20 @@ final class SocketMembershipTest {
 
         @Override
         public boolean ack() {
-            return acknowledged.add(event.position());
+            return !isStale && acknowledged.add(event.position());
         }
 
         @Override
         public boolean nack(Throwable cause) {
-            throw new AssertionError(cause);
+            return !isStale;
         }
     }
 
     private SocketMembership join(Flowable<Event<byte[]>> events) {
+        return join(events, false);
+    }
+
+    private SocketMembership join(Flowable<Event<byte[]>> events, boolean isStale) {
         SocketMembership member = new SocketMembership(
                 "g",
                 peer,
@@ -149,9 +151,10 @@ final class SocketMembershipTest {
                 },
                 context,
                 largeEvents,
-                events.map(RecordingDelivery::new),
+                Duration.ofSeconds(10),
                 () -> {});
-        context.runOnContext(nothing -> member.join(Integer.MAX_VALUE, false));
+        context.runOnContext(nothing ->
+                member.join(events.map(event -> new TestDelivery(event, acknowledged, isStale)), Integer.MAX_VALUE));
         return member;
     }
 
@@ -163,16 +166,8 @@ final class SocketMembershipTest {
 
     private void acknowledge(SocketMembership member, JsonObject event) throws Exception {
         onLoop(() -> {
-            member.acknowledge(event.getString("position"));
+            member.acknowledgeUpTo(event.getString("position"));
             return true;
-        });
-    }
-
-    /** Simulates elapsed time and returns the errors that the peer has received. */
-    private List<ProblemException> errorsAfter(SocketMembership member, int minutes) throws Exception {
-        return onLoop(() -> {
-            member.checkAckTimeout(System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes));
-            return List.copyOf(peer.errors);
         });
     }
 
@@ -183,24 +178,20 @@ final class SocketMembershipTest {
     }
 
     @Test
-    void leavesGroupAfterAckTimeout() throws Exception {
-        SocketMembership member =
-                join(Flowable.range(1, 2).map(number -> event(number, 1)).concatWith(Flowable.never()));
-        JsonObject first = next(peer.events);
-        next(peer.events);
-        acknowledge(member, first);
-        assertThat(errorsAfter(member, 4)).isEmpty();
-        assertThat(errorsAfter(member, 6)).singleElement().satisfies(error -> {
-            assertThat(error.status()).isEqualTo(408);
-            assertThat(error).hasMessageContaining("join again");
-        });
+    void suggestsRejoinAfterAckTimeout() throws Exception {
+        join(Flowable.error(new ProcessingException(event(1, 1).pointer(), "was not acknowledged", null)));
+        ProblemException error = next(peer.errors);
+        assertThat(error.status()).isEqualTo(408);
+        assertThat(error).hasMessageContaining("join again");
     }
 
     @Test
-    void staysInGroupWhenAllEventsAreAcknowledged() throws Exception {
-        SocketMembership member = join(Flowable.just(event(1, 1)).concatWith(Flowable.never()));
-        acknowledge(member, next(peer.events));
-        assertThat(errorsAfter(member, 600)).isEmpty();
+    void reportsStaleAcknowledgement() throws Exception {
+        SocketMembership member = join(Flowable.just(event(1, 1)).concatWith(Flowable.never()), true);
+        String delivery = next(peer.events).getString("delivery");
+        assertThat(onLoop(() -> catchThrowable(() -> member.ack(delivery))))
+                .isInstanceOf(ProblemException.class)
+                .hasMessageContaining("is stale");
     }
 
     /** A position lists all of the member's segments. */
@@ -230,10 +221,9 @@ final class SocketMembershipTest {
     void leavesGroupOnEventFromUnauthorizedStream() throws Exception {
         Event<byte[]> foreign =
                 new Event<>(new byte[0], new EventPointer("s/b/0.#epoch.0", 0, 8), event(2, 1)::position);
-        SocketMembership member =
-                join(Flowable.just(event(1, 1), foreign, foreign).concatWith(Flowable.never()));
+        join(Flowable.just(event(1, 1), foreign, foreign).concatWith(Flowable.never()));
         assertThat(next(peer.errors).status()).isEqualTo(403);
-        assertThat(errorsAfter(member, 0)).isEmpty();
+        assertThat(onLoop(() -> List.copyOf(peer.errors))).isEmpty();
         assertThat(peer.events).extracting(event -> event.getString("stream")).containsExactly("s/a");
     }
 

@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data.format;
 
+import io.headrace.client.RetryPolicy;
+import io.headrace.client.FailurePolicy;
+import io.headrace.client.ConsumerOptions;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.ReadFrom;
@@ -19,7 +22,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses incoming WebSocket messages and creates responses. */
 public final class SocketMessage {
+    /** The field that identifies one attempt to deliver an event to a group member. */
+    public static final String DELIVERY = "delivery";
+
+    private static final String DEAD_LETTER_STREAM = "deadLetterStream";
     private static final int MAX_ID_LENGTH = 64;
+    private static final int MIN_SESSION_SECONDS = 2;
+    private static final int MAX_SESSION_SECONDS = 600;
+    private static final int MAX_ERROR_LENGTH = 2_000;
     private static final int MIN_LEASE_SECONDS = 10;
     private static final int MAX_LEASE_SECONDS = 600;
     private static final int DEFAULT_LEASE_SECONDS = 30;
@@ -183,8 +193,45 @@ public final class SocketMessage {
         return names.stream().map(name -> stream("streams", name)).toList();
     }
 
-    public boolean isTakeover() {
-        return body.flag("takeover");
+    /** Returns the options of a group member. */
+    public ConsumerOptions consumerOptions() {
+        ConsumerOptions options = ConsumerOptions.defaults().withFailurePolicy(failurePolicy());
+        if (body.has("sessionTimeout")) {
+            options = options.withSessionTimeout(
+                    Duration.ofSeconds(body.number("sessionTimeout", MIN_SESSION_SECONDS, MAX_SESSION_SECONDS)));
+        }
+        return body.has("maxAttempts")
+                ? options.withRetry(RetryPolicy.attempts((int) body.number("maxAttempts", 1, Integer.MAX_VALUE)))
+                : options;
+    }
+
+    private FailurePolicy failurePolicy() {
+        String name = body.textOr("onFailure", "fail");
+        FailurePolicy policy =
+                switch (name) {
+                    case "fail" -> FailurePolicy.fail();
+                    case "skip" -> FailurePolicy.skip();
+                    case "deadLetter" ->
+                        FailurePolicy.deadLetter(stream(DEAD_LETTER_STREAM, body.text(DEAD_LETTER_STREAM)));
+                    default ->
+                        throw ProblemException.badField(
+                                "onFailure", "must be fail, skip or deadLetter, got \"" + name + "\"");
+                };
+        if (body.has(DEAD_LETTER_STREAM) && !(policy instanceof FailurePolicy.SendToDeadLetters)) {
+            throw ProblemException.badField(DEAD_LETTER_STREAM, "requires onFailure to be deadLetter");
+        }
+        return policy;
+    }
+
+    /** Returns the ID of the delivery that a group member answers. */
+    public String delivery() {
+        return body.text(DELIVERY);
+    }
+
+    /** Returns why a group member could not process an event, shortened to the length that a dead letter stores. */
+    public String error() {
+        String error = body.textOr("error", "rejected by the reader");
+        return error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH));
     }
 
     /** Returns the event position that a group member acknowledges. */

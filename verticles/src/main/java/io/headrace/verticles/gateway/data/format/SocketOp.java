@@ -23,8 +23,11 @@ public enum SocketOp {
     ABORT(8, "abort", "transaction"),
     RESUME(9, "resume", "stream transaction lease"),
     STATUS(10, "status", "stream transaction"),
-    JOIN(11, "join", "group reader streams takeover permits"),
-    ACKNOWLEDGE(12, "acknowledge", "position");
+    JOIN(11, "join", "group reader streams takeover permits sessionTimeout maxAttempts onFailure deadLetterStream"),
+    ACKNOWLEDGE(12, "acknowledge", "position"),
+    ACK(13, "ack", "delivery"),
+    NACK(14, "nack", "delivery error"),
+    PING(15, "ping", "");
 
     /** A response code is the request code with this bit set. */
     private static final int RESPONSE_BIT = 0x80;
@@ -48,6 +51,7 @@ public enum SocketOp {
             Map.entry("resumed", RESPONSE_BIT | RESUME.code),
             Map.entry("status", RESPONSE_BIT | STATUS.code),
             Map.entry("joined", RESPONSE_BIT | JOIN.code),
+            Map.entry("pong", RESPONSE_BIT | PING.code),
             Map.entry("event", 0xfe),
             Map.entry("error", 0xff));
 

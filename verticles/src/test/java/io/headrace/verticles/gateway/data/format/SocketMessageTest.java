@@ -33,6 +33,10 @@ public final class SocketMessageTest {
             "{\"op\": \"resume\", \"stream\": \"a/b\", \"transaction\": \"00000001-0000-0000-0000-000000000007\"}",
             "{\"op\": \"status\", \"stream\": \"a/b\", \"transaction\": \"00000001-0000-0000-0000-000000000007\"}",
             "{\"op\": \"join\", \"id\": \"g\", \"group\": \"a/g\", \"reader\": \"r\", \"streams\": [\"a/b\"], \"takeover\": true, \"permits\": 3}",
+            "{\"op\": \"join\", \"group\": \"a/g\", \"sessionTimeout\": 30, \"maxAttempts\": 3, \"onFailure\": \"deadLetter\", \"deadLetterStream\": \"a/d\"}",
+            "{\"op\": \"ack\", \"id\": \"g\", \"delivery\": \"a-1\"}",
+            "{\"op\": \"nack\", \"id\": \"g\", \"delivery\": \"a-1\", \"error\": \"e\"}",
+            "{\"op\": \"ping\", \"id\": \"h\"}",
             "{\"op\": \"acknowledge\", \"id\": \"g\", \"position\": \"position:AAAC\"}");
 
     private static final String MUTATION_CHARACTERS = "{}[]\":,\\0123456789eE+-.abnrtu\u00e4\ud83d\u0000 ";
@@ -123,7 +127,7 @@ public final class SocketMessageTest {
                 message.permits();
             }
             case PERMIT -> message.permits();
-            case UNSUBSCRIBE -> {}
+            case UNSUBSCRIBE, PING -> {}
             case PRODUCER -> {
                 message.stream();
                 message.producer();
@@ -141,10 +145,15 @@ public final class SocketMessageTest {
                 message.group();
                 message.reader();
                 message.streams();
-                message.isTakeover();
+                message.consumerOptions();
                 message.permits();
             }
             case ACKNOWLEDGE -> message.position();
+            case ACK -> message.delivery();
+            case NACK -> {
+                message.delivery();
+                message.error();
+            }
         }
     }
 

@@ -1,0 +1,73 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.it;
+
+import static io.headrace.testkit.waiting.Eventually.eventually;
+import static io.headrace.verticles.it.TestWebSocketPeer.message;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivex.rxjava3.core.Flowable;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.ReaderGroup;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamName;
+import io.headrace.testkit.process.RestartableServer;
+import io.vertx.core.json.JsonObject;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Kills the server process of a WebSocket member, which therefore never leaves its group. */
+@Tag("long")
+final class KilledGatewayIT {
+    private static final StreamName STREAM = new StreamName("shop", "orders");
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void reassignsSegmentsOfMemberWhoseServerWasKilled() throws Exception {
+        RestartableServer server = new RestartableServer("server", directory.resolve("data"), directory);
+        URI controller = URI.create("tcp://" + server.start(List.of(), Map.of()).controller());
+        try (HeadraceClient client = HeadraceClient.connect(controller)) {
+            client.administration().createScope("shop").ignoreElement().blockingAwait();
+            client.administration()
+                    .createStream(STREAM, StreamConfiguration.fixed(1))
+                    .ignoreElement()
+                    .blockingAwait();
+            client.writer(STREAM, Serializers.utf8()).writeAll(Flowable.just("milk", "tea")).blockingAwait();
+            ReaderGroup group = client.readerGroups("shop").group("g");
+            try (TestWebSocketPeer first = join(server, "first")) {
+                first.send(message("ack", "g").put("delivery", first.nextJson().getString("delivery")));
+                eventually(() -> group.confirmedCuts().blockingGet().values().stream()
+                        .anyMatch(cut -> cut.offsets().getOrDefault(0L, 0L) > 0));
+                server.process().kill();
+            }
+            server.start(List.of(), Map.of());
+            try (TestWebSocketPeer second = join(server, "second")) {
+                JsonObject event = second.nextJson();
+                assertThat(event.getString("text")).as(event.encode()).isEqualTo("tea");
+                assertThat(group.readers().blockingGet()).containsExactly("second");
+            }
+        } finally {
+            server.process().kill();
+        }
+    }
+
+    private static TestWebSocketPeer join(RestartableServer server, String reader) throws InterruptedException {
+        TestWebSocketPeer peer = new TestWebSocketPeer(
+                true, TestWebSocketPeer.JSON, URI.create("ws://127.0.0.1:" + server.httpPort() + "/v1/socket"));
+        peer.send(message("join", "g")
+                .put("group", "shop/g")
+                .put("streams", List.of(STREAM.toString()))
+                .put("reader", reader)
+                .put("sessionTimeout", 5)
+                .put("permits", 10));
+        assertThat(peer.nextJson().getString("op")).isEqualTo("joined");
+        return peer;
+    }
+}
