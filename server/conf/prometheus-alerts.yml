@@ -43,6 +43,13 @@ groups:
           severity: warning
         annotations:
           summary: 'Reader group lag exceeds 15 minutes; see headrace reader-group describe'
+      - alert: HeadraceReaderGroupStalled
+        expr: 'headrace_reader_group_stalled_seconds >= 300'
+        for: 0m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'A reader group has readers but has not advanced for 5 minutes; see headrace reader-group describe'
       - alert: HeadraceDiskSpaceLow
         expr: 'headrace_log_disk_free_bytes < 2e9'
         for: 5m

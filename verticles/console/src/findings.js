@@ -7,6 +7,7 @@ import { bytes, plural, seconds } from './units.js'
 const SLOW_APPENDS_SECONDS = 0.25
 const LONG_BEHIND_SECONDS = 60
 const LONG_WAITING_SECONDS = 900
+const STALLED_SECONDS = 300
 const MAX_NAMES = 5
 
 const last = values => values?.at(-1) ?? 0
@@ -61,9 +62,13 @@ function checkCluster(nodes, bad) {
   }
 }
 
-/** Reports warnings based on recent metrics. */
-function checkHistory({ series, lags }, note) {
-  const slowest = lags.filter(group => group.behindSeconds >= LONG_BEHIND_SECONDS).sort((one, other) => other.behindSeconds - one.behindSeconds)
+/** Reports problems and warnings based on recent metrics. */
+function checkHistory({ series, lags }, bad, note) {
+  const stalled = lags.filter(group => group.stalledSeconds >= STALLED_SECONDS)
+  stalled.slice(0, MAX_NAMES).forEach(group =>
+    bad(`Reader group ${group.group} has been stalled for ${seconds(group.stalledSeconds)}.`,
+      'It has readers, but at least one segment is not advancing. Restart or remove its reader.', { to: ['groups', ...group.group.split('/')] }))
+  const slowest = lags.filter(group => group.behindSeconds >= LONG_BEHIND_SECONDS && !stalled.includes(group)).sort((one, other) => other.behindSeconds - one.behindSeconds)
   slowest.slice(0, 3).forEach(group =>
     note(`Reader group ${group.group} is ${seconds(group.behindSeconds)} behind, with ${bytes(group.unreadBytes)} to read.`,
       'Check for slow or missing readers.', { to: ['groups', ...group.group.split('/')] }))
@@ -91,9 +96,10 @@ export function findings(nodes, history) {
       add(true)(problem, 'If the node has stopped, its partitions have failed over. Restart the node.', { command: './headrace cluster status' })
     }
   })
-  checkCluster(nodes, (what, todo, more) => found.push({ isCritical: true, what, todo, ...more }))
+  const report = isCritical => (what, todo, more) => found.push({ isCritical, what, todo, ...more })
+  checkCluster(nodes, report(true))
   if (history) {
-    checkHistory(history, (what, todo, more) => found.push({ isCritical: false, what, todo, ...more }))
+    checkHistory(history, report(true), report(false))
   }
   return found.sort((one, other) => other.isCritical - one.isCritical)
 }

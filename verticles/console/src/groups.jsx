@@ -10,7 +10,7 @@ import { Chart } from './chart.jsx'
 import { useHistory } from './history.js'
 import { Code, Commands, Empty, PropertyList, Field, Form, Link, Collapsible, Table, Title, useInViewport, Loader } from './components.jsx'
 import { get, getQueued, groupPath, post, remove, scopePath } from './server.js'
-import { bytes, count, plural, seconds } from './units.js'
+import { ago, bytes, count, plural, seconds } from './units.js'
 
 const MAX_RESULTS = 200
 const POINTS = 360
@@ -35,7 +35,7 @@ const GettingStarted = () => (
   <Empty title="No reader groups yet">
     <p>Readers of a group share the segments of its streams and resume from their last position. To create a group:</p>
     <Code>./headrace reader-group create tour/readers tour/letters</Code>
-    <Code>{'client.readerGroups("tour").group("readers").reader("one", Serializers.utf8()).events()'}</Code>
+    <Code>{'client.readerGroups("tour").group("readers").reader("one", Serializers.utf8()).handle(event -> save(event.value()))'}</Code>
   </Empty>
 )
 
@@ -140,6 +140,31 @@ function Reset({ path, full, refresh }) {
   )
 }
 
+function Readers({ path, members, refresh }) {
+  const heartbeat = ({ lastHeartbeat, sessionTimeoutSeconds }) => lastHeartbeat !== undefined
+    ? ago(lastHeartbeat)
+    : <span class="quiet">{sessionTimeoutSeconds === undefined ? 'sends none' : 'unknown'}</span>
+  return members.length === 0 ? null : (
+    <>
+      <h2>Readers</h2>
+      <Table caption="Readers" headings={['reader', '#segments', 'last heartbeat']} rows={members.slice(0, MAX_RESULTS).map((one, i) => ({
+        key: i,
+        cells: [one.reader, one.segments, heartbeat(one)]
+      }))} />
+      <Collapsible title="Remove a reader">
+        <Form button="Remove reader" isCritical confirmation="Remove this reader? Events since its last commit or checkpoint will be read again." action={async ({ reader }) => {
+          await post(`${path}/remove-reader`, { reader })
+          refresh()
+        }}>
+          <Field label="Reader" name="reader" hint="Stop its process first. Readers that send heartbeats are removed automatically after a crash.">
+            {[...new Set(members.map(one => one.reader))].map(reader => <option key={reader} value={reader}>{reader}</option>)}
+          </Field>
+        </Form>
+      </Collapsible>
+    </>
+  )
+}
+
 export function Group({ scope, name, me }) {
   const path = groupPath(scope, name)
   const full = `${scope}/${name}`
@@ -165,10 +190,11 @@ export function Group({ scope, name, me }) {
               ['streams', group.streams.map((stream, i) => <span key={stream}>{i > 0 && ', '}<Link to={['streams', ...stream.split('/')]}>{stream}</Link></span>)]
             ]} />
             <Chart title="Unread data" times={lags.times} format={bytes} lines={[{ name: 'in all segments', values: lags.bytes }]} />
+            <Readers path={path} members={group.members} refresh={result.refresh} />
             <h2>Segments</h2>
-            <Table caption="Segments" headings={['segment', 'reader', '#unread', '#events']} rows={group.segments.slice(0, SEGMENTS).map(one => ({
+            <Table caption="Segments" headings={['segment', 'reader', '#committed offset', '#unread', '#events']} rows={group.segments.slice(0, SEGMENTS).map(one => ({
               key: `${one.stream} ${one.segment}`,
-              cells: [`${one.stream}, ${short(one.segment)}`, one.reader ?? <span class="quiet">none</span>, bytes(one.unreadBytes), one.unreadEvents === undefined ? '' : count(one.unreadEvents)]
+              cells: [`${one.stream}, ${short(one.segment)}`, one.reader ?? <span class="quiet">none</span>, one.committedOffset ?? '', bytes(one.unreadBytes), one.unreadEvents === undefined ? '' : count(one.unreadEvents)]
             }))} />
             {group.segments.length > SEGMENTS && <p class="quiet">{plural(group.segments.length - SEGMENTS, 'segment')} with less lag not shown.</p>}
           </>
@@ -181,7 +207,7 @@ export function Group({ scope, name, me }) {
           go(['groups'])
         }} />
       </Collapsible>
-      <Commands of={[`./headrace reader-group describe ${full}`, `./headrace reader-group reset ${full} --to latest --dry-run`]} />
+      <Commands of={[`./headrace reader-group describe ${full}`, `./headrace reader-group remove-reader ${full} READER`, `./headrace reader-group reset ${full} --to latest --dry-run`]} />
     </>
   )
 }

@@ -46,6 +46,10 @@ public enum Metric {
             Type.GAUGE, "Unread bytes of a reader group; reported for the first 100 groups per node", "group"),
 
     READER_GROUP_LAG_SECONDS(Type.GAUGE, "Age of the oldest unread event of a reader group; 0 if caught up", "group"),
+    READER_GROUP_STALLED_SECONDS(
+            Type.GAUGE,
+            "Longest time for which a reader group with readers has not advanced in a segment with unread data",
+            "group"),
 
     MIRROR_LAG_BYTES(Type.GAUGE, "Bytes not yet copied to a mirrored stream, as reported by its mirror", "stream"),
     MIRROR_LAG_SECONDS(Type.GAUGE, "Time since a mirrored stream was last in sync; 0 if in sync", "stream"),

@@ -50,7 +50,7 @@ public final class MetricHistory {
             Map<String, Lag> groups,
             Map<String, Lag> mirrored) {}
 
-    private record Lag(double bytes, double seconds) {}
+    private record Lag(double bytes, double seconds, double stalledSeconds) {}
 
     private final Metrics metrics;
     private volatile List<Point> points = List.of();
@@ -94,18 +94,24 @@ public final class MetricHistory {
             reported.put("append_seconds_median", quantile(MEDIAN, deltas, bounds));
             reported.put("append_seconds_p99", quantile(P99, deltas, bounds));
         }
-        Map<String, Lag> groups = lags(samples, Metric.READER_GROUP_UNREAD_BYTES, Metric.READER_GROUP_LAG_SECONDS);
+        Map<String, Lag> groups = lags(
+                samples,
+                Metric.READER_GROUP_UNREAD_BYTES,
+                Metric.READER_GROUP_LAG_SECONDS,
+                samples.byLabel(Metric.READER_GROUP_STALLED_SECONDS));
         // Lag is measured less often than it is sampled, so reuse the previous map if unchanged.
         Map<String, Lag> shared = previous != null && previous.groups.equals(groups) ? previous.groups : groups;
-        Map<String, Lag> mirrored = lags(samples, Metric.MIRROR_LAG_BYTES, Metric.MIRROR_LAG_SECONDS);
+        Map<String, Lag> mirrored = lags(samples, Metric.MIRROR_LAG_BYTES, Metric.MIRROR_LAG_SECONDS, Map.of());
         return new Point(millis, totals, appends, reported, shared, mirrored);
     }
 
-    private static Map<String, Lag> lags(MetricSamples samples, Metric bytes, Metric seconds) {
+    private static Map<String, Lag> lags(
+            MetricSamples samples, Metric bytes, Metric seconds, Map<String, Double> stalled) {
         Map<String, Lag> lags = new TreeMap<>();
         Map<String, Double> behind = samples.byLabel(seconds);
         samples.byLabel(bytes)
-                .forEach((name, missing) -> lags.put(name, new Lag(missing, behind.getOrDefault(name, 0.0))));
+                .forEach((name, missing) -> lags.put(
+                        name, new Lag(missing, behind.getOrDefault(name, 0.0), stalled.getOrDefault(name, 0.0))));
         return lags;
     }
 
@@ -164,6 +170,7 @@ public final class MetricHistory {
             last.forEach((name, lag) -> lags.add(new JsonObject()
                     .put("group", name)
                     .put("unreadBytes", rounded(lag.bytes))
+                    .put("stalledSeconds", rounded(lag.stalledSeconds))
                     .put("behindSeconds", rounded(lag.seconds))));
             last.entrySet().stream()
                     .filter(entry -> group.isEmpty() || group.equals(entry.getKey()))

@@ -61,6 +61,12 @@ public final class PrometheusAlerts {
                     false,
                     "Reader group lag exceeds 15 minutes; see headrace reader-group describe"),
             new Rule(
+                    "HeadraceReaderGroupStalled",
+                    value(Metric.READER_GROUP_STALLED_SECONDS) + " >= 300",
+                    "0m",
+                    true,
+                    "A reader group has readers but has not advanced for 5 minutes; see headrace reader-group describe"),
+            new Rule(
                     "HeadraceDiskSpaceLow",
                     value(Metric.LOG_DISK_FREE_BYTES) + " < 2e9",
                     "5m",

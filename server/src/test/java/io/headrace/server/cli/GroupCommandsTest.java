@@ -1,12 +1,20 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.client.ClosedException;
+import io.headrace.client.Delivery;
 import io.headrace.client.GroupEvent;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
+import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.ReaderGroupConfiguration.Retention;
+import io.headrace.client.ReaderGroups;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamName;
 import io.headrace.server.SubscriberAwaiter;
 import io.headrace.server.cli.session.ContextStore;
 import io.headrace.server.cli.session.Identity;
@@ -103,6 +111,48 @@ final class GroupCommandsTest extends CommandTest {
 
     private int unread(String group) {
         return ok("reader-group describe -o json " + group).json().getInteger("unreadBytes");
+    }
+
+    @Test
+    void describesAndRemovesReader() throws InterruptedException {
+        String stream = createStream("a", 1, "one", "two");
+        ok("reader-group create " + scope + "/g " + stream);
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            ReaderGroup group = client.readerGroups(scope).group("g");
+            TestSubscriber<Delivery<String>> stuck =
+                    group.reader("stuck", Serializers.utf8()).deliveries().test();
+            SubscriberAwaiter.await(stuck, 2).values().get(0).ack();
+            eventually(
+                    () -> describe().getJsonArray("segments").getJsonObject(0).getLong("committedOffset") == 11);
+            JsonObject member = describe().getJsonArray("members").getJsonObject(0);
+            assertThat(member.getString("reader")).isEqualTo("stuck");
+            assertThat(member.getInstant("lastHeartbeat")).isInThePast();
+
+            assertThat(fails("reader-group remove-reader " + scope + "/g other"))
+                    .contains("reader other is not a member", "its readers are [stuck]");
+            ok("reader-group remove-reader " + scope + "/g stuck");
+            stuck.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+            assertThat(group.reader("next", Serializers.utf8())
+                            .deliveries()
+                            .blockingFirst()
+                            .value())
+                    .isEqualTo("two");
+        }
+    }
+
+    @Test
+    void createsGroupThatApplicationAcceptsWithDefaultSettings() {
+        String stream = createStream("a", 1);
+        ok("reader-group create " + scope + "/g " + stream);
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            ReaderGroups groups = client.readerGroups(scope);
+            ReaderGroupConfiguration defaults = ReaderGroupConfiguration.of(StreamName.of(stream));
+            assertThat(groups.create("g", defaults).blockingGet()).isFalse();
+            assertThat(groups.group("g").configuration().blockingGet().retention())
+                    .isEqualTo(Retention.BY_CHECKPOINT);
+            assertThatThrownBy(groups.create("g", defaults.withRetention(Retention.BY_USER))::blockingGet)
+                    .hasMessageContaining("retention BY_CHECKPOINT instead of BY_USER");
+        }
     }
 
     @Test

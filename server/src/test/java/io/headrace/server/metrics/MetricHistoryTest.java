@@ -21,6 +21,7 @@ final class MetricHistoryTest {
                 samples.add(Metric.STORAGE_BACKLOG_AGE_SECONDS, 8, "segments-1");
                 samples.add(Metric.READER_GROUP_UNREAD_BYTES, 1000, "s/slow");
                 samples.add(Metric.READER_GROUP_LAG_SECONDS, 2.5, "s/slow");
+                samples.add(Metric.READER_GROUP_STALLED_SECONDS, 400, "s/slow");
                 samples.add(Metric.READER_GROUP_UNREAD_BYTES, 0, "s/quick");
                 samples.add(Metric.MIRROR_LAG_BYTES, 7, "s/copied");
                 samples.add(Metric.MIRROR_LAG_SECONDS, 0.5, "s/copied");
@@ -40,7 +41,9 @@ final class MetricHistoryTest {
                     .isEqualTo(8);
             assertThat(all.getJsonArray("groups").getJsonObject(0).getString("group"))
                     .isEqualTo("s/slow");
-            assertThat(all.getJsonArray("lags")).hasSize(2);
+            assertThat(all.getJsonArray("lags"))
+                    .extracting(lag -> ((JsonObject) lag).getInteger("stalledSeconds"))
+                    .containsExactly(0, 400);
             assertThat(all.getJsonArray("mirrored"))
                     .containsExactly(new JsonObject()
                             .put("stream", "s/copied")

@@ -6,6 +6,7 @@ import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.Position;
 import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamName;
@@ -94,7 +95,10 @@ public final class ReaderGroupAdmin {
         fields.put("checkpointInterval", ReaderGroupConfiguration::checkpointInterval);
         fields.put("refreshInterval", ReaderGroupConfiguration::refreshInterval);
         fields.put("maxCheckpoints", ReaderGroupConfiguration::maxCheckpoints);
-        fields.put("retention", ReaderGroupConfiguration::retention);
+        // Groups that an operator creates retain unread data by checkpoint, which requires nothing of the application.
+        if (requested.retention() != Retention.NONE || stored.retention() != Retention.BY_CHECKPOINT) {
+            fields.put("retention", ReaderGroupConfiguration::retention);
+        }
         List<String> differences = new ArrayList<>();
         fields.forEach((name, field) -> {
             if (!field.apply(stored).equals(field.apply(requested))) {

@@ -13,6 +13,7 @@ import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
 import io.headrace.server.cli.text.Units;
 import io.headrace.verticles.gateway.data.GroupReset;
+import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -79,8 +80,8 @@ final class GroupCommands {
     @Command(
             name = "describe",
             description = {
-                "Shows a reader group's readers, lag per segment, unread data that was deleted, and"
-                        + " readers that block a checkpoint.",
+                "Shows a reader group's readers and their last heartbeats, the committed offset and lag per segment,"
+                        + " unread data that was deleted, and readers that block a checkpoint.",
                 "Readers report their positions every few seconds."
             })
     static void describe(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE/GROUP") GroupName group)
@@ -128,6 +129,32 @@ final class GroupCommands {
                 session.console().note("reset reader group " + group + " to " + position);
             }
         });
+    }
+
+    @Command(
+            name = "remove-reader",
+            description = {
+                "Removes a reader from its group. Other readers resume at its last commit or checkpoint.",
+                "Use this for a crashed reader of the Pravega client, or for a reader that is stuck. Stop its process first."
+            })
+    static void removeReader(
+            @Mixin ServerOptions connection,
+            @Parameters(index = "0", paramLabel = "SCOPE/GROUP") GroupName group,
+            @Parameters(index = "1", paramLabel = "READER", description = "Name, as shown by reader-group describe.")
+                    String reader)
+            throws InterruptedException {
+        StreamName validated = new StreamName(group.scope(), group.name());
+        // Uses HTTP so that the server audits the removal. To the server, the client's would be an ordinary append.
+        connection
+                .http()
+                .call(
+                        "/v1/scopes/" + validated.scope() + "/readergroups/" + validated.name() + "/remove-reader",
+                        new JsonObject().put("reader", reader));
+        connection
+                .printer()
+                .printResult(
+                        new OutputRow().with("group", group).with("reader", reader),
+                        "removed reader " + reader + " from reader group " + group);
     }
 
     @Command(

@@ -2,11 +2,13 @@
 package io.headrace.server.cli;
 
 import io.headrace.client.ReaderGroup;
+import io.headrace.client.ReaderGroup.Member;
 import io.headrace.client.ReaderGroup.PendingCheckpoint;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamLag.Deleted;
 import io.headrace.client.StreamName;
+import io.headrace.codecs.name.SegmentName;
 import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.GroupName;
 import io.headrace.server.cli.text.OutputRow;
@@ -19,8 +21,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the state of a reader group, including its lag and the readers that block its checkpoints. */
@@ -34,6 +36,9 @@ final class GroupDescription {
     /** Maps each segment name to its assigned reader. */
     private final Map<String, String> readers = new HashMap<>();
 
+    /** The offset at which another reader would resume, by segment name. Omits segments that wait for predecessors. */
+    private final Map<String, Long> committed = new HashMap<>();
+
     private long bytes;
     private long events;
     private boolean exact = true;
@@ -46,8 +51,13 @@ final class GroupDescription {
 
     OutputRow row() {
         ReaderGroupConfiguration settings = group.configuration().blockingGet();
-        SortedMap<String, SortedSet<String>> assignments = group.assignments().blockingGet();
-        assignments.forEach((reader, segments) -> segments.forEach(segment -> readers.put(segment, reader)));
+        List<Member> members = group.members().blockingGet();
+        members.forEach(member -> member.offsets().keySet().forEach(segment -> readers.put(segment, member.name())));
+        group.confirmedCuts().blockingGet().values().forEach(cut -> cut.offsets()
+                .forEach((id, offset) -> committed.put(
+                        SegmentName.of(cut.stream().scope(), cut.stream().name(), id)
+                                .qualified(),
+                        offset)));
         List<OutputRow> segments = new ArrayList<>();
         List<OutputRow> missing = new ArrayList<>();
         SortedMap<String, StreamLag> lags = group.lag().blockingGet();
@@ -66,14 +76,32 @@ final class GroupDescription {
                         "streams",
                         List.copyOf(settings.streams().keySet()),
                         String.join(", ", settings.streams().keySet()))
-                .with("readers", assignments.size())
+                .with("readers", members.size())
                 .withBytes("unreadBytes", bytes)
                 .with("unreadEvents", events, (exact ? "" : "about ") + Units.count(events))
                 .withJsonOnly("unreadEventsAreExact", exact)
                 .with("secondsBehind", seconds, bytes == 0 ? "caught up" : formatSeconds(seconds))
+                .with(
+                        "members",
+                        members.stream().map(GroupDescription::memberRow).toList())
                 .with("segments", segments)
                 .with("missing", missing)
                 .with("pendingCheckpoints", pendingCheckpointRows());
+    }
+
+    private static OutputRow memberRow(Member member) {
+        Optional<Instant> heartbeat = member.session().flatMap(ReaderGroup.Session::lastHeartbeat);
+        String age = heartbeat
+                .map(time -> Units.seconds(secondsSince(time)) + " ago")
+                .orElse(member.session().isPresent() ? "unknown" : "sends none");
+        return new OutputRow()
+                .with("reader", member.name())
+                .with("segments", member.offsets().size())
+                .with("lastHeartbeat", heartbeat.map(Instant::toString).orElse(null), age);
+    }
+
+    private static double secondsSince(Instant time) {
+        return Math.max(0, Duration.between(time, Instant.now()).toMillis() / MILLIS_PER_SECOND);
     }
 
     private OutputRow segmentRow(UnreadEventCounter.SegmentBacklog unread) {
@@ -83,6 +111,7 @@ final class GroupDescription {
         return new OutputRow()
                 .with("segment", unread.segment())
                 .with("reader", readers.get(unread.segment()))
+                .with("committedOffset", committed.get(unread.segment()))
                 .withBytes("unreadBytes", unread.bytes())
                 .with("unreadEvents", unread.events(), (unread.exact() ? "" : "~") + Units.count(unread.events()));
     }
@@ -105,11 +134,10 @@ final class GroupDescription {
         if (lags.stream().allMatch(lag -> lag.bytes() == 0)) {
             return 0.0;
         }
-        Instant now = Instant.now();
         return lags.stream()
                 .flatMap(lag -> lag.oldest().stream())
                 .min(Comparator.naturalOrder())
-                .map(oldest -> Math.max(0, Duration.between(oldest, now).toMillis() / MILLIS_PER_SECOND))
+                .map(GroupDescription::secondsSince)
                 .orElse(null);
     }
 

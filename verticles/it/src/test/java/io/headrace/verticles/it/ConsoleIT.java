@@ -103,7 +103,8 @@ final class ConsoleIT {
 
         page.navigate("#/");
         page.reloadWith("unwell.js");
-        page.awaitText("3 problems need attention");
+        page.awaitText("4 problems need attention");
+        page.awaitText("Reader group shop/billing has been stalled for");
         page.awaitText("segments-2: both copies are corrupt.");
         page.awaitText("behind: writers are throttled.");
         page.awaitText("1 partition has no owner: segments-1.");

@@ -201,7 +201,13 @@ final class HttpAuthorizationTest {
         Set<SocketOp> readOps = EnumSet.of(SocketOp.SUBSCRIBE, SocketOp.STATUS);
         // These operations refer to earlier state on the same connection, which does not exist here.
         Set<SocketOp> followUpOps = EnumSet.of(
-                SocketOp.PERMIT, SocketOp.UNSUBSCRIBE, SocketOp.COMMIT, SocketOp.ABORT, SocketOp.ACKNOWLEDGE, SocketOp.ACK, SocketOp.NACK);
+                SocketOp.PERMIT,
+                SocketOp.UNSUBSCRIBE,
+                SocketOp.COMMIT,
+                SocketOp.ABORT,
+                SocketOp.ACKNOWLEDGE,
+                SocketOp.ACK,
+                SocketOp.NACK);
         for (String user : List.of(GUEST, READER)) {
             WebSocket socket = socket(user);
             for (SocketOp op : SocketOp.values()) {
@@ -243,6 +249,15 @@ final class HttpAuthorizationTest {
                 .isEqualTo(403);
         JsonObject preview = new JsonObject().put("to", "earliest").put("preview", true);
         assertThat(await(send(HttpMethod.POST, "/v1/scopes/s/readergroups/secret/reset", headers(READER), preview))
+                        .statusCode())
+                .isEqualTo(403);
+
+        JsonObject removal = new JsonObject().put("reader", "r");
+        assertThat(await(send(
+                                HttpMethod.POST,
+                                "/v1/scopes/s/readergroups/secret/remove-reader",
+                                headers(READER),
+                                removal))
                         .statusCode())
                 .isEqualTo(403);
 

@@ -5,13 +5,13 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivex.rxjava3.core.Flowable;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.testkit.process.RestartableServer;
+import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.nio.file.Path;
@@ -39,7 +39,9 @@ final class KilledGatewayIT {
                     .createStream(STREAM, StreamConfiguration.fixed(1))
                     .ignoreElement()
                     .blockingAwait();
-            client.writer(STREAM, Serializers.utf8()).writeAll(Flowable.just("milk", "tea")).blockingAwait();
+            client.writer(STREAM, Serializers.utf8())
+                    .writeAll(Flowable.just("milk", "tea"))
+                    .blockingAwait();
             ReaderGroup group = client.readerGroups("shop").group("g");
             try (TestWebSocketPeer first = join(server, "first")) {
                 first.send(message("ack", "g").put("delivery", first.nextJson().getString("delivery")));
@@ -52,7 +54,11 @@ final class KilledGatewayIT {
                 JsonObject event = second.nextJson();
                 assertThat(event.getString("text")).as(event.encode()).isEqualTo("tea");
                 assertThat(group.readers().blockingGet()).containsExactly("second");
+                server.process().kill();
             }
+            // No member is left to notice the expiry, so the server does.
+            server.start(List.of(), Map.of());
+            eventually(() -> group.readers().blockingGet().isEmpty());
         } finally {
             server.process().kill();
         }

@@ -7,10 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClosedException;
 import io.headrace.client.DeadLetter;
-import io.headrace.testkit.net.FaultProxy;
-import java.util.concurrent.TimeUnit;
-import java.net.URI;
-import java.util.Map;
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
@@ -24,18 +20,22 @@ import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
-import io.headrace.server.SubscriberAwaiter;
+import io.headrace.testkit.net.FaultProxy;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.net.URI;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -309,6 +309,31 @@ final class SocketGroupTest extends GatewayTest {
     }
 
     @Test
+    void reportsMemberThatStalls() throws Exception {
+        createStream("a", 1);
+        createGroup();
+        write(0, 2);
+        String path = "/v1/scopes/" + scope + "/readergroups/g";
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            assertJoined(peer.send(join("r", 1)));
+            number(peer.nextJson());
+            JsonObject report = get(path + "/lag");
+            assertThat(report.getJsonArray("members").getJsonObject(0).getLong("lastHeartbeat"))
+                    .isPositive();
+            assertThat(report.getJsonArray("segments").getJsonObject(0).getLong("committedOffset"))
+                    .isZero();
+            Pattern stalled =
+                    Pattern.compile("headrace_reader_group_stalled_seconds\\{group=\"" + scope + "/g\"} [1-9]");
+            eventually(() -> stalled.matcher(HTTP.sendAsync(request("/metrics").build(), BodyHandlers.ofString())
+                            .join()
+                            .body())
+                    .find());
+            assertStatus(200, post(path + "/remove-reader", "{\"reader\":\"r\"}"));
+            assertError(peer, 503, "was marked offline");
+        }
+    }
+
+    @Test
     void resumesAtFirstUnacknowledgedEvent() throws Exception {
         createStream("a", 1);
         createGroup();
@@ -343,7 +368,10 @@ final class SocketGroupTest extends GatewayTest {
 
             assertJoined(peer.send(deadLettering));
             assertError(peer, 404, "dead-letter stream " + failed + " does not exist");
-            client.administration().createStream(failed, StreamConfiguration.fixed(1).withFormat(StreamFormat.RECORDS)).ignoreElement().blockingAwait();
+            client.administration()
+                    .createStream(failed, StreamConfiguration.fixed(1).withFormat(StreamFormat.RECORDS))
+                    .ignoreElement()
+                    .blockingAwait();
             assertJoined(peer.send(deadLettering));
             assertThat(number(rejectAndGetNext(peer, peer.nextJson()))).isEqualTo(1);
             Event<String> letter =

@@ -38,8 +38,7 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
         if (request.response().closed()) {
             return;
         }
-        EventFlow<JsonObject> flow =
-                new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, this);
+        EventFlow<JsonObject> flow = new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, this);
         // Runs when the response ends or the peer disconnects.
         request.addEndHandler(ended -> flow.cancel());
         flow.permit(remaining);

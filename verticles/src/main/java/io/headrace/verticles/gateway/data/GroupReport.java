@@ -3,9 +3,11 @@ package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
+import io.headrace.client.ReaderGroup.Member;
 import io.headrace.client.ReaderGroup.PendingCheckpoint;
 import io.headrace.client.SegmentRange;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamCut;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamLag.Deleted;
 import io.headrace.codecs.name.SegmentName;
@@ -22,9 +24,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.SortedSet;
 
-/** Reports a reader group's lag, its segment assignments and the readers that block its checkpoints. */
+/** Reports a reader group's lag, its members and their segments, and the readers that block its checkpoints. */
 final class GroupReport {
     /** Maximum number of bytes sampled per segment to estimate the event count. */
     private static final long SAMPLE_BYTES = 16 << 10;
@@ -45,15 +46,20 @@ final class GroupReport {
     private GroupReport() {}
 
     static Single<JsonObject> of(HeadraceClient client, ReaderGroup group) {
-        return Single.zip(group.assignments(), group.lag(), group.pendingCheckpoints(), (readers, lags, pending) -> {
-                    List<SegmentRange> unread = lags.values().stream()
-                            .flatMap(lag -> lag.unread().stream())
-                            .sorted(Comparator.comparingLong(SegmentRange::length)
-                                    .reversed())
-                            .toList();
-                    return estimateBacklog(client, unread)
-                            .map(backlog -> json(group, readers, lags, pending, unread, backlog));
-                })
+        return Single.zip(
+                        group.members(),
+                        group.confirmedCuts(),
+                        group.lag(),
+                        group.pendingCheckpoints(),
+                        (members, committed, lags, pending) -> {
+                            List<SegmentRange> unread = lags.values().stream()
+                                    .flatMap(lag -> lag.unread().stream())
+                                    .sorted(Comparator.comparingLong(SegmentRange::length)
+                                            .reversed())
+                                    .toList();
+                            return estimateBacklog(client, unread)
+                                    .map(backlog -> json(group, members, committed, lags, pending, unread, backlog));
+                        })
                 .flatMap(json -> json);
     }
 
@@ -88,15 +94,16 @@ final class GroupReport {
 
     private static JsonObject json(
             ReaderGroup group,
-            SortedMap<String, SortedSet<String>> assignments,
+            List<Member> members,
+            SortedMap<String, StreamCut> committed,
             SortedMap<String, StreamLag> lags,
             List<PendingCheckpoint> pending,
             List<SegmentRange> unread,
             List<UnreadRange> backlog) {
         Map<String, String> readers = new HashMap<>();
-        assignments.forEach((reader, segments) -> segments.forEach(segment -> readers.put(segment, reader)));
+        members.forEach(member -> member.offsets().keySet().forEach(segment -> readers.put(segment, member.name())));
         JsonArray segments = new JsonArray();
-        backlog.forEach(item -> segments.add(json(item, readers)));
+        backlog.forEach(item -> segments.add(json(item, readers, committed)));
         JsonArray missing = new JsonArray();
         lags.forEach((stream, lag) -> {
             if (lag.deleted() != Deleted.NOTHING) {
@@ -112,7 +119,13 @@ final class GroupReport {
         return new JsonObject()
                 .put("group", group.scope() + "/" + group.name())
                 .put("streams", new JsonArray(List.copyOf(lags.keySet())))
-                .put("readers", new JsonArray(List.copyOf(assignments.keySet())))
+                .put(
+                        "readers",
+                        new JsonArray(
+                                members.stream().map(Member::name).distinct().toList()))
+                .put(
+                        "members",
+                        new JsonArray(members.stream().map(GroupReport::json).toList()))
                 .put(
                         "unreadBytes",
                         unread.stream().mapToLong(SegmentRange::length).sum())
@@ -127,7 +140,18 @@ final class GroupReport {
                 .put("pendingCheckpoints", checkpoints);
     }
 
-    private static JsonObject json(UnreadRange backlog, Map<String, String> readers) {
+    private static JsonObject json(Member member) {
+        JsonObject json = new JsonObject()
+                .put("reader", member.name())
+                .put("segments", member.offsets().size());
+        member.session().ifPresent(session -> {
+            json.put("sessionTimeoutSeconds", session.timeout().toMillis() / MILLIS_PER_SECOND);
+            session.lastHeartbeat().ifPresent(time -> json.put("lastHeartbeat", time.toEpochMilli()));
+        });
+        return json;
+    }
+
+    private static JsonObject json(UnreadRange backlog, Map<String, String> readers, Map<String, StreamCut> committed) {
         SegmentRange range = backlog.range;
         String segment = SegmentName.of(range.stream().scope(), range.stream().name(), range.segmentId())
                 .qualified();
@@ -137,6 +161,11 @@ final class GroupReport {
                 .put("unreadBytes", range.length());
         if (backlog.events >= 0) {
             json.put("unreadEvents", backlog.events);
+        }
+        StreamCut cut = committed.get(range.stream().toString());
+        Long offset = cut == null ? null : cut.offsets().get(range.segmentId());
+        if (offset != null) {
+            json.put("committedOffset", offset < 0 ? range.toOffset() : offset);
         }
         String reader = readers.get(segment);
         return reader == null ? json : json.put("reader", reader);

@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * HTTP routes that create, describe, reset and delete reader groups. They use the client because membership is stored
- * in the readers' shared state.
+ * HTTP routes that create, describe, reset and delete reader groups, and remove their readers. They use the client
+ * because membership is stored in the readers' shared state.
  */
 final class GroupRoutes {
     private static final String GROUPS = "/v1/scopes/:scope/readergroups";
@@ -49,6 +49,11 @@ final class GroupRoutes {
         router.get(GROUP).handler(context -> handle(context, this::get));
         router.delete(GROUP).handler(context -> handle(context, this::delete));
         router.get(GROUP + "/lag").handler(context -> handle(context, this::lag));
+        router.post(GROUP + "/remove-reader")
+                .handler(context -> handle(
+                        context,
+                        request -> bodyReader.read(
+                                request, body -> removeReader(request, JsonBody.parse(body.toString())))));
         router.post(GROUP + "/reset")
                 .handler(context -> handle(
                         context,
@@ -115,6 +120,30 @@ final class GroupRoutes {
                             RxFutureAdapter.toFuture(loop, plan.execute().toSingle(() -> json(plan)));
                     return HttpAuthHandler.auditChange(
                             context, "updateReaderGroup", Resource.readerGroup(scope, name), done);
+                })
+                .onSuccess(json -> HttpResponses.json(context.request(), 200, json));
+    }
+
+    /** Removes a reader of any client. Requires the same permissions as a reset. */
+    private Future<JsonObject> removeReader(RoutingContext context, JsonBody body) {
+        String reader = body.allowOnly(Set.of("reader")).text("reader");
+        ReaderGroup group = group(context);
+        return RxFutureAdapter.toFuture(loop, group.configuration())
+                .compose(settings -> {
+                    settings.streams().keySet().forEach(stream -> requireReadAccess(context, stream));
+                    return RxFutureAdapter.toFuture(loop, group.readers());
+                })
+                .compose(readers -> {
+                    if (!readers.contains(reader)) {
+                        throw new ProblemException(
+                                404,
+                                "reader " + reader + " is not a member of reader group " + group.scope() + "/"
+                                        + group.name() + "; its readers are " + readers);
+                    }
+                    Future<JsonObject> done = RxFutureAdapter.toFuture(
+                            loop, group.readerOffline(reader).toSingleDefault(new JsonObject().put("reader", reader)));
+                    return HttpAuthHandler.auditChange(
+                            context, "removeReader", Resource.readerGroup(group.scope(), group.name()), done);
                 })
                 .onSuccess(json -> HttpResponses.json(context.request(), 200, json));
     }

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
-import io.headrace.client.ProcessingException;
 import io.headrace.client.ClosedException;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.OverloadedException;
+import io.headrace.client.ProcessingException;
 import io.headrace.client.ProtocolException;
 import io.headrace.client.RejectedException;
 import io.headrace.client.SealedException;

@@ -1,23 +1,19 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
-import io.headrace.client.GroupReader;
-import io.headrace.client.ConsumerOptions;
 import io.headrace.client.ConflictException;
+import io.headrace.client.ConsumerOptions;
+import io.headrace.client.GroupReader;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
-import io.headrace.verticles.gateway.ProblemException;
 import io.reactivex.rxjava3.core.Completable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /** Creates the reader group members of all WebSockets. Confined to the gateway's event loop. */
 final class SocketMembershipManager {
@@ -43,8 +39,7 @@ final class SocketMembershipManager {
     Future<Void> prepare(Reader reader, List<StreamName> streams) {
         Completable created =
                 streams.isEmpty() ? group(reader).configuration().ignoreElement() : createGroup(reader, streams);
-        return RxFutureAdapter.toFuture(context, created.toSingleDefault(true))
-                .mapEmpty();
+        return RxFutureAdapter.toFuture(context, created.toSingleDefault(true)).mapEmpty();
     }
 
     /** Creates the group. Accepts an existing group with the same streams, regardless of its other settings. */

@@ -1,8 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
-import io.vertx.core.Vertx;
-import java.time.Duration;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.security.AuditEvent.Origin;
@@ -19,9 +17,11 @@ import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.http.websocketx.CorruptedWebSocketFrameException;
 import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ServerWebSocket;
 import io.vertx.core.http.WebSocketFrame;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Supplier;
@@ -393,7 +393,7 @@ final class SocketSession implements SocketPeer {
         return isClosed()
                 ? Future.succeededFuture()
                 : UnsentBytesLimiter.trackWrite(channel, frame.length(), frame.sendTo(socket))
-.onSuccess(written -> completedWrites++);
+                        .onSuccess(written -> completedWrites++);
     }
 
     @Override

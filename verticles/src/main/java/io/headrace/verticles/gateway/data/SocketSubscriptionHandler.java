@@ -66,8 +66,7 @@ final class SocketSubscriptionHandler {
         checkCanSubscribe(id);
         StreamName stream = message.stream();
         ReadFrom from = message.from(stream);
-        EventFlow<SocketFrame> flow = new EventFlow<>(
-                context, largeEvents, new SubscriptionSink(id));
+        EventFlow<SocketFrame> flow = new EventFlow<>(context, largeEvents, new SubscriptionSink(id));
         flow.permit(message.permits());
         subscriptions.put(id, flow);
         // The call stays counted until it completes, even if the peer unsubscribes and reuses the ID.
@@ -90,10 +89,12 @@ final class SocketSubscriptionHandler {
                 start instanceof ReadFrom.Cut cut
                         ? response.put("from", ReadPositionFormat.format(cut.cut()))
                         : response);
-        flow.start(client.reader(stream, Serializers.bytes())
-                .with(EventFlow.readerOptions(peer.batchBytes()))
-                .from(start)
-                .events(), event -> frame(peer.format(), id, event));
+        flow.start(
+                client.reader(stream, Serializers.bytes())
+                        .with(EventFlow.readerOptions(peer.batchBytes()))
+                        .from(start)
+                        .events(),
+                event -> frame(peer.format(), id, event));
     }
 
     private static SocketFrame frame(SocketFormat format, String id, Event<byte[]> event) {
@@ -153,7 +154,8 @@ final class SocketSubscriptionHandler {
 
     private void join(String id, Reader reader, ConsumerOptions options, long permits) {
         try {
-            SocketMembership member = memberships.join(reader, options, id, peer, access, permits, () -> members.remove(id));
+            SocketMembership member =
+                    memberships.join(reader, options, id, peer, access, permits, () -> members.remove(id));
             members.put(id, member);
             peer.respond(SocketMessage.response("joined", id).put("reader", reader.name()));
         } catch (ProblemException | IllegalArgumentException e) {

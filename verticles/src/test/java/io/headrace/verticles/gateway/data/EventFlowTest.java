@@ -114,10 +114,12 @@ final class EventFlowTest {
         EventFlow<Integer> flow = new EventFlow<>(context, largeEvents, peer);
         context.runOnContext(nothing -> {
             flow.permit(Long.MAX_VALUE);
-            flow.start(Flowable.range(1, 1000).subscribeOn(Schedulers.single()).map(number -> {
-                emitted.incrementAndGet();
-                return event(1 << 20);
-            }), read -> read.value().length);
+            flow.start(
+                    Flowable.range(1, 1000).subscribeOn(Schedulers.single()).map(number -> {
+                        emitted.incrementAndGet();
+                        return event(1 << 20);
+                    }),
+                    read -> read.value().length);
         });
         assertThat(peer.full.future().await(60, TimeUnit.SECONDS)).hasSize(3);
         assertThat(emitted).hasValue(3);
@@ -131,10 +133,12 @@ final class EventFlowTest {
         EventFlow<Integer> flow = new EventFlow<>(context, largeEvents, peer);
         context.runOnContext(nothing -> {
             flow.permit(Long.MAX_VALUE);
-            flow.start(Flowable.range(1, 1000)
-                    .subscribeOn(Schedulers.single())
-                    .map(number -> event(1 << 20))
-                    .doOnRequest(number -> requested.incrementAndGet()), read -> read.value().length);
+            flow.start(
+                    Flowable.range(1, 1000)
+                            .subscribeOn(Schedulers.single())
+                            .map(number -> event(1 << 20))
+                            .doOnRequest(number -> requested.incrementAndGet()),
+                    read -> read.value().length);
         });
         var unused = peer.first.future().await(60, TimeUnit.SECONDS);
         Promise<Long> later = Promise.promise();
@@ -151,7 +155,9 @@ final class EventFlowTest {
         context.runOnContext(nothing -> {
             flow.permit(70);
             flow.permit(30);
-            flow.start(Flowable.range(1, 1000).subscribeOn(Schedulers.single()).map(EventFlowTest::event), read -> read.value().length);
+            flow.start(
+                    Flowable.range(1, 1000).subscribeOn(Schedulers.single()).map(EventFlowTest::event),
+                    read -> read.value().length);
         });
         List<Integer> expected = Flowable.range(1, 100).toList().blockingGet();
         assertThat(peer.full.future().await(60, TimeUnit.SECONDS)).isEqualTo(expected);

@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data.format;
 
-import io.headrace.client.RetryPolicy;
-import io.headrace.client.FailurePolicy;
 import io.headrace.client.ConsumerOptions;
+import io.headrace.client.FailurePolicy;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.ReadFrom;
+import io.headrace.client.RetryPolicy;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.verticles.gateway.JsonBody;
