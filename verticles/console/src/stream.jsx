@@ -1,11 +1,12 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// Stream view with tabs for key space, events, transactions and settings.
+// Stream view with tabs for key space, events, dead letters, transactions and settings.
 
 import { useState } from 'preact/hooks'
 import { go } from './address.js'
 import { usePolling, usePlan } from './polling.js'
 import { changes, describeChange, short } from './changes.js'
+import { DeadLetters } from './deadletters.jsx'
 import { Events } from './events.jsx'
 import { KeySpace } from './keyspace.jsx'
 import { Commands, PropertyList, Field, Form, Link, Collapsible, Problem, Table, Title, Loader } from './components.jsx'
@@ -15,7 +16,7 @@ import { useStreamStats, useReaders } from './streams.jsx'
 import { Transactions } from './transactions.jsx'
 import { bytes, count, formatTime, perSecond, seconds } from './units.js'
 
-const TABS = { '': 'Key space', events: 'Events', transactions: 'Transactions', settings: 'Settings' }
+const TABS = { '': 'Key space', events: 'Events', 'dead-letters': 'Dead letters', transactions: 'Transactions', settings: 'Settings' }
 const HOUR = 3600
 const STEPS = [1, 2, 5, 10, 60, 300, 3600, 21600, 86400]
 const MAX_COLUMNS = 130
@@ -199,12 +200,13 @@ export function Stream({ scope, name, rest: [tab = ''], query }) {
             readers.length > 0 && ['read by', readers.slice(0, 5).map((group, i) => <span key={group}>{i > 0 && ', '}<Link to={['groups', ...group.split('/')]}>{group.split('/')[1]}</Link></span>), readers.length > 5 ? `and ${readers.length - 5} more` : '']
           ]} />
           <nav class="tabs" aria-label="Stream tabs">
-            {Object.entries(TABS).map(([key, text]) => <Link key={key} to={['streams', scope, name, ...(key ? [key] : [])]} aria-current={key === tab ? 'page' : undefined}>{text}</Link>)}
+            {Object.entries(TABS).filter(([key]) => key !== 'dead-letters' || settings.format === 'RECORDS').map(([key, text]) => <Link key={key} to={['streams', scope, name, ...(key ? [key] : [])]} aria-current={key === tab ? 'page' : undefined}>{text}</Link>)}
           </nav>
           {tab === 'events' ? <Events scope={scope} name={name} query={query} growth={growth.value} />
             : tab === 'transactions' ? <Transactions scope={scope} name={name} />
-              : tab === 'settings' ? <Settings scope={scope} name={name} config={settings} growth={growth.value} refresh={refresh} />
-                : <Keys scope={scope} name={name} query={query} growth={growth.value} config={settings} />}
+              : tab === 'dead-letters' ? <DeadLetters scope={scope} name={name} />
+                : tab === 'settings' ? <Settings scope={scope} name={name} config={settings} growth={growth.value} refresh={refresh} />
+                  : <Keys scope={scope} name={name} query={query} growth={growth.value} config={settings} />}
         </>
       ) : <Problem error={growth.error} />}</Loader>
     </>

@@ -158,6 +158,11 @@ public final class HeadraceClient implements AutoCloseable {
         return new ReaderGroups(this::nextResources, scope);
     }
 
+    /** Returns a handle for listing and replaying the dead letters in a stream, without contacting the server. */
+    public DeadLetterStream deadLetters(StreamName stream) {
+        return new DeadLetterStream(nextResources(), stream);
+    }
+
     /** Selects the event loop for a new object, round-robin. */
     private LoopResources nextResources() {
         return resources.get(Math.floorMod(next.getAndIncrement(), resources.size()));

@@ -48,7 +48,7 @@ public final class ReaderGroups {
         return withControl(name, ReaderGroupAdmin::delete);
     }
 
-    private <T> Single<T> withControl(String name, Function<ReaderGroupAdmin, Future<T>> operation) {
+    <T> Single<T> withControl(String name, Function<ReaderGroupAdmin, Future<T>> operation) {
         String group = requireValidName(name);
         return Single.defer(() -> {
             LoopResources loopResources = resources.get();

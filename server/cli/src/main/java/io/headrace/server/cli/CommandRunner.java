@@ -34,6 +34,7 @@ public final class CommandRunner {
             StreamCommands.class,
             TransactionCommands.class,
             GroupCommands.class,
+            DeadLetterCommands.class,
             TableCommands.class,
             MirrorCommands.class,
             DamageCommands.class,

@@ -4,21 +4,32 @@ package io.headrace.verticles.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Administration;
+import io.headrace.client.ClosedException;
+import io.headrace.client.ConsumerOptions;
 import io.headrace.client.EventWriter;
+import io.headrace.client.FailurePolicy;
 import io.headrace.client.Header;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.RetentionPolicy;
+import io.headrace.client.RetryPolicy;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.server.TestServer;
+import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.core.Single;
+import io.reactivex.rxjava3.observers.TestObserver;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -292,6 +303,49 @@ final class ConsoleIT {
         writer.writeAll(Flowable.just("x").repeat(9_000)).blockingAwait();
         page.navigate("#/streams/ids/long/events");
         page.awaitText("Scan limit reached before the newest event");
+    }
+
+    @Test
+    void removesReaderAndReplaysDeadLetters() throws Exception {
+        StreamName input = new StreamName("post", "parcels");
+        StreamName failed = new StreamName("post", "failed");
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            StreamConfiguration records = StreamConfiguration.fixed(1).withFormat(StreamFormat.RECORDS);
+            Single.concat(
+                            client.administration().createScope("post"),
+                            client.administration().createStream(input, records),
+                            client.administration().createStream(failed, records),
+                            client.readerGroups("post").create("sorting", ReaderGroupConfiguration.of(input)))
+                    .concatWith(client.writer(input, Serializers.utf8())
+                            .write("k", "parcel")
+                            .ignoreElement())
+                    .blockingSubscribe();
+            TestObserver<Void> sorter = client.readerGroups("post")
+                    .group("sorting")
+                    .reader("sorter", Serializers.utf8())
+                    .with(ConsumerOptions.defaults()
+                            .withRetry(RetryPolicy.attempts(1))
+                            .withFailurePolicy(FailurePolicy.deadLetter(failed)))
+                    .handle(event -> Completable.error(new IllegalStateException("<b>no address</b>")))
+                    .test();
+            page.navigate("#/streams/post/failed");
+            page.click("Dead letters");
+            page.awaitText("<b>no address</b>");
+
+            page.navigate("#/groups/post/sorting");
+            page.click("Remove a reader");
+            page.click("Remove reader");
+            sorter.awaitDone(1, TimeUnit.MINUTES).assertError(ClosedException.class);
+
+            page.navigate("#/streams/post/failed/dead-letters");
+            page.click("Replay dead letters");
+            page.awaitText("Replayed ");
+            page.awaitText("No pending dead letters");
+            client.administration()
+                    .deleteScopeRecursively("post")
+                    .ignoreElement()
+                    .blockingAwait();
+        }
     }
 
     @Test

@@ -10,6 +10,8 @@ import com.nimbusds.jose.crypto.MACSigner;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.headrace.client.Credentials;
+import io.headrace.client.DeadLetter;
+import io.headrace.client.EventPointer;
 import io.headrace.security.AccountFile;
 import io.headrace.security.Level;
 import io.headrace.server.Server;
@@ -33,6 +35,7 @@ import io.vertx.core.http.WebSocket;
 import io.vertx.core.http.WebSocketClient;
 import io.vertx.core.http.WebSocketClientOptions;
 import io.vertx.core.http.WebSocketConnectOptions;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.PemTrustOptions;
 import java.nio.file.Files;
@@ -277,6 +280,52 @@ final class HttpAuthorizationTest {
         assertThat(exchange(socket, deadLettering).getInteger("status")).isEqualTo(403);
         assertThat(exchange(socket, join.put("streams", List.of("s/t"))).getString("op"))
                 .isEqualTo("joined");
+    }
+
+    @Test
+    void replaysDeadLetterOnlyIfCallerMayWriteToItsOrigin() throws Exception {
+        createStream("secret");
+        JsonObject scaling = new JsonObject().put("type", "FIXED_NUM_SEGMENTS").put("minSegments", 1);
+        create(
+                "/v1/scopes/s/streams",
+                new JsonObject()
+                        .put("streamName", "failed")
+                        .put("scalingPolicy", scaling)
+                        .put("format", "RECORDS"));
+        String failed = "/v1/scopes/s/streams/failed";
+        List<JsonObject> forged = new DeadLetter(
+                        new EventPointer("s/secret/0.#epoch.0", 0, 9), "s/g", 1, "", Instant.EPOCH)
+                .headers().stream()
+                        .map(header ->
+                                new JsonObject().put("name", header.name()).put("text", header.text()))
+                        .toList();
+        accounts.grant(READER, "prn::/scope:s/stream:failed", Level.READ_UPDATE);
+        JsonObject letter = new JsonObject().put("text", "forged").put("headers", forged);
+        awaitOk(failed, READER);
+        assertThat(postStatus(failed + "/events?envelope=json", READER, letter)).isEqualTo(201);
+
+        String replay = failed + "/dead-letters/replay";
+        JsonObject toOrigin = new JsonObject().put("limit", 10);
+        assertThat(postStatus(replay, READER, toOrigin)).isEqualTo(403);
+        assertThat(postStatus(replay, READER, new JsonObject().put("to", "s/secret")))
+                .isEqualTo(403);
+        assertThat(listEvents("/v1/scopes/s/streams/secret/events?from=earliest"))
+                .isEmpty();
+        assertThat(listEvents(failed + "/dead-letters")).hasSize(1);
+        assertThat(postStatus(replay, "admin", toOrigin)).isEqualTo(200);
+        assertThat(listEvents("/v1/scopes/s/streams/secret/events?from=earliest"))
+                .hasSize(1);
+        assertThat(listEvents(failed + "/dead-letters")).isEmpty();
+    }
+
+    private int postStatus(String path, String user, JsonObject body) {
+        return await(send(HttpMethod.POST, path, headers(user), body)).statusCode();
+    }
+
+    private JsonArray listEvents(String path) {
+        return new JsonObject(await(send(HttpMethod.GET, path, headers("admin"), new JsonObject())
+                        .compose(HttpClientResponse::body)))
+                .getJsonArray("events");
     }
 
     @Test

@@ -80,6 +80,7 @@ public final class DataApi {
         new EventRoutes(client, api.publisher, api.largeEvents, bodyReader, options).mount(router);
         new SegmentRoutes(client, api.context).mount(router);
         new StreamMaintenanceRoutes(client, api.context, bodyReader).mount(router);
+        new DeadLetterRoutes(client, api.context, api.largeEvents, bodyReader).mount(router);
         new GroupRoutes(client, api.context, bodyReader).mount(router);
         new TableRoutes(client, api.context, bodyReader, options.maxBytesInFlight() / 2).mount(router);
         ApiSpecRoutes.mount(router);

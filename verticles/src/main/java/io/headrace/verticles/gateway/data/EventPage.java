@@ -12,6 +12,7 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import org.jspecify.annotations.Nullable;
 
 /** Responds with a page of events. The page ends at the requested count, the size limit or the last available event. */
 final class EventPage implements EventFlow.Sink<JsonObject> {
@@ -20,15 +21,15 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
 
     private final RoutingContext request;
     private final JsonArray events = new JsonArray();
-    private String next;
+    private @Nullable String next;
     private int remaining;
     private long characters;
 
     /**
-     * @param start the start position
+     * @param start the start position, or null if the events are not contiguous, so that no position continues the page
      * @param limit the maximum number of events
      */
-    EventPage(RoutingContext request, String start, int limit) {
+    EventPage(RoutingContext request, @Nullable String start, int limit) {
         this.request = request;
         this.next = start;
         this.remaining = limit;
@@ -63,7 +64,9 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
     @Override
     public Future<Void> onEvent(JsonObject event) {
         events.add(event);
-        next = event.getString(EventJson.POSITION);
+        if (next != null) {
+            next = event.getString(EventJson.POSITION);
+        }
         remaining--;
         characters += lengthOf(event);
         return remaining == 0 || characters >= MAX_CHARACTERS ? respond() : Future.succeededFuture();
@@ -85,7 +88,7 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
     }
 
     private Future<Void> respond() {
-        return HttpResponses.json(
-                request.request(), 200, new JsonObject().put("events", events).put("next", next));
+        JsonObject page = new JsonObject().put("events", events);
+        return HttpResponses.json(request.request(), 200, next == null ? page : page.put("next", next));
     }
 }

@@ -54,7 +54,7 @@ final class EventRoutes {
         router.get(EVENTS).handler(context -> handle(context, this::read));
     }
 
-    private static void handle(RoutingContext context, Consumer<RoutingContext> handler) {
+    static void handle(RoutingContext context, Consumer<RoutingContext> handler) {
         try {
             handler.accept(context);
         } catch (IllegalArgumentException | ProblemException e) {

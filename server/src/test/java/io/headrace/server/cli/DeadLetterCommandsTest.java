@@ -1,0 +1,130 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.client.DeadLetter;
+import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
+import io.headrace.client.Header;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
+import io.reactivex.rxjava3.core.Flowable;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("long")
+final class DeadLetterCommandsTest extends CommandTest {
+    private static final Instant TIME = Instant.parse("2026-01-31T12:00:00Z");
+    private static final Header TRACE = Header.of("trace", "abc");
+
+    private final String orders = scope + "/orders";
+    private final String failed = scope + "/failed";
+    private HeadraceClient client;
+
+    @BeforeEach
+    void createStreams() {
+        ok("scope create " + scope);
+        ok("stream create " + orders + " --format records");
+        ok("stream create " + failed + " --format records --segments 2");
+        client = HeadraceClient.connect(server.controller());
+    }
+
+    @AfterEach
+    void disconnect() {
+        client.close();
+    }
+
+    private void writeLetters(String origin, String... values) {
+        DeadLetter letter =
+                new DeadLetter(new EventPointer(origin + "/0.#epoch.0", 0, 9), scope + "/g", 3, "no\nstock", TIME);
+        client.writer(StreamName.of(failed), Serializers.utf8())
+                .writeRecords(Flowable.fromArray(values).map(value -> StreamRecord.of(value)
+                        .withKey("k")
+                        .withTimestamp(TIME)
+                        .withHeaders(letter.headers())
+                        .withHeader(TRACE)))
+                .blockingAwait();
+    }
+
+    private List<Event<String>> read(String name) {
+        StreamName stream = StreamName.of(name);
+        return client.reader(stream, Serializers.utf8())
+                .until(client.administration().tail(stream).blockingGet())
+                .events()
+                .toList()
+                .blockingGet();
+    }
+
+    private int pending() {
+        return ok("dead-letter list -o json " + failed).jsonLines().size();
+    }
+
+    @Test
+    void replaysEachLetterOnceWithItsMetadata() {
+        writeLetters(orders, "1", "2", "3");
+        assertThat(ok("dead-letter list " + failed).out()).contains(orders + "/0.#epoch.0:0-9", "no stock");
+        assertThat(ok("dead-letter replay --limit 1 " + failed).out()).contains("replayed 1 event", "at the limit");
+        ok("stream scale " + failed + " --segments 3");
+        writeLetters(orders, "4");
+        assertThat(pending()).isEqualTo(3);
+        assertThat(ok("dead-letter replay " + failed).out()).contains("replayed 3 events");
+        assertThat(pending()).isZero();
+        assertThat(ok("dead-letter replay " + failed).out()).contains("replayed 0 events");
+        assertThat(read(orders))
+                .allSatisfy(event -> {
+                    assertThat(event.key()).contains("k");
+                    assertThat(event.timestamp()).contains(TIME);
+                    assertThat(event.headers()).containsExactly(TRACE);
+                })
+                .extracting(Event::value)
+                .containsExactly("1", "2", "3", "4");
+    }
+
+    @Test
+    void stopsAtEventThatCannotBeReplayed() {
+        String plain = createStream("plain", 1);
+        writeLetters(orders, "1");
+        client.writer(StreamName.of(failed), Serializers.utf8())
+                .write("k", "stray")
+                .ignoreElement()
+                .blockingAwait();
+        writeLetters("_system/audit", "forged");
+        writeLetters(scope + "/gone", "2");
+        assertThat(fails("dead-letter replay " + failed)).contains("is not a dead letter", "after writing 1");
+        assertThat(pending()).isEqualTo(3);
+        assertThat(fails("dead-letter replay --skip-invalid " + failed))
+                .contains("could not be replayed to " + scope + "/gone");
+        assertThat(fails("dead-letter replay --to " + scope + "/typo " + failed))
+                .contains(scope + "/typo");
+        assertThat(run("dead-letter replay --to " + failed + " " + failed).err())
+                .contains("into their own stream");
+        ok("dead-letter replay --to " + plain + " " + failed);
+        assertThat(read(orders)).extracting(Event::value).containsExactly("1");
+        assertThat(read(plain)).extracting(Event::value).containsExactly("2");
+    }
+
+    @Test
+    void replaysTruncatedSealedAndRecreatedStream() {
+        ok("dead-letter replay " + failed);
+        writeLetters(orders, "deleted");
+        ok("stream scale " + failed + " --segments 1");
+        ok("stream truncate " + failed + " --before latest");
+        writeLetters(orders, "1");
+        ok("stream seal " + failed);
+        assertThat(pending()).isEqualTo(1);
+        ok("dead-letter replay " + failed);
+        assertThat(pending()).isZero();
+        ok("stream delete " + failed);
+        ok("stream create " + failed + " --format records");
+        writeLetters(orders, "2");
+        ok("dead-letter replay " + failed);
+        assertThat(read(orders)).extracting(Event::value).containsExactly("1", "2");
+    }
+}
