@@ -6,6 +6,7 @@ import io.headrace.connector.ConnectionOptions;
 import io.headrace.flink.sink.EventEncoder;
 import io.headrace.flink.sink.SinkOptions;
 import java.time.Duration;
+import java.util.Map;
 import org.apache.flink.api.common.serialization.SerializationSchema;
 import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.apache.flink.util.function.SerializableFunction;
@@ -27,6 +28,8 @@ public final class HeadraceSinkBuilder<T> {
     private @Nullable SerializableFunction<T, @Nullable String> streamOf;
     private @Nullable SerializationSchema<T> serializer;
     private @Nullable SerializableFunction<T, @Nullable String> routingKey;
+    private @Nullable SerializableFunction<T, @Nullable Long> timestamp;
+    private @Nullable SerializableFunction<T, Map<String, byte @Nullable []>> headers;
     private DeliveryGuarantee guarantee = DeliveryGuarantee.AT_LEAST_ONCE;
     private String name = "";
     private Duration deadline = Duration.ofMinutes(10);
@@ -112,6 +115,24 @@ public final class HeadraceSinkBuilder<T> {
         return this;
     }
 
+    /**
+     * Sets a function that returns each record's timestamp in epoch milliseconds, or null for the time of writing. It
+     * runs on the task thread. A timestamp fails the job unless the stream has the format {@code records}.
+     */
+    public HeadraceSinkBuilder<T> timestamp(SerializableFunction<T, @Nullable Long> millis) {
+        this.timestamp = millis;
+        return this;
+    }
+
+    /**
+     * Sets a function that returns each record's headers, whose values may be null. It runs on the task thread. A header
+     * fails the job unless the stream has the format {@code records}.
+     */
+    public HeadraceSinkBuilder<T> headers(SerializableFunction<T, Map<String, byte @Nullable []>> byName) {
+        this.headers = byName;
+        return this;
+    }
+
     /** Sets the delivery guarantee. Defaults to {@link DeliveryGuarantee#AT_LEAST_ONCE}. */
     public HeadraceSinkBuilder<T> deliveryGuarantee(DeliveryGuarantee deliveryGuarantee) {
         this.guarantee = deliveryGuarantee;
@@ -188,6 +209,7 @@ public final class HeadraceSinkBuilder<T> {
                 lease,
                 maxBytesInFlight,
                 failOnLostTransaction);
-        return new HeadraceSink<>(options, new EventEncoder<>(serializer, stream, streamOf, routingKey));
+        return new HeadraceSink<>(
+                options, new EventEncoder<>(serializer, stream, streamOf, routingKey, timestamp, headers));
     }
 }

@@ -6,7 +6,7 @@ import org.apache.flink.api.common.serialization.DeserializationSchema;
 import org.apache.flink.api.common.typeinfo.TypeInformation;
 import org.apache.flink.util.Collector;
 
-/** Deserializes event payloads with a Flink {@link DeserializationSchema}. */
+/** Deserializes event payloads with a Flink {@link DeserializationSchema}. Skips tombstones. */
 final class ValueDeserializer<T> implements EventDeserializer<T> {
     private static final long serialVersionUID = 1L;
 
@@ -23,7 +23,9 @@ final class ValueDeserializer<T> implements EventDeserializer<T> {
 
     @Override
     public void deserialize(RawEvent event, Collector<T> records) throws IOException {
-        format.deserialize(event.value(), records);
+        if (!event.isTombstone()) {
+            format.deserialize(event.value(), records);
+        }
     }
 
     @Override

@@ -5,11 +5,11 @@ import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.WriterOptions;
 import io.reactivex.rxjava3.core.Single;
 import java.util.Optional;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /** Writes events without a transaction. They are visible immediately, and a retried task duplicates them. */
 final class DirectTaskOutput implements TaskOutput {
@@ -22,8 +22,8 @@ final class DirectTaskOutput implements TaskOutput {
     }
 
     @Override
-    public Single<?> write(@Nullable String key, byte[] event) {
-        return key == null ? writer.write(event) : writer.write(key, event);
+    public Single<?> write(StreamRecord<byte[]> record) {
+        return writer.writeRecord(record);
     }
 
     @Override

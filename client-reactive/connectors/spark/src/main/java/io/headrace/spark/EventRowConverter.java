@@ -7,6 +7,7 @@ import java.util.List;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.unsafe.types.UTF8String;
+import org.jspecify.annotations.Nullable;
 
 /** Converts a stream's events to rows and detects gaps. */
 final class EventRowConverter {
@@ -21,7 +22,7 @@ final class EventRowConverter {
     }
 
     InternalRow toRow(Event<byte[]> event, long segment) {
-        Object[] values = new Object[columns.size()];
+        @Nullable Object[] values = new @Nullable Object[columns.size()];
         for (int i = 0; i < values.length; i++) {
             values[i] = columns.get(i).of(event, stream, segment);
         }

@@ -23,7 +23,7 @@ public final class HeadraceProvider implements TableProvider, DataSourceRegister
 
     @Override
     public StructType inferSchema(CaseInsensitiveStringMap options) {
-        return ReadColumn.schema();
+        return ReadColumn.schema(ReadColumn.all(new SparkConnectorOptions(options)));
     }
 
     @Override

@@ -21,8 +21,8 @@ final class PendingWriteLimiter {
     private @Nullable Throwable failure;
 
     /** Writes an event, blocking until there is capacity. */
-    void write(Single<?> event, int length) throws IOException {
-        long cost = (long) length + OVERHEAD_BYTES;
+    void write(Single<?> event, long length) throws IOException {
+        long cost = length + OVERHEAD_BYTES;
         await(Math.max(0, MAX_BYTES - cost));
         add(cost);
         var unused = event.subscribe(durable -> add(-cost), this::fail);

@@ -2,6 +2,7 @@
 package io.headrace.spark;
 
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.Optional;
@@ -20,8 +21,17 @@ import org.jspecify.annotations.Nullable;
  * @param key the index of the routing key column, or -1 if absent
  * @param stream the index of the stream column, or -1 if all rows go to one stream
  * @param fixedStream the stream for all rows, or empty if a stream column is used
+ * @param metadata the other columns of a record, or null if only values and keys are written
  */
-record RowFields(int value, boolean isString, int key, int stream, String fixedStream) implements Serializable {
+record RowFields(
+        int value,
+        boolean isString,
+        int key,
+        boolean isBinaryKey,
+        int stream,
+        String fixedStream,
+        @Nullable MetadataFields metadata)
+        implements Serializable {
     private static final String VALUE = "value";
     private static final String KEY = "key";
     private static final String STREAM = "stream";
@@ -30,9 +40,10 @@ record RowFields(int value, boolean isString, int key, int stream, String fixedS
      * Resolves the columns in a schema.
      *
      * @param fixedStream the configured stream, which takes precedence over a stream column
+     * @param includesMetadata whether to write timestamps, headers, binary keys and null values
      * @throws IllegalArgumentException if a column is missing or has the wrong type
      */
-    static RowFields of(StructType schema, Optional<String> fixedStream) {
+    static RowFields of(StructType schema, Optional<String> fixedStream, boolean includesMetadata) {
         int value = find(schema, VALUE);
         if (value < 0) {
             throw new IllegalArgumentException("required column \"" + VALUE
@@ -51,13 +62,17 @@ record RowFields(int value, boolean isString, int key, int stream, String fixedS
         }
         requireString(schema, stream);
         int key = find(schema, KEY);
-        requireString(schema, key);
+        if (key >= 0 && !(includesMetadata && schema.apply(key).dataType() instanceof BinaryType)) {
+            requireString(schema, key);
+        }
         return new RowFields(
                 value,
                 isString,
                 key,
+                key >= 0 && schema.apply(key).dataType() instanceof BinaryType,
                 stream,
-                fixedStream.map(name -> StreamName.of(name).toString()).orElse(""));
+                fixedStream.map(name -> StreamName.of(name).toString()).orElse(""),
+                includesMetadata ? MetadataFields.of(schema) : null);
     }
 
     private static int find(StructType schema, String name) {
@@ -72,19 +87,24 @@ record RowFields(int value, boolean isString, int key, int stream, String fixedS
         }
     }
 
-    /** Returns the event payload. */
-    byte[] valueOf(InternalRow row) {
+    /** Returns the record to write. Without a key, it may go to any segment. */
+    StreamRecord<byte[]> recordOf(InternalRow row) {
+        StreamRecord<byte[]> record =
+                metadata != null && row.isNullAt(value) ? StreamRecord.tombstone() : StreamRecord.of(valueOf(row));
+        if (key >= 0 && !row.isNullAt(key)) {
+            record = isBinaryKey
+                    ? record.withKey(row.getBinary(key))
+                    : record.withKey(row.getUTF8String(key).toString());
+        }
+        return metadata == null ? record : metadata.addTo(record, row);
+    }
+
+    private byte[] valueOf(InternalRow row) {
         if (row.isNullAt(value)) {
             throw new IllegalArgumentException(
                     "column \"" + VALUE + "\" must not be null; filter out rows with null values");
         }
         return isString ? row.getUTF8String(value).clone().getBytes() : row.getBinary(value);
-    }
-
-    /** Returns the routing key, or null if the event may go to any segment. */
-    @Nullable
-    String keyOf(InternalRow row) {
-        return key < 0 || row.isNullAt(key) ? null : row.getUTF8String(key).toString();
     }
 
     /** Returns the target stream. */

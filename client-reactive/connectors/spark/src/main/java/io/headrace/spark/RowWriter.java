@@ -2,6 +2,8 @@
 package io.headrace.spark;
 
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
+import io.headrace.connector.RecordSizes;
 import io.headrace.connector.SharedClient;
 import java.io.IOException;
 import java.util.Map;
@@ -31,8 +33,8 @@ final class RowWriter implements DataWriter<InternalRow> {
     public void write(InternalRow row) throws IOException {
         RowFields fields = settings.fields();
         TaskOutput output = outputs.computeIfAbsent(fields.streamOf(row), this::open);
-        byte[] value = fields.valueOf(row);
-        unacknowledged.write(output.write(fields.keyOf(row), value), value.length);
+        StreamRecord<byte[]> record = fields.recordOf(row);
+        unacknowledged.write(output.write(record), RecordSizes.heldBytes(record));
     }
 
     private TaskOutput open(String stream) {

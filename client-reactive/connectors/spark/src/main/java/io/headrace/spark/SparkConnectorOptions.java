@@ -33,6 +33,7 @@ final class SparkConnectorOptions {
     static final String MIN_PARTITIONS = "minPartitions";
     static final String STREAM = "stream";
     static final String EXACTLY_ONCE = "exactlyOnce";
+    static final String INCLUDE_METADATA = "includeMetadata";
 
     private static final List<String> KNOWN = List.of(
             CONTROLLER,
@@ -50,7 +51,8 @@ final class SparkConnectorOptions {
             MAX_BYTES_PER_TRIGGER,
             MIN_PARTITIONS,
             STREAM,
-            EXACTLY_ONCE);
+            EXACTLY_ONCE,
+            INCLUDE_METADATA);
 
     /** The maximum edit distance at which a name is treated as a misspelling. */
     private static final int MAX_EDIT_DISTANCE = 2;
@@ -65,7 +67,7 @@ final class SparkConnectorOptions {
             Map.entry("maxoffsetspertrigger", suggest(MAX_BYTES_PER_TRIGGER)),
             Map.entry("minoffsetspertrigger", "remove it (a batch contains all available data)"),
             Map.entry("maxrecordsperpartition", suggest(MIN_PARTITIONS)),
-            Map.entry("includeheaders", "remove it (events have no headers)"),
+            Map.entry("includeheaders", suggest(INCLUDE_METADATA)),
             Map.entry("password", suggest(PASSWORD_FILE) + " so that the password does not appear in query plans"),
             Map.entry("token", suggest(TOKEN_FILE) + " so that the token does not appear in query plans"),
             Map.entry("scope", "specify scope/stream in \"" + SUBSCRIBE + "\" or \"" + STREAM + "\""),
@@ -131,6 +133,11 @@ final class SparkConnectorOptions {
                                 "\"" + name + "\" must be true or false, got \"" + value + "\"");
                 })
                 .orElse(defaultValue);
+    }
+
+    /** Returns whether rows have columns for the keys, timestamps and headers of records. */
+    boolean includesMetadata() {
+        return getBoolean(INCLUDE_METADATA, false);
     }
 
     /** Parses a byte size such as {@code 64m}. */

@@ -9,10 +9,11 @@ import org.apache.spark.sql.types.StructType;
 /** Builds a scan with column pruning. */
 final class StreamScanBuilder implements SupportsPushDownRequiredColumns {
     private final SparkConnectorOptions options;
-    private List<ReadColumn> columns = List.of(ReadColumn.values());
+    private List<ReadColumn> columns;
 
     StreamScanBuilder(SparkConnectorOptions options) {
         this.options = options;
+        this.columns = ReadColumn.all(options);
     }
 
     @Override

@@ -27,7 +27,7 @@ final class StreamTable implements SupportsRead, SupportsWrite {
 
     @Override
     public Column[] columns() {
-        return ReadColumn.columns();
+        return ReadColumn.columns(options);
     }
 
     @Override

@@ -31,7 +31,8 @@ final class StreamWriteBuilder implements SupportsTruncate, SupportsStreamingUpd
     public Write build() {
         SparkWriteCommitter write = new SparkWriteCommitter(
                 options.connection(),
-                RowFields.of(info.schema(), options.getString(SparkConnectorOptions.STREAM)),
+                RowFields.of(
+                        info.schema(), options.getString(SparkConnectorOptions.STREAM), options.includesMetadata()),
                 options.getBoolean(SparkConnectorOptions.EXACTLY_ONCE, true),
                 info.queryId());
         return new Write() {

@@ -1,16 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
+import io.headrace.client.StreamRecord;
 import io.reactivex.rxjava3.core.Single;
 import java.util.Optional;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /** Writes a task attempt's events to one stream. */
 interface TaskOutput {
 
-    /** Writes an event with an optional routing key. */
-    Single<?> write(@Nullable String key, byte[] event);
+    /** Writes a record, and succeeds once it is durable. */
+    Single<?> write(StreamRecord<byte[]> record);
 
     /**
      * Finishes the output and returns the ID of the transaction for the driver to commit, if any. Blocks. Called after

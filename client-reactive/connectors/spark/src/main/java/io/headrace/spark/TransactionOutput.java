@@ -4,12 +4,12 @@ package io.headrace.spark;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import java.util.Optional;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes events in a transaction that the driver commits. If the executor exits before preparing it, the transaction
@@ -29,8 +29,8 @@ final class TransactionOutput implements TaskOutput {
     }
 
     @Override
-    public Single<byte[]> write(@Nullable String key, byte[] event) {
-        return key == null ? transaction.write(event) : transaction.write(key, event);
+    public Single<?> write(StreamRecord<byte[]> record) {
+        return transaction.writeRecord(record);
     }
 
     @Override

@@ -9,6 +9,7 @@ import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 final class RowFieldsTest {
@@ -25,28 +26,46 @@ final class RowFieldsTest {
     @Test
     void extractsValueKeyAndStream() {
         GenericInternalRow empty = new GenericInternalRow(4);
-        RowFields fields = RowFields.of(TEXT, Optional.empty());
+        RowFields fields = RowFields.of(TEXT, Optional.empty(), false);
         GenericInternalRow row =
                 row(1, UTF8String.fromString("a/b"), UTF8String.fromString("v"), UTF8String.fromString("k"));
         assertThat(fields.streamOf(row)).isEqualTo("a/b");
-        assertThat(fields.valueOf(row)).containsExactly('v');
-        assertThat(fields.keyOf(row)).isEqualTo("k");
-        assertThat(RowFields.of(TEXT, Optional.of("a/c")).streamOf(row)).isEqualTo("a/c");
-        assertThat(fields.keyOf(empty)).isNull();
-        assertThatThrownBy(() -> fields.valueOf(empty)).hasMessageContaining("\"value\" must not be null");
+        assertThat(fields.recordOf(row).value()).containsExactly('v');
+        assertThat(fields.recordOf(row).key()).contains("k");
+        assertThat(RowFields.of(TEXT, Optional.of("a/c"), false).streamOf(row)).isEqualTo("a/c");
+        assertThat(fields.recordOf(new GenericInternalRow(
+                                new @Nullable Object[] {1, null, UTF8String.fromString("v"), null}))
+                        .key())
+                .isEmpty();
+        assertThatThrownBy(() -> fields.recordOf(empty)).hasMessageContaining("\"value\" must not be null");
         assertThatThrownBy(() -> fields.streamOf(empty)).hasMessageContaining("\"stream\" must not be null");
+    }
+
+    @Test
+    void ignoresMetadataColumnsUnlessAskedToIncludeThem() {
+        StructType schema = new StructType().add("value", DataTypes.BinaryType).add("timestamp", DataTypes.LongType);
+        assertThat(RowFields.of(schema, Optional.of("a/b"), false)
+                        .recordOf(row(new byte[0], 1L))
+                        .timestamp())
+                .isEmpty();
+        assertThatThrownBy(() -> RowFields.of(schema, Optional.of("a/b"), true))
+                .hasMessageContaining("\"timestamp\" must be TIMESTAMP, got BIGINT");
     }
 
     @Test
     void rejectsInvalidSchema() {
         StructType number = new StructType().add("value", DataTypes.LongType);
         StructType bytes = new StructType().add("value", DataTypes.BinaryType);
-        assertThatThrownBy(() -> RowFields.of(new StructType().add("id", DataTypes.LongType), Optional.of("a/b")))
+        assertThatThrownBy(
+                        () -> RowFields.of(new StructType().add("id", DataTypes.LongType), Optional.of("a/b"), false))
                 .hasMessageContainingAll("\"value\" is missing", "to_json");
-        assertThatThrownBy(() -> RowFields.of(number, Optional.of("a/b"))).hasMessageContaining("got BIGINT");
-        assertThatThrownBy(() -> RowFields.of(bytes, Optional.empty())).hasMessageContaining("\"stream\" is missing");
-        assertThatThrownBy(() -> RowFields.of(bytes.add("key", DataTypes.BinaryType), Optional.of("a/b")))
+        assertThatThrownBy(() -> RowFields.of(number, Optional.of("a/b"), false))
+                .hasMessageContaining("got BIGINT");
+        assertThatThrownBy(() -> RowFields.of(bytes, Optional.empty(), false))
+                .hasMessageContaining("\"stream\" is missing");
+        assertThatThrownBy(() -> RowFields.of(bytes.add("key", DataTypes.BinaryType), Optional.of("a/b"), false))
                 .hasMessageContainingAll("\"key\" must be STRING", "CAST");
-        assertThatThrownBy(() -> RowFields.of(bytes, Optional.of("orders"))).hasMessageContaining("scope/stream");
+        assertThatThrownBy(() -> RowFields.of(bytes, Optional.of("orders"), false))
+                .hasMessageContaining("scope/stream");
     }
 }

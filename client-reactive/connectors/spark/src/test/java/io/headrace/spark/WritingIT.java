@@ -4,11 +4,19 @@ package io.headrace.spark;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.client.Header;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.connector.ConnectionOptions;
+import io.reactivex.rxjava3.core.Flowable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.spark.TaskContext;
@@ -52,6 +60,55 @@ final class WritingIT extends SparkTest {
     }
 
     @Test
+    void copiesKeysTimestampsAndHeaders() {
+        StreamName from = new StreamName("records", "from");
+        StreamName to = new StreamName("records", "to");
+        StreamConfiguration settings = StreamConfiguration.fixed(1).withFormat(StreamFormat.RECORDS);
+        ADMIN.createScope("records")
+                .concatWith(ADMIN.createStream(from, settings))
+                .concatWith(ADMIN.createStream(to, settings))
+                .ignoreElements()
+                .blockingAwait();
+        List<StreamRecord<String>> records = List.of(
+                StreamRecord.of("").withTimestamp(Instant.ofEpochMilli(-1)),
+                StreamRecord.<String>tombstone()
+                        .withTimestamp(Instant.ofEpochMilli(2))
+                        .withKey(new byte[] {-1}),
+                StreamRecord.of("v")
+                        .withTimestamp(Instant.ofEpochMilli(3))
+                        .withKey("")
+                        .withHeaders(List.of(Header.of("a", "1"), Header.ofNull("a"))));
+        CLIENT.writer(from, Serializers.utf8())
+                .writeRecords(Flowable.fromIterable(records))
+                .blockingAwait();
+
+        Dataset<Row> rows = SPARK.read()
+                .format("headrace")
+                .option("controller", SERVER.controller())
+                .option("subscribe", from.toString())
+                .option("includeMetadata", true)
+                .load();
+        rows.write()
+                .format("headrace")
+                .option("controller", SERVER.controller())
+                .option("stream", to.toString())
+                .option("includeMetadata", true)
+                .mode("append")
+                .save();
+
+        assertThat(CLIENT.reader(to, Serializers.utf8())
+                        .events()
+                        .take(3)
+                        .timeout(60, TimeUnit.SECONDS)
+                        .map(StreamRecord::from)
+                        .toList()
+                        .blockingGet())
+                .isEqualTo(records);
+        assertThat(rows.selectExpr("explode(headers.key)").as(Encoders.STRING()).collectAsList())
+                .containsExactly("a", "a");
+    }
+
+    @Test
     void writesNoDuplicatesOnTaskRetry() {
         StreamName stream = createStream("repeated-task", 2);
         MapFunction<String, String> failing = text -> {
@@ -79,7 +136,7 @@ final class WritingIT extends SparkTest {
         StructType schema = new StructType().add("value", DataTypes.StringType);
         SparkWriteCommitter job = new SparkWriteCommitter(
                 ConnectionOptions.of(SERVER.controller()),
-                RowFields.of(schema, Optional.of(stream.toString())),
+                RowFields.of(schema, Optional.of(stream.toString()), false),
                 true,
                 "lost-task");
         try (DataWriter<InternalRow> task =

@@ -3,6 +3,7 @@ package io.headrace.flink.sink;
 
 import io.headrace.client.EventWriter;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -25,11 +26,8 @@ final class DirectOutput implements StreamOutput {
     }
 
     @Override
-    public void write(@Nullable String routingKey, byte[] event) throws InterruptedException {
-        inFlight.send(
-                routingKey == null ? writer.write(event) : writer.write(routingKey, event),
-                stream.toString(),
-                event.length);
+    public void write(StreamRecord<byte[]> record) throws InterruptedException {
+        inFlight.send(writer.writeRecord(record), stream.toString(), record);
     }
 
     @Override

@@ -85,7 +85,7 @@ public final class HeadraceSinkWriter<T>
             throw new IOException("serializer returned null for stream " + encoder.stream()
                     + "; filter out elements that should not be written");
         }
-        outputs.computeIfAbsent(encoder.streamFor(element), this::open).write(encoder.keyFor(element), event);
+        outputs.computeIfAbsent(encoder.streamFor(element), this::open).write(encoder.recordFor(element, event));
     }
 
     private StreamOutput open(String scopedName) {

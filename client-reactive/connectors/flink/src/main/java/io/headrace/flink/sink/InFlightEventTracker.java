@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
+import io.headrace.client.StreamRecord;
+import io.headrace.connector.RecordSizes;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.core.SingleObserver;
 import io.reactivex.rxjava3.disposables.Disposable;
@@ -36,15 +38,15 @@ final class InFlightEventTracker {
      * Sends an event once there is capacity. One event is always allowed in flight. An asynchronous write failure fails
      * the task.
      */
-    void send(Single<?> write, String stream, int length) throws InterruptedException {
-        long cost = (long) length + OVERHEAD_BYTES;
+    void send(Single<?> write, String stream, StreamRecord<byte[]> record) throws InterruptedException {
+        long cost = RecordSizes.heldBytes(record) + OVERHEAD_BYTES;
         task.awaitUntil(() -> {
             long held = bytes.get();
             return held == 0 || held + cost <= maxBytes;
         });
         bytes.addAndGet(cost);
         sentEvents.inc();
-        sentBytes.inc(length);
+        sentBytes.inc(RecordSizes.valueBytes(record));
         write.subscribe(new WriteObserver(stream, cost));
     }
 

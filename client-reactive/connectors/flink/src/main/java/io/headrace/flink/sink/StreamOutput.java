@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
+import io.headrace.client.StreamRecord;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 interface StreamOutput {
 
     /** Sends an event, blocking at the in-flight limit. */
-    void write(@Nullable String routingKey, byte[] event) throws IOException, InterruptedException;
+    void write(StreamRecord<byte[]> record) throws IOException, InterruptedException;
 
     /**
      * Prepares for a checkpoint. Called after the checkpoint's events are durable.

@@ -5,7 +5,9 @@ import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.RejectedException;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.StreamTransactions;
 import io.headrace.client.Transaction;
 import io.reactivex.rxjava3.core.Completable;
@@ -32,7 +34,7 @@ final class TransactionOutput implements StreamOutput {
     /** The lease used until a transaction is prepared. Short, so that the transaction expires soon after a crash. */
     private static final Duration SHORT_LEASE = Duration.ofMinutes(1);
 
-    /** Synthetic routing keys that spread keyless events across segments. */
+    /** Synthetic routing keys that spread keyless events across segments. Not used if the stream would store them. */
     private static final String[] SYNTHETIC_KEYS =
             IntStream.range(0, 64).mapToObj(String::valueOf).toArray(String[]::new);
 
@@ -49,6 +51,7 @@ final class TransactionOutput implements StreamOutput {
     private @Nullable EventWriter<byte[]> writer;
 
     private boolean canPrepare;
+    private StreamFormat format = StreamFormat.VALUES;
     private @Nullable Transaction<byte[]> open;
     private long lastNumber;
     private int nextKeyIndex;
@@ -70,19 +73,21 @@ final class TransactionOutput implements StreamOutput {
     }
 
     @Override
-    public void write(@Nullable String routingKey, byte[] event) throws IOException, InterruptedException {
-        if (event.length > MAX_EVENT_BYTES) {
-            throw new IOException(
-                    "event of " + event.length + " bytes for stream " + stream + " exceeds the transactional limit of "
-                            + MAX_EVENT_BYTES + " bytes; reduce the event size or use at-least-once delivery");
+    public void write(StreamRecord<byte[]> record) throws IOException, InterruptedException {
+        if (record.value().length > MAX_EVENT_BYTES) {
+            throw new IOException("event of " + record.value().length + " bytes for stream " + stream
+                    + " exceeds the transactional limit of " + MAX_EVENT_BYTES
+                    + " bytes; reduce the event size or use at-least-once delivery");
         }
         Transaction<byte[]> transaction = open;
         if (transaction == null) {
             transaction = task.await(writer().begin(), "begin a transaction in stream " + stream);
             open = transaction;
         }
-        String key = routingKey == null ? SYNTHETIC_KEYS[nextKeyIndex++ & (SYNTHETIC_KEYS.length - 1)] : routingKey;
-        inFlight.send(transaction.write(key, event), stream.toString(), event.length);
+        StreamRecord<byte[]> keyed = record.keyBytes().isPresent() || format == StreamFormat.RECORDS
+                ? record
+                : record.withKey(SYNTHETIC_KEYS[nextKeyIndex++ & (SYNTHETIC_KEYS.length - 1)]);
+        inFlight.send(transaction.writeRecord(keyed), stream.toString(), keyed);
     }
 
     private EventWriter<byte[]> writer() throws IOException, InterruptedException {
@@ -96,6 +101,9 @@ final class TransactionOutput implements StreamOutput {
                         stream,
                         options.lease());
             }
+            format = task.await(
+                            client.administration().configuration(stream), "get the configuration of stream " + stream)
+                    .format();
             current = client.writer(
                     stream,
                     Serializers.bytes(),

@@ -2,7 +2,14 @@
 package io.headrace.flink.source;
 
 import io.headrace.client.Event;
+import io.headrace.client.Header;
 import io.headrace.flink.RawEvent;
+import java.time.Instant;
+import java.util.AbstractMap;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** A subtask's read position in a segment. Confined to the task thread. */
 final class SegmentState {
@@ -37,6 +44,37 @@ final class SegmentState {
             @Override
             public byte[] value() {
                 return event.value();
+            }
+
+            @Override
+            public boolean isTombstone() {
+                return event.isTombstone();
+            }
+
+            @Override
+            public byte @Nullable [] key() {
+                return event.keyBytes()
+                        .map(key -> {
+                            byte[] bytes = new byte[key.remaining()];
+                            key.get(bytes);
+                            return bytes;
+                        })
+                        .orElse(null);
+            }
+
+            @Override
+            public @Nullable Long timestamp() {
+                return event.timestamp().map(Instant::toEpochMilli).orElse(null);
+            }
+
+            @Override
+            public List<Map.Entry<String, byte @Nullable []>> headers() {
+                List<Map.Entry<String, byte @Nullable []>> headers = new ArrayList<>();
+                for (Header header : event.headers()) {
+                    headers.add(new AbstractMap.SimpleImmutableEntry<String, byte @Nullable []>(
+                            header.name(), header.isNull() ? null : header.value()));
+                }
+                return headers;
             }
 
             @Override

@@ -12,7 +12,7 @@ import org.apache.flink.table.data.RowData;
 import org.apache.flink.table.data.utils.JoinedRowData;
 import org.apache.flink.util.Collector;
 
-/** Converts events to rows with the format's columns followed by the metadata columns. */
+/** Converts events to rows with the format's columns followed by the metadata columns. Skips tombstones. */
 final class RowDeserializer implements EventDeserializer<RowData> {
     private static final long serialVersionUID = 1L;
 
@@ -34,6 +34,9 @@ final class RowDeserializer implements EventDeserializer<RowData> {
 
     @Override
     public void deserialize(RawEvent event, Collector<RowData> records) throws IOException {
+        if (event.isTombstone()) {
+            return;
+        }
         format.deserialize(
                 event.value(), metadata.length == 0 ? records : new MetadataAppender(metadataOf(event), records));
     }

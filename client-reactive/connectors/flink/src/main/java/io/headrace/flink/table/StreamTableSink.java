@@ -56,6 +56,8 @@ final class StreamTableSink implements DynamicTableSink, SupportsWritingMetadata
         Map<String, DataType> all = new LinkedHashMap<>();
         all.put(STREAM, DataTypes.STRING().nullable());
         all.put(ROUTING_KEY, DataTypes.STRING().nullable());
+        all.put(EventMetadata.TIMESTAMP.key(), EventMetadata.TIMESTAMP.type());
+        all.put(EventMetadata.HEADERS.key(), EventMetadata.HEADERS.type());
         return all;
     }
 
@@ -95,6 +97,12 @@ final class StreamTableSink implements DynamicTableSink, SupportsWritingMetadata
                 .failOnLostTransaction(
                         options.get(TableOptions.LOST_TRANSACTION) == TableOptions.LostTransactionPolicy.FAIL);
         options.getOptional(TableOptions.LEASE).ifPresent(sink::transactionLease);
+        if (metadata.contains(EventMetadata.TIMESTAMP.key())) {
+            sink.timestamp(new TimestampColumn(width + metadata.indexOf(EventMetadata.TIMESTAMP.key())));
+        }
+        if (metadata.contains(EventMetadata.HEADERS.key())) {
+            sink.headers(new HeadersColumn(width + metadata.indexOf(EventMetadata.HEADERS.key())));
+        }
         if (metadata.contains(STREAM)) {
             sink.streamOf(new TextColumn(width + metadata.indexOf(STREAM)));
         }

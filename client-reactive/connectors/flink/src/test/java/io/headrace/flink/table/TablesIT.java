@@ -6,12 +6,15 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.EventWriter;
+import io.headrace.client.Header;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
 import io.headrace.connector.ConnectorLogCapture;
 import io.headrace.connector.HeadraceServer;
@@ -30,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import org.apache.commons.io.FileUtils;
 import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
@@ -94,6 +98,48 @@ final class TablesIT {
                         "{\"customer\":\"ann\",\"amount\":1}",
                         "{\"customer\":\"bob\",\"amount\":2}",
                         "{\"customer\":\"ann\",\"amount\":3}");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"at-least-once", "exactly-once"})
+    void copiesKeysTimestampsAndHeaders(String guarantee) throws Exception {
+        StreamName from = new StreamName("shop", guarantee + "-records-from");
+        StreamName to = new StreamName("shop", guarantee + "-records-to");
+        List<StreamRecord<String>> records = List.of(
+                StreamRecord.of("{\"n\":1}").withTimestamp(Instant.ofEpochMilli(1001)),
+                StreamRecord.of("{\"n\":2}")
+                        .withTimestamp(Instant.ofEpochMilli(2002))
+                        .withKey("ann")
+                        .withHeaders(List.of(Header.of("source", "web"), Header.ofNull("none"))));
+        StreamTableEnvironment sql = environment();
+        for (StreamName stream : List.of(from, to)) {
+            client.administration()
+                    .createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.RECORDS))
+                    .ignoreElement()
+                    .blockingAwait();
+            sql.executeSql("CREATE TABLE `" + stream.name() + "` (n INT, `routing-key` STRING METADATA,"
+                    + " `key` BYTES METADATA VIRTUAL, `timestamp` TIMESTAMP_LTZ(3) METADATA,"
+                    + " headers MAP<STRING, BYTES> METADATA) WITH (" + options(stream)
+                    + ", 'scan.bounded.mode' = 'latest-offset', 'sink.delivery-guarantee' = '" + guarantee + "')");
+        }
+        client.writer(from, Serializers.utf8())
+                .writeRecords(Flowable.fromIterable(records).startWithItem(StreamRecord.tombstone()))
+                .blockingAwait();
+
+        sql.executeSql("INSERT INTO `" + to.name() + "` SELECT n, `routing-key`, `timestamp`, headers FROM `"
+                        + from.name() + "`")
+                .await();
+        assertThat(rows(sql, "(SELECT n, `key` FROM `" + from.name() + "`)"))
+                .containsExactly("+I[1, null]", "+I[2, [97, 110, 110]]");
+
+        assertThat(client.reader(to, Serializers.utf8())
+                        .events()
+                        .take(2)
+                        .timeout(60, TimeUnit.SECONDS)
+                        .map(StreamRecord::from)
+                        .toList()
+                        .blockingGet())
+                .containsExactlyInAnyOrderElementsOf(records);
     }
 
     @ParameterizedTest
