@@ -16,6 +16,7 @@
   <modules>
     <module>common</module>
     <module>flink</module>
+    <module>pravega-records</module>
     <module>spark</module>
   </modules>
 

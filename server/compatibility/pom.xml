@@ -76,6 +76,12 @@
       </exclusions>
     </dependency>
     <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-pravega-records</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.pravega</groupId>
       <artifactId>pravega-client</artifactId>
       <version>${pravega.version}</version>
