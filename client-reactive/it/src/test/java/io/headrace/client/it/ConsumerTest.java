@@ -28,8 +28,6 @@ import io.headrace.client.RejectedException;
 import io.headrace.client.RetryPolicy;
 import io.headrace.client.SealedException;
 import io.headrace.client.Serializers;
-import io.headrace.client.StreamConfiguration;
-import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.server.SubscriberAwaiter;
@@ -60,14 +58,6 @@ final class ConsumerTest extends GroupTestBase {
             ConsumerOptions.defaults().withRetry(new RetryPolicy(2, Duration.ofMillis(1), Duration.ofMillis(1)));
 
     private final List<String> handled = new CopyOnWriteArrayList<>();
-
-    private StreamName records(String name, int segments) {
-        StreamName stream = new StreamName(scope, name);
-        admin.createStream(stream, StreamConfiguration.fixed(segments).withFormat(StreamFormat.RECORDS))
-                .ignoreElement()
-                .blockingAwait();
-        return stream;
-    }
 
     /** Creates a group with the default settings on a stream that ends after the given events. */
     private ReaderGroup groupOf(StreamName stream, int events) {

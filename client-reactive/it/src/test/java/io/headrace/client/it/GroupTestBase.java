@@ -10,6 +10,8 @@ import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroups;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.reactivex.rxjava3.core.Flowable;
@@ -38,6 +40,14 @@ abstract class GroupTestBase extends ClientTest {
         return ReaderGroupConfiguration.of(stream)
                 .withCheckpointInterval(Duration.ofMillis(300))
                 .withRefreshInterval(Duration.ofMillis(100));
+    }
+
+    protected StreamName records(String name, int segments) {
+        StreamName stream = new StreamName(scope, name);
+        admin.createStream(stream, StreamConfiguration.fixed(segments).withFormat(StreamFormat.RECORDS))
+                .ignoreElement()
+                .blockingAwait();
+        return stream;
     }
 
     protected void createGroup(String name, ReaderGroupConfiguration settings) {

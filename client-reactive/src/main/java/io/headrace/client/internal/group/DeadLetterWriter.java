@@ -5,7 +5,6 @@ import io.headrace.client.ConflictException;
 import io.headrace.client.DeadLetter;
 import io.headrace.client.Event;
 import io.headrace.client.EventWriter;
-import io.headrace.client.FailurePolicy;
 import io.headrace.client.Header;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.RejectedException;
@@ -14,9 +13,8 @@ import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.WriterOptions;
-import io.headrace.client.internal.LoopResources;
-import io.headrace.client.internal.control.GroupCalls;
 import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.write.RecordEncoder;
 import io.headrace.codecs.name.SegmentName;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
@@ -43,30 +41,16 @@ final class DeadLetterWriter implements DeliveryDispatcher.DeadLetterSink {
         this.group = group;
     }
 
-    /** Verifies the policy's stream, if any, so that a mistake shows at startup instead of at the first failure. */
-    static Completable check(
-            LoopResources resources, GroupConsumer.Streams streams, StreamName group, FailurePolicy policy) {
-        if (!(policy instanceof FailurePolicy.SendToDeadLetters deadLetters)) {
-            return Completable.complete();
-        }
-        StreamName stream = deadLetters.stream();
+    /** Verifies that a dead-letter stream exists and stores records. */
+    static Completable checkFormat(GroupConsumer.Streams streams, StreamName stream) {
         String subject = "dead-letter stream " + stream;
-        Completable hasRecords = streams.administration()
+        return streams.administration()
                 .configuration(stream)
                 .onErrorResumeNext(cause -> Single.error(explain(subject, cause)))
-                .flatMapCompletable(
-                        settings -> require(
-                                settings.format() == StreamFormat.RECORDS,
-                                subject
-                                        + " has the format values, which cannot store the origin and error; use a stream with the format records"));
-        Completable isNotRead = resources
-                .loop()
-                .single(() -> new GroupCalls(resources.controller()).get(group.scope(), group.name()))
-                .flatMapCompletable(config -> require(
-                        !config.settings().streams().containsKey(stream.toString()),
-                        subject + " is read by reader group " + group
-                                + ", so failed events would circulate; use another stream"));
-        return hasRecords.andThen(isNotRead);
+                .flatMapCompletable(settings -> settings.format() == StreamFormat.RECORDS
+                        ? Completable.complete()
+                        : Completable.error(new ConflictException(subject + " has the format values, which cannot store"
+                                + " the origin and error; use a stream with the format records")));
     }
 
     private static Throwable explain(String subject, Throwable cause) {
@@ -78,20 +62,45 @@ final class DeadLetterWriter implements DeliveryDispatcher.DeadLetterSink {
                 : cause;
     }
 
-    private static Completable require(boolean condition, String message) {
-        return condition ? Completable.complete() : Completable.error(new ConflictException(message));
-    }
-
     @Override
     public Future<Void> write(StreamName stream, Event<ByteBuffer> event, int attempts, Throwable cause) {
-        DeadLetter letter = new DeadLetter(event.pointer(), group.toString(), attempts, describe(cause), Instant.now());
         EventWriter<ByteBuffer> target = writer(stream);
-        return loop.toFuture(withValue(event).flatMap(complete -> {
-                    List<Header> headers = new ArrayList<>(complete.headers());
-                    headers.addAll(letter.headers());
-                    return target.writeRecord(StreamRecord.from(complete).withHeaders(headers));
-                }))
+        return loop.toFuture(withValue(event)
+                        .flatMap(complete -> target.writeRecord(toRecord(complete, attempts, describe(cause)))))
                 .mapEmpty();
+    }
+
+    /** Omits original metadata that leaves no room for the description, because a rejected dead letter blocks the group. */
+    private StreamRecord<ByteBuffer> toRecord(Event<ByteBuffer> event, int attempts, String error) {
+        StreamRecord<ByteBuffer> original = StreamRecord.from(event);
+        StreamRecord<ByteBuffer> letter = withDescription(original, event, attempts, error);
+        if (!fits(letter)) {
+            letter = withDescription(
+                    original.withHeaders(List.of()), event, attempts, "(the original headers were omitted) " + error);
+        }
+        if (!fits(letter)) {
+            StreamRecord<ByteBuffer> bare =
+                    original.isTombstone() ? StreamRecord.tombstone() : StreamRecord.of(original.value());
+            letter = withDescription(
+                    bare, event, attempts, "(the original key, timestamp and headers were omitted) " + error);
+        }
+        return letter;
+    }
+
+    private StreamRecord<ByteBuffer> withDescription(
+            StreamRecord<ByteBuffer> record, Event<?> event, int attempts, String error) {
+        List<Header> headers = new ArrayList<>(record.headers());
+        String limited = error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH));
+        headers.addAll(new DeadLetter(event.pointer(), group.toString(), attempts, limited, Instant.now()).headers());
+        return record.withHeaders(headers);
+    }
+
+    private static boolean fits(StreamRecord<?> record) {
+        try {
+            return RecordEncoder.metadataBytes(record, StreamFormat.RECORDS) > 0;
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
     }
 
     private EventWriter<ByteBuffer> writer(StreamName stream) {
@@ -126,7 +135,7 @@ final class DeadLetterWriter implements DeliveryDispatcher.DeadLetterSink {
                 cause = cause.getCause()) {
             text.append("; caused by ").append(cause);
         }
-        return text.substring(0, Math.min(text.length(), MAX_ERROR_LENGTH));
+        return text.toString();
     }
 
     /** Releases the writer. Each failed write has already been reported. */

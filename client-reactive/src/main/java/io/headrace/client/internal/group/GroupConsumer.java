@@ -2,28 +2,34 @@
 package io.headrace.client.internal.group;
 
 import io.headrace.client.Administration;
+import io.headrace.client.ConflictException;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Delivery;
 import io.headrace.client.EventHandler;
+import io.headrace.client.EventPointer;
 import io.headrace.client.EventReader;
 import io.headrace.client.EventTransformer;
 import io.headrace.client.EventWriter;
+import io.headrace.client.FailurePolicy;
 import io.headrace.client.GroupEvent;
+import io.headrace.client.ProcessingException;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.Serializer;
+import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
-import io.headrace.client.StreamRecord;
 import io.headrace.client.StreamTransactions;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
 import io.headrace.client.internal.EventTracer;
 import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.control.GroupCalls;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.core.Single;
+import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,9 +43,6 @@ public final class GroupConsumer<T> {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupConsumer.class);
     private static final SecureRandom RANDOM = new SecureRandom();
-
-    /** Counted for each output record besides its contents, so that empty records are limited too. */
-    private static final int RECORD_OVERHEAD_BYTES = 64;
 
     /** Leaves events serialized, so that a failed one can be retried or dead-lettered. */
     static final Serializer<ByteBuffer> RAW = new Serializer<>() {
@@ -74,6 +77,7 @@ public final class GroupConsumer<T> {
     private final ReaderOptions readerOptions;
     private final ConsumerOptions options;
     private final Streams streams;
+    private final long leaseNanos;
 
     /** Sessions are numbered consecutively from here, so the consumer can recognize its own previous sessions. */
     private final long firstSession = RANDOM.nextLong();
@@ -81,6 +85,9 @@ public final class GroupConsumer<T> {
     private volatile @Nullable GroupSubscription<?, ?> current;
     private volatile long sessionCount;
     private volatile boolean hasJoined;
+
+    /** Confined to the event loop. */
+    private @Nullable EventPointer lastBlockingEvent;
 
     /** @param group the group's scope and name */
     public GroupConsumer(
@@ -98,6 +105,7 @@ public final class GroupConsumer<T> {
         this.readerOptions = readerOptions;
         this.options = options;
         this.streams = streams;
+        this.leaseNanos = SessionMonitor.lease(options.sessionTimeout()).toNanos();
     }
 
     /** See {@code GroupReader.eventsAndCheckpoints}. */
@@ -124,14 +132,16 @@ public final class GroupConsumer<T> {
     /** See {@code GroupReader.transform}. */
     public <R> Completable transform(
             StreamName output, Serializer<R> outputSerializer, EventTransformer<T, R> transformer) {
-        return streams.administration().configuration(output).ignoreElement().andThen(process(output, delivery -> {
-            OutputBuffer results = new OutputBuffer(options.maxPendingBytes());
+        Single<StreamConfiguration> checked = checkNotRead(output, "output stream " + output)
+                .andThen(streams.administration().configuration(output));
+        return checked.flatMapCompletable(settings -> process(output, delivery -> {
+            OutputBuffer results = new OutputBuffer(settings.format(), options.maxPendingBytes());
             return new HandlerInvocation<>(
                     delivery,
                     traced(event -> Flowable.fromPublisher(transformer.transform(event))
                             .doOnNext(record -> results.add(record, outputSerializer))
                             .ignoreElements()),
-                    () -> delivery.ack(results.records, results.bytes),
+                    () -> results.acknowledge(delivery),
                     options.ackTimeout());
         }));
     }
@@ -143,33 +153,6 @@ public final class GroupConsumer<T> {
                 : event -> tracer.traceHandler(group.name(), event, Completable.defer(() -> handler.handle(event)));
     }
 
-    /** The serialized results of one attempt to transform an event. */
-    private static final class OutputBuffer {
-        final List<StreamRecord<ByteBuffer>> records = new ArrayList<>();
-        long bytes;
-
-        private final long maxBytes;
-
-        OutputBuffer(long maxBytes) {
-            this.maxBytes = maxBytes;
-        }
-
-        <R> void add(StreamRecord<R> record, Serializer<R> serializer) {
-            StreamRecord<ByteBuffer> serialized = record.map(value -> ByteBuffer.wrap(serializer.serialize(value)));
-            records.add(serialized);
-            bytes += RECORD_OVERHEAD_BYTES
-                    + (serialized.isTombstone() ? 0 : serialized.value().remaining())
-                    + serialized.keyBytes().map(ByteBuffer::remaining).orElse(0)
-                    + serialized.headers().stream()
-                            .mapToLong(header -> header.name().length() + (long) header.size())
-                            .sum();
-            if (bytes > maxBytes) {
-                throw new IllegalStateException("the results of one event exceed " + maxBytes
-                        + " bytes; emit less, or increase ConsumerOptions.maxPendingBytes");
-            }
-        }
-    }
-
     /** Rejoins outside of the handlers, so that the calls of an expired session are disposed first. */
     private Completable process(@Nullable StreamName output, Function<PendingDelivery<T>, Completable> invocation) {
         Completable handling = Flowable.defer(() -> deliverySession(true, output))
@@ -179,8 +162,41 @@ public final class GroupConsumer<T> {
         return resources.loop().onSubscriberContext(checkDeadLetterStream().andThen(handling));
     }
 
+    /** Verifies the policy's stream, if any, so that a mistake shows at startup instead of at the first failure. */
     private Completable checkDeadLetterStream() {
-        return DeadLetterWriter.check(resources, streams, group, options.onFailure());
+        if (options.onFailure() instanceof FailurePolicy.SendToDeadLetters policy) {
+            return DeadLetterWriter.checkFormat(streams, policy.stream())
+                    .andThen(checkNotRead(policy.stream(), "dead-letter stream " + policy.stream()));
+        }
+        return Completable.complete();
+    }
+
+    private Completable checkNotRead(StreamName stream, String subject) {
+        return resources.loop().completable(() -> new GroupCalls(resources.controller())
+                .get(group.scope(), group.name())
+                .compose(config -> config.settings().streams().containsKey(stream.toString())
+                        ? Future.failedFuture(new ConflictException(subject + " is read by reader group " + group
+                                + ", so events would circulate; use another stream"))
+                        : Future.succeededFuture()));
+    }
+
+    /**
+     * Detects a subscriber that blocked the event loop, and with it the heartbeats. If that expires the session before the
+     * event is committed, the event returns indefinitely. One occurrence may be a pause of the whole process.
+     */
+    private void checkBlocking(PendingDelivery<T> delivery) {
+        long nanos = System.nanoTime() - delivery.deliveredAtNanos;
+        if (nanos < leaseNanos || !resources.loop().inLoop()) {
+            return;
+        }
+        EventPointer pointer = delivery.event().pointer();
+        String problem = "blocked the event loop and its heartbeats for " + TimeUnit.NANOSECONDS.toMillis(nanos)
+                + " ms; move blocking work to another thread, for example with subscribeOn(Schedulers.io())";
+        if (pointer.equals(lastBlockingEvent)) {
+            throw new ProcessingException(pointer, "again " + problem, null);
+        }
+        lastBlockingEvent = pointer;
+        LOG.warn("Processing event {} {}", pointer, problem);
     }
 
     private Flowable<PendingDelivery<T>> deliverySession(boolean isOrdered, @Nullable StreamName output) {
@@ -201,6 +217,7 @@ public final class GroupConsumer<T> {
                                                 new StreamOutputTransactions(resources, streams, output),
                                                 id.session(),
                                                 options.commitInterval())))
+                .doAfterNext(this::checkBlocking)
                 .doFinally(deadLetters::close);
     }
 

@@ -150,9 +150,7 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
         prerequisiteMet.onComplete(met -> loop.execute(() -> {
             if (!isDone()) {
                 isJoinSent = true;
-                member.join(mayReplace)
-                        .compose(this::onJoined)
-                        .onComplete(joined -> member.start(), this::onJoinFailed);
+                member.join(mayReplace).compose(this::onJoined).onComplete(joined -> member.start(), member::fail);
             }
         }));
     }
@@ -167,13 +165,6 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
                 .compose(skipped -> skipped.areAllStreamsDeleted()
                         ? Future.failedFuture(skipped.toException(group, ""))
                         : Future.succeededFuture());
-    }
-
-    private void onJoinFailed(Throwable cause) {
-        member.fail(
-                cause instanceof NotFoundException && !hasJoined
-                        ? new NotFoundException("reader group " + group + " does not exist", cause)
-                        : cause);
     }
 
     @Override

@@ -5,7 +5,6 @@ import io.headrace.client.EventHandler;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.CompletableObserver;
 import io.reactivex.rxjava3.disposables.Disposable;
-import io.reactivex.rxjava3.exceptions.Exceptions;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
@@ -46,8 +45,10 @@ final class HandlerInvocation<T> extends Completable implements CompletableObser
         try {
             Objects.requireNonNull(handler.handle(delivery.event()), "the handler returned null")
                     .subscribe(this);
+        } catch (OutOfMemoryError e) {
+            throw e; // not the event's fault, so it must not be skipped
         } catch (Throwable e) {
-            Exceptions.throwIfFatal(e);
+            // Includes errors that RxJava treats as fatal, such as a stack overflow caused by one event.
             onError(e);
         }
     }

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
+import io.headrace.client.NotFoundException;
+import io.headrace.client.SealedException;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.internal.LoopResources;
@@ -71,17 +73,25 @@ final class ServerGroupEnvironment implements GroupEnvironment {
 
     @Override
     public Future<GroupState> fetch() {
-        return shared.fetch();
+        return nameGroupIfMissing(shared.fetch());
     }
 
     @Override
     public Future<GroupState> update(Function<GroupState, List<GroupRecord>> changes) {
-        return shared.update(changes);
+        return nameGroupIfMissing(shared.update(changes));
     }
 
     @Override
     public Future<GroupState> commit(Function<GroupState, List<GroupRecord>> changes) {
-        return shared.update(changes, commits);
+        return nameGroupIfMissing(shared.update(changes, commits));
+    }
+
+    /** The original error names the group's internal stream. */
+    private Future<GroupState> nameGroupIfMissing(Future<GroupState> result) {
+        return result.recover(cause -> Future.failedFuture(
+                cause instanceof NotFoundException || cause instanceof SealedException
+                        ? new NotFoundException("reader group " + group + " does not exist", cause)
+                        : cause));
     }
 
     @Override

@@ -38,7 +38,7 @@ public final class EventDecoder {
         int limit = bytes.limit();
         try {
             return Objects.requireNonNull(serializer.deserialize(bytes), "the serializer returned null");
-        } catch (Exception e) {
+        } catch (Exception | StackOverflowError | LinkageError e) {
             throw new DeserializationException(pointer, bytes.limit(limit).position(position), e);
         }
     }

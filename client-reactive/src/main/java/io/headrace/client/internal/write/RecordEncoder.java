@@ -2,6 +2,7 @@
 package io.headrace.client.internal.write;
 
 import io.headrace.client.Header;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamRecord;
 import io.headrace.codecs.record.RecordTrailer;
 import java.nio.ByteBuffer;
@@ -12,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes the metadata of records. Methods throw {@link IllegalArgumentException} if it cannot be stored. */
-final class RecordEncoder {
+public final class RecordEncoder {
     private RecordEncoder() {}
 
     /** Encodes a routing key and the current time. */
@@ -29,6 +30,15 @@ final class RecordEncoder {
         }
         long millis = record.timestamp().map(Instant::toEpochMilli).orElseGet(System::currentTimeMillis);
         return new RecordTrailer(record.isTombstone(), millis, record.keyBytes().orElse(null), headers).encode();
+    }
+
+    /** Returns the number of bytes that a stream of the given format stores besides the record's value. */
+    public static int metadataBytes(StreamRecord<?> record, StreamFormat format) {
+        if (format == StreamFormat.RECORDS) {
+            return trailer(record).length;
+        }
+        checkBareValue(record);
+        return 0;
     }
 
     /** Checks that a stream of values would drop no part of the record other than its key. */
