@@ -111,7 +111,7 @@ final class MirrorCommandsTest extends CommandTest {
         if (isThroughArchive) {
             ok("mirror" + mirrorArgs(primary(), backup("records")));
         }
-        ok("mirror" + mirrorArgs(isThroughArchive ? backup("records") : primary(), secondary()));
+        ok("mirror release" + mirrorArgs(isThroughArchive ? backup("records") : primary(), secondary()));
 
         RecordCommandsTest.assertRecords(ok("read --format json " + stream + " --controller " + secondary()));
     }
