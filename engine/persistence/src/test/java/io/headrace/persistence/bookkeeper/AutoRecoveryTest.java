@@ -11,11 +11,13 @@ import io.headrace.security.GeneratedCertificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import org.apache.bookkeeper.client.api.LedgerMetadata;
 import org.apache.bookkeeper.net.BookieId;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -75,7 +77,7 @@ final class AutoRecoveryTest {
                 Set<BookieId> onePerRack = Set.of(BookieId.parse(cluster.id(0)), BookieId.parse(cluster.id(2)));
                 assertThat(metadata.ledgers())
                         .hasSizeGreaterThan(10)
-                        .flatMap(ledger -> ledger.getAllEnsembles().values())
+                        .flatMap(AutoRecoveryTest::ensemblesWithEntries)
                         .allSatisfy(ensemble -> assertThat(Set.copyOf(ensemble)).isEqualTo(onePerRack));
                 await(() -> logs.await(logs.<Boolean>call(callback -> callback.done(idle.failure() != null))));
 
@@ -87,5 +89,11 @@ final class AutoRecoveryTest {
         } finally {
             cluster.close();
         }
+    }
+
+    /** Omits ensembles that start after the last entry: the report does not wait for their replacement. */
+    private static Collection<? extends List<BookieId>> ensemblesWithEntries(LedgerMetadata ledger) {
+        long lastEntry = ledger.isClosed() ? ledger.getLastEntryId() : Long.MAX_VALUE;
+        return ledger.getAllEnsembles().headMap(lastEntry, true).values();
     }
 }

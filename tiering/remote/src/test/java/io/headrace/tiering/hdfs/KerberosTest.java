@@ -4,10 +4,12 @@ package io.headrace.tiering.hdfs;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.SeededBytes;
+import io.headrace.tiering.StorageException;
 import io.headrace.tiering.TestChunkClient;
 import io.headrace.tiering.TestLoop;
 import java.io.OutputStream;
@@ -152,8 +154,13 @@ final class KerberosTest {
     @Test
     void reportsThatNameNodeRequiresKerberos() {
         try (ChunkStorage storage = open("")) {
-            assertThatThrownBy(new TestChunkClient(storage, loop)::identity)
-                    .hasMessageContaining("Kerberos authentication failed");
+            TestChunkClient client = new TestChunkClient(storage, loop);
+            // The NameNode closes the connection after its error response. If the client is still sending, the
+            // attempt fails with a connection error instead.
+            eventually("the client reports the authentication failure", () -> {
+                StorageException failure = assertThrows(StorageException.class, client::identity);
+                return failure.toString().contains("Kerberos authentication failed");
+            });
         }
     }
 }
