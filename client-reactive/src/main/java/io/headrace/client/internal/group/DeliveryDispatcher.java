@@ -292,11 +292,13 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     void onProcessed(Entry entry, List<StreamRecord<ByteBuffer>> output, long outputBytes) {
         entry.window.onProcessed(entry, output, outputBytes);
         pendingBytes += outputBytes;
-        Segment segment = segment(entry.window.segment);
         while (committer == null && entry.window.hasProcessedPrefix()) {
             removeFirst(entry.window);
         }
-        onWindowChanged(segment);
+        // After a synchronous acknowledgement, emitNext updates the flow control and the subscriber's turn continues.
+        if (committer != null || emitting == null || emitting.window != entry.window) {
+            onWindowChanged(segment(entry.window.segment));
+        }
     }
 
     private void removeFirst(DeliveryWindow window) {

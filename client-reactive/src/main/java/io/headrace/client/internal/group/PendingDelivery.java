@@ -8,11 +8,16 @@ import io.headrace.client.internal.group.DeliveryWindow.Entry;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
 /** One attempt to deliver an event. Forwards the subscriber's response to the event loop. Thread-safe. */
 final class PendingDelivery<T> implements Delivery<T> {
+
+    /** Avoids allocating an atomic object for every event. */
+    @SuppressWarnings("rawtypes")
+    private static final AtomicIntegerFieldUpdater<PendingDelivery> RESPONSES =
+            AtomicIntegerFieldUpdater.newUpdater(PendingDelivery.class, "responses");
 
     final Entry entry;
     final long deliveredAtNanos;
@@ -20,7 +25,10 @@ final class PendingDelivery<T> implements Delivery<T> {
     private final DeliveryDispatcher<T> dispatcher;
     private final Event<T> event;
     private final int attempt;
-    private final AtomicBoolean isAnswered = new AtomicBoolean();
+
+    @SuppressWarnings("UnusedVariable") // accessed through RESPONSES
+    private volatile int responses;
+
     private volatile @Nullable Runnable onTimeout;
 
     PendingDelivery(DeliveryDispatcher<T> dispatcher, Entry entry, Event<T> event, long deliveredAtNanos) {
@@ -60,7 +68,7 @@ final class PendingDelivery<T> implements Delivery<T> {
     }
 
     private void markAnswered() {
-        if (isAnswered.getAndSet(true)) {
+        if (!RESPONSES.compareAndSet(this, 0, 1)) {
             throw new IllegalStateException("attempt " + attempt + " of event " + event.pointer()
                     + " has already been acknowledged; call ack or nack only once for each delivery");
         }
