@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * A value with an optional key, timestamp and headers. Immutable, apart from the value.
  *
  * <pre>{@code
- * writer.writeRecord(StreamRecord.of(order).withKey("customer-7").withHeader(Header.of("source", "web")));
+ * Single<EventPointer> written = writer.writeRecord(
+ *         StreamRecord.of(order).withKey("customer-7").withHeader(Header.of("source", "web")));
  * }</pre>
  *
  * <p>A stream with the format {@link StreamFormat#RECORDS} stores all of these. A record can have up to 1,024 headers,

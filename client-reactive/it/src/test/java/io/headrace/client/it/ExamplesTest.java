@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.ByteStreamReader;
 import io.headrace.client.ConflictException;
 import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
 import io.headrace.client.EventReader;
+import io.headrace.client.EventWriter;
+import io.headrace.client.Header;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyValueTable;
 import io.headrace.client.ReaderGroup;
@@ -16,6 +19,7 @@ import io.headrace.client.SegmentRange;
 import io.headrace.client.SegmentReader;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.TableKeySerializer;
 import io.headrace.client.TableName;
 import io.headrace.client.TableVersion;
@@ -61,6 +65,12 @@ final class ExamplesTest {
         Flowable<String> all = reader.events().map(Event::value);
         Flowable<String> inParts = reader.ranges().flatMap(reader::events).map(Event::value);
         return List.of(all, inParts);
+    }
+
+    static List<Object> records(EventWriter<String> writer, String order) {
+        Single<EventPointer> written =
+                writer.writeRecord(StreamRecord.of(order).withKey("customer-7").withHeader(Header.of("source", "web")));
+        return List.of(written);
     }
 
     static List<Object> group(ReaderGroup group) {

@@ -112,7 +112,7 @@ final class GatewayMemoryLimitTest extends GatewayTest {
                 }
                 peer.send(message(end, "e").put("transaction", transaction));
                 for (int i = 0; i < 10; i++) {
-                    peer.expectPublished("p");
+                    assertThat(peer.nextJson()).isEqualTo(message("published", "p"));
                 }
                 assertThat(peer.nextJson().getString("id")).isEqualTo("e");
             }
