@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.stream.EventRead;
@@ -122,6 +123,11 @@ class LoadTest {
         }
         for (Future<?> task : writing) {
             task.get(3, TimeUnit.MINUTES);
+        }
+        // A failed reader keeps its segments and stalls the others, so its error must be reported first.
+        eventually(() -> readers.stream().anyMatch(Future::isDone));
+        for (Future<?> task : readers.stream().filter(Future::isDone).toList()) {
+            task.get();
         }
         for (Future<?> task : readers) {
             task.get(3, TimeUnit.MINUTES);
