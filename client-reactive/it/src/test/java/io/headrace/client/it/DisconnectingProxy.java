@@ -6,6 +6,9 @@ import io.headrace.testkit.net.FaultProxy;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Queue;
 import java.util.Random;
 
 /**
@@ -16,17 +19,14 @@ final class DisconnectingProxy implements AutoCloseable {
     /** The address advertised to clients. It does not conflict with a server bound to 127.0.0.1. */
     static final String HOST = "127.0.0.2";
 
-    /** A sentinel that matches no command type. */
-    private static final int NONE = Integer.MIN_VALUE;
-
     private final FaultProxy proxy;
 
     // Guarded by this.
     private final Random random = new Random(7);
+    private final Queue<Integer> typesToDrop = new ArrayDeque<>();
     private int minBytes;
     private int remainingDisconnects;
     private int bytesLeft;
-    private int typeToDrop = NONE;
     private boolean blockAfterDrop;
 
     private DisconnectingProxy(int port) {
@@ -53,16 +53,17 @@ final class DisconnectingProxy implements AutoCloseable {
     }
 
     /**
-     * Drops the next command of the given type and disconnects. Detection works only if that command and its neighbours
-     * are small.
+     * For each type in turn, drops the next command of that type and disconnects. Detection works only if the command
+     * and its neighbours are small.
      */
-    synchronized void dropNext(int type) {
-        typeToDrop = type;
+    synchronized void dropNext(int... types) {
+        typesToDrop.clear();
+        Arrays.stream(types).forEach(typesToDrop::add);
     }
 
     /** Like {@link #dropNext}, but also rejects new connections until {@link #unblock} is called. */
     synchronized void dropNextAndBlock(int fromType) {
-        typeToDrop = fromType;
+        dropNext(fromType);
         blockAfterDrop = true;
     }
 
@@ -82,7 +83,7 @@ final class DisconnectingProxy implements AutoCloseable {
     }
 
     synchronized boolean hasDropped() {
-        return typeToDrop == NONE;
+        return typesToDrop.isEmpty();
     }
 
     private int nextThreshold() {
@@ -100,8 +101,8 @@ final class DisconnectingProxy implements AutoCloseable {
 
     /** Returns the number of bytes to forward. A result less than {@code bytes} triggers a disconnect. */
     private synchronized int bytesToForward(byte[] buffer, int bytes) {
-        if (typeToDrop != NONE && containsCommand(typeToDrop, ByteBuffer.wrap(buffer, 0, bytes))) {
-            typeToDrop = NONE;
+        if (!typesToDrop.isEmpty() && containsCommand(typesToDrop.element(), ByteBuffer.wrap(buffer, 0, bytes))) {
+            typesToDrop.remove();
             proxy.rejectConnections(blockAfterDrop);
             return 0;
         }

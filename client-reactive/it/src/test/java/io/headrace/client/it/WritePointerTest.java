@@ -37,9 +37,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class WritePointerTest {
     private static final long TIMEOUT_SECONDS = 60;
 
-    /** The wire types of the append and merge responses. */
+    // Wire types of responses.
+    private static final int APPEND_SETUP = 2;
     private static final int DATA_APPENDED = 7;
-
+    private static final int SEGMENT_INFO = 12;
     private static final int SEGMENTS_MERGED = 59;
 
     @TempDir
@@ -170,6 +171,19 @@ final class WritePointerTest {
                         other,
                         "lost",
                         writer.write("lost").blockingGet()));
+    }
+
+    @Test
+    void locatesUnacknowledgedEventIfConnectionFailsDuringLookup() {
+        StreamName stream = stream("interrupted", StreamFormat.VALUES);
+        EventWriter<String> writer = client.writer(stream, Serializers.utf8());
+        EventPointer first = writer.write("first").blockingGet();
+        // The failed setups let the interrupted lookup complete before the writer starts the next one.
+        proxy.dropNext(DATA_APPENDED, SEGMENT_INFO, APPEND_SETUP, APPEND_SETUP, APPEND_SETUP, APPEND_SETUP);
+        EventPointer lost = writer.write("lost").blockingGet();
+
+        assertThat(proxy.hasDropped()).isTrue();
+        assertPointers(stream, Map.of("first", first, "lost", lost));
     }
 
     @Test

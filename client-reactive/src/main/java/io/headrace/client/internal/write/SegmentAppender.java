@@ -203,6 +203,11 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         return sent.size() + unsent.size();
     }
 
+    /** Identifies the current connection attempt. The value changes as soon as the attempt is abandoned. */
+    int attempt() {
+        return attempt;
+    }
+
     /** Returns the total size of sent but unacknowledged appends. */
     long sentBytes() {
         return sentBytes;

@@ -131,9 +131,6 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     /** The segment length at a time when none of the pending events was stored. */
     private long observedLength;
 
-    /** Counts connections, so that a lookup for an earlier one is ignored. */
-    private int setUps;
-
     /** Whether the segment was deleted while the outcome of a large event was unknown. */
     private boolean isLargeInDoubt;
 
@@ -255,7 +252,6 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
 
     @Override
     public Future<Void> onSetUp(StoreConnection connection, long lastNumber) {
-        setUps++;
         boolean needsPointers =
                 appender.anyInFlight(Block::needsPointers) || unsent.stream().anyMatch(PendingEvent::needsPointer);
         return needsPointers
@@ -268,7 +264,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
      * Never fails, because the blocks are durable whether or not they are found.
      */
     private Future<Void> locateStored(long lastNumber) {
-        int setUp = setUps;
+        int attempt = appender.attempt();
         List<Block> stored = appender.sentUpTo(lastNumber);
         return AppendLocator.locate(
                         resources,
@@ -276,7 +272,8 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
                         minOffset(),
                         stored.stream().map(Block::storedForm).toList())
                 .onSuccess(found -> {
-                    if (setUp == setUps) {
+                    // After an abandoned attempt the blocks stay pending, so the next search must not start past them.
+                    if (attempt == appender.attempt()) {
                         observedLength = Math.max(observedLength, found.segmentLength());
                         for (int i = 0; i < stored.size(); i++) {
                             stored.get(i).offset = found.offsets().get(i);
