@@ -75,7 +75,10 @@ final class AutoRecoveryTest {
                 replication.enableLedgerReplication();
                 await(() -> ReplicationReport.read(metadata).isHealthy());
                 Set<BookieId> onePerRack = Set.of(BookieId.parse(cluster.id(0)), BookieId.parse(cluster.id(2)));
+                // The report does not wait for the empty ledger that the log has created for its next rollover.
+                List<Long> needed = ReplicationReport.neededLedgers(metadata, "test");
                 assertThat(metadata.ledgers())
+                        .filteredOn(ledger -> needed.contains(ledger.getLedgerId()))
                         .hasSizeGreaterThan(10)
                         .flatMap(AutoRecoveryTest::ensemblesWithEntries)
                         .allSatisfy(ensemble -> assertThat(Set.copyOf(ensemble)).isEqualTo(onePerRack));
