@@ -2,7 +2,6 @@
 package io.headrace.persistence.bookkeeper;
 
 import io.headrace.engine.log.Callback;
-import io.headrace.engine.log.Done;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.partition.Loop;
@@ -38,7 +37,7 @@ final class BookKeeperLogOpener {
     private final BooleanSupplier stillNeeded;
     private final Callback<PartitionLog> opened;
 
-    /** Ledgers below the truncation point that could not be deleted yet. */
+    /** Ledgers below the truncation point that the opened log must still delete. */
     private final List<LedgerRef> undeleted = new ArrayList<>();
 
     private final List<LedgerRef> retained = new ArrayList<>();
@@ -105,10 +104,8 @@ final class BookKeeperLogOpener {
         }
         LedgerRef ledger = descriptor.ledgers().get(index);
         if (descriptor.isTruncated(index)) {
-            context.ledgers().delete(ledger.id(), loop, Callback.of(done -> recover(owned, index + 1), cause -> {
-                undeleted.add(ledger);
-                recover(owned, index + 1);
-            }));
+            undeleted.add(ledger);
+            loop.execute(() -> recover(owned, index + 1));
             return;
         }
         context.ledgers()
@@ -174,9 +171,7 @@ final class BookKeeperLogOpener {
     }
 
     private void finish(OwnedDescriptor owned, LedgerHandle newLedger) {
-        for (LedgerRef ledger : empty) {
-            context.ledgers().delete(ledger.id(), loop, ignoringFailure(ledger));
-        }
+        empty.forEach(ledger -> context.ledgers().deleteAfterLease(ledger.id()));
         chain.add(nextFrame, newLedger);
         LOG.info(
                 "Opened log {} at epoch {}: frames {} to {} in {} ledgers",
@@ -186,12 +181,6 @@ final class BookKeeperLogOpener {
                 nextFrame - 1,
                 retained.size());
         opened.done(context.register(new BookKeeperPartitionLog(context, owned, chain, newLedger, nextFrame)));
-    }
-
-    private static Callback<Done> ignoringFailure(LedgerRef ledger) {
-        return Callback.of(
-                done -> {},
-                cause -> LOG.warn("Failed to delete empty ledger {}, leaving it in place", ledger.id(), cause));
     }
 
     private void failOnLoop(Throwable cause) {

@@ -32,6 +32,9 @@ import org.slf4j.LoggerFactory;
  * non-empty ledger therefore proves that all earlier frames were acknowledged, which lets recovery distinguish a gap
  * (corruption) from an unacknowledged tail. If the next ledger cannot be created or ZooKeeper is unavailable, the log
  * keeps writing to the current ledger and retries later.
+ *
+ * <p><b>Deletion.</b> No ledger is deleted while a previous owner may hold an {@link OwnershipLease}, because bookies
+ * forget that a deleted ledger was fenced.
  */
 final class BookKeeperPartitionLog implements PartitionLog {
     private static final Logger LOG = LoggerFactory.getLogger(BookKeeperPartitionLog.class);
@@ -62,6 +65,9 @@ final class BookKeeperPartitionLog implements PartitionLog {
     /** Size of the current ledger at which a failed ledger creation is retried. */
     private long createAtBytes;
 
+    // Deletion state.
+    private boolean mayDelete;
+
     // Failure and shutdown state.
     private boolean failing;
     private @Nullable LogException failure;
@@ -78,6 +84,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         this.reads = new LedgerFrameReader(context, chain, epoch());
 
         this.lease = new OwnershipLease(context, epoch(), this::onLeaseRenewed, () -> fail(fencedException()));
+        this.mayDelete = lease.havePredecessorsExpired();
     }
 
     @Override
@@ -193,6 +200,10 @@ final class BookKeeperPartitionLog implements PartitionLog {
                 return;
             }
             lease.renewIfDue();
+            if (!mayDelete && lease.havePredecessorsExpired()) {
+                mayDelete = true;
+                deleteTruncated();
+            }
             if (isShortOfSpace() && !rolling && !failing) {
                 // While writers are paused, the ledger would never reach the retry threshold.
                 createAtBytes = 0;
@@ -375,6 +386,9 @@ final class BookKeeperPartitionLog implements PartitionLog {
 
     private void deleteTruncated() {
         chain.removeBelow(owned.current().truncation());
+        if (!mayDelete) {
+            return;
+        }
         LogDescriptor descriptor = owned.current();
         for (int i = 0; i < descriptor.ledgers().size() && descriptor.isTruncated(i); i++) {
             LedgerRef ledger = descriptor.ledgers().get(i);

@@ -8,8 +8,10 @@ import io.headrace.engine.partition.Loop;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.BookKeeper.DigestType;
@@ -144,6 +146,23 @@ final class LedgerClient {
                                 loop,
                                 deleted),
                         null));
+    }
+
+    /** Deletes an empty ledger once its writer's {@link OwnershipLease} has expired, even if the log is closed by then. */
+    void deleteAfterLease(long id) {
+        Runnable deletion = () -> client.asyncDeleteLedger(
+                id,
+                (rc, context) -> {
+                    if (rc != BKException.Code.OK) {
+                        LOG.warn(
+                                "Failed to delete empty ledger {}, leaving it in place: {}",
+                                id,
+                                BKException.getMessage(rc));
+                    }
+                },
+                null);
+        CompletableFuture.delayedExecutor(options.sessionMillis(), TimeUnit.MILLISECONDS, background)
+                .execute(deletion);
     }
 
     /** Converts a BookKeeper return code to a {@link LogException}. */

@@ -17,6 +17,7 @@ final class OwnershipLease {
     private final long leaseNanos;
     private final Runnable onRenewed;
     private final Runnable onReplaced;
+    private final long createdAt = System.nanoTime();
     private long confirmedAt;
     private boolean isRenewing;
 
@@ -32,6 +33,14 @@ final class OwnershipLease {
 
     boolean isValid() {
         return System.nanoTime() - confirmedAt < leaseNanos;
+    }
+
+    /**
+     * Returns whether the leases of all previous owners have expired, provided that they use the same session timeout.
+     * An evicted node loses its logs while its leases are still valid.
+     */
+    boolean havePredecessorsExpired() {
+        return epoch == 1 || System.nanoTime() - createdAt >= leaseNanos;
     }
 
     void renewIfDue() {

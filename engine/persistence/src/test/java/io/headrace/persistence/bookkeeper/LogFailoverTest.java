@@ -42,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class LogFailoverTest {
     private static final int MAX_PENDING_BYTES = 2 << 20;
+    private static final int SHORT_LEASE_MILLIS = 4_000;
 
     @TempDir
     private static Path directory;
@@ -288,16 +289,15 @@ class LogFailoverTest {
     /** Only the epoch is incremented, so the bookies acknowledge as if they had lost the fenced state. */
     @Test
     void doesNotAcknowledgeWithExpiredLease() throws Exception {
-        int leaseMillis = 4_000;
         try (LossyProxy zooKeeper = LossyProxy.to(ensemble.connectString());
                 BookKeeperLogStore isolated = BookKeeperLogStore.connect(
-                        LogOptions.of(zooKeeper.address()).withSessionTimeout(leaseMillis))) {
+                        LogOptions.of(zooKeeper.address()).withSessionTimeout(SHORT_LEASE_MILLIS))) {
             PartitionLog previous = logs.open(isolated);
             logs.append(previous, 1);
             zooKeeper.block();
             long isolatedAt = System.nanoTime();
             write(descriptor().withEpoch(previous.epoch() + 1));
-            eventually(() -> System.nanoTime() - isolatedAt > TimeUnit.MILLISECONDS.toNanos(leaseMillis));
+            eventually(() -> System.nanoTime() - isolatedAt > TimeUnit.MILLISECONDS.toNanos(SHORT_LEASE_MILLIS));
             CompletableFuture<Done> append = logs.appendAsync(previous);
             zooKeeper.unblock();
             assertThat(succeeds(append)).isFalse();
@@ -372,9 +372,33 @@ class LogFailoverTest {
         logs.assertOpenFails(store, LogException.Kind.CORRUPT);
 
         write(descriptor().withTruncation(descriptor().ledgers().get(1).firstFrame()));
-        PartitionLog log = logs.open(store);
-        logs.read(log, log.firstFrame(), 50);
-        assertThat(descriptor().ledgers()).doesNotContain(first);
+        try (BookKeeperLogStore next = connectWithShortLease()) {
+            PartitionLog log = logs.open(next);
+            logs.read(log, log.firstFrame(), 50);
+            eventually(() -> !descriptor().ledgers().contains(first));
+        }
+    }
+
+    @Test
+    void keepsFencedLedgersUntilPreviousLeaseHasExpired() throws Exception {
+        logs.append(logs.open(store), 1);
+        List<Long> fenced = new ArrayList<>(ids(descriptor().ledgers()));
+        logs.open(otherStore); // leaves an empty ledger
+        fenced.addAll(ids(descriptor().ledgers()));
+        try (BookKeeperLogStore next = connectWithShortLease()) {
+            long replacedAt = System.nanoTime();
+            logs.truncate(logs.open(next), 2);
+
+            eventually(() -> !existingLedgerIds().containsAll(fenced));
+            assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - replacedAt))
+                    .isGreaterThanOrEqualTo(SHORT_LEASE_MILLIS);
+            eventually(() -> Collections.disjoint(existingLedgerIds(), fenced));
+        }
+    }
+
+    private static BookKeeperLogStore connectWithShortLease() throws InterruptedException {
+        return BookKeeperLogStore.connect(
+                LogOptions.of(ensemble.connectString()).withSessionTimeout(SHORT_LEASE_MILLIS));
     }
 
     @Test
