@@ -4,12 +4,15 @@ package io.headrace.verticles.wire;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Holds one connection's requests for partitions that are in transit ({@link TransitPolicy}). The requests count as in
  * flight, which bounds their memory. Confined to the connection's event loop.
  */
 final class DeferredRequestQueue {
+    private static final int SMALL_REQUEST_BYTES = 64 << 10;
+
     /** @param deadline a {@link System#nanoTime} value */
     private record Request(Object key, int partition, int bytes, long deadline, Runnable submit) {}
 
@@ -22,21 +25,33 @@ final class DeferredRequestQueue {
         this.flow = flow;
     }
 
-    boolean isInTransit(int partition) {
+    private boolean isInTransit(int partition) {
         return node.partitions().getLocal(partition) == null
                 && node.transit().partitions().test(partition);
     }
 
     /**
-     * Defers a request.
+     * Submits a request, or defers it if its partition is in transit. Requests for one partition keep their order.
      *
      * @param key a key that is unique among the deferred requests
      * @param submit submits the request to its partition, or rejects it if the partition is not local
      */
-    void add(Object key, int partition, int bytes, Runnable submit) {
+    void submitOrDefer(Object key, int partition, int bytes, Runnable submit) {
+        if (!isInTransit(partition) || !canHold(bytes)) {
+            resumePartition(partition);
+            submit.run();
+            return;
+        }
         flow.onRequestSubmitted(bytes);
         long deadline = System.nanoTime() + node.transit().timeout().toNanos();
         requests.put(key, new Request(key, partition, bytes, deadline, submit));
+    }
+
+    /** A table read reserves space for its largest possible reply. Holding many would pause traffic to other partitions. */
+    private boolean canHold(int bytes) {
+        return bytes <= SMALL_REQUEST_BYTES
+                || Stream.of(flow.requestBytes(), node.requestBytes())
+                        .allMatch(budget -> budget.inFlight() + bytes < budget.limit() / 2);
     }
 
     boolean contains(Object key) {
@@ -55,7 +70,20 @@ final class DeferredRequestQueue {
     /** Submits the requests that have timed out or whose partitions are no longer in transit. */
     void resumeDue(long now) {
         for (Request request : List.copyOf(requests.values())) {
-            if (now - request.deadline >= 0 || !isInTransit(request.partition)) {
+            if (now - request.deadline >= 0) {
+                resume(request.key);
+            } else if (contains(request.key) && !isInTransit(request.partition)) {
+                resumePartition(request.partition);
+            }
+        }
+    }
+
+    private void resumePartition(int partition) {
+        if (requests.isEmpty()) {
+            return;
+        }
+        for (Request request : List.copyOf(requests.values())) {
+            if (request.partition == partition) {
                 resume(request.key);
             }
         }

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.function.IntPredicate;
 
 /**
- * Identifies partitions in transit, which are neither local nor known to be owned by another process. Reads and writer
- * setups for these partitions are deferred. If they were rejected, a controller would direct the client back to this
+ * Identifies partitions in transit, which are neither local nor known to be owned by another process. Requests
+ * for these partitions are deferred. If they were rejected, a controller would direct the client back to this
  * node, and the Pravega client would use up five attempts in about a second and then back off for ten seconds. Waiting
  * for a reply uses no attempts.
  *

@@ -211,6 +211,11 @@ final class WireConnection {
 
     void submit(SegmentCommand command, PendingRequest pending) {
         int partition = partitionOf(command.segment());
+        deferred.submitOrDefer(pending, partition, pending.cost(), () -> submitNow(partition, command, pending));
+    }
+
+    /** Submits a request to a local partition, or rejects it without waiting for a partition in transit. */
+    void submitNow(int partition, SegmentCommand command, PendingRequest pending) {
         HostedPartition<SegmentCommand, SegmentReply> owner = batcher.owner(partition);
         if (owner == null) {
             send(pending.wrongHost());
@@ -228,11 +233,7 @@ final class WireConnection {
         }
         int partition = partitionOf(read.segment());
         PendingRead pending = new PendingRead(this, read, authorizer.token(read));
-        if (deferred.isInTransit(partition)) {
-            deferred.add(pending, partition, frameBytes, () -> submitRead(partition, read, maxLength, pending));
-        } else {
-            submitRead(partition, read, maxLength, pending);
-        }
+        deferred.submitOrDefer(pending, partition, frameBytes, () -> submitRead(partition, read, maxLength, pending));
     }
 
     private void submitRead(int partition, ReadSegment read, int maxLength, PendingRead pending) {

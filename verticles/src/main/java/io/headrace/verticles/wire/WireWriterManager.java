@@ -90,11 +90,8 @@ final class WireWriterManager {
                 connection.authorizer().token(setup));
         deferred.resume(setup.writerId()); // submits any earlier setup for this writer
         writers.put(setup.writerId(), writer);
-        if (deferred.isInTransit(writer.partition())) {
-            deferred.add(setup.writerId(), writer.partition(), connection.frameBytes(), () -> bind(writer, setup));
-        } else {
-            bind(writer, setup);
-        }
+        deferred.submitOrDefer(
+                setup.writerId(), writer.partition(), connection.frameBytes(), () -> bind(writer, setup));
     }
 
     private void bind(WireWriterSession writer, AppendCommand.SetupAppend setup) {
@@ -102,7 +99,8 @@ final class WireWriterManager {
         String segment = setup.segment();
         Function<SegmentReply, AppendSetup> ready = reply ->
                 new AppendSetup(setup.requestId(), segment, id, ((SegmentReply.AppendReady) reply).lastEventNumber());
-        connection.submit(
+        connection.submitNow(
+                writer.partition(),
                 new SegmentCommand.SetupAppend(segment, id, connection.id()),
                 new PendingRequest(connection, setup.requestId(), segment, -1, 0, ready) {
                     @Override

@@ -24,7 +24,7 @@
  *
  * <p>A writer setup for a mirrored segment receives no reply until the segment is released; {@code WireWriterManager} retries the
  * setup internally. The Pravega client waits for the reply as long as the connection is open. If the setup were
- * rejected, the client would give up after ten attempts and fail the events that it has accepted. Setups and reads also
+ * rejected, the client would give up after ten attempts and fail the events that it has accepted. All requests also
  * wait a few seconds for a partition that is in transit ({@link io.headrace.verticles.wire.TransitPolicy}).
  *
  * <p>When the disk of a single server is nearly full, a connection is paused at its first append or table entry update.

@@ -10,15 +10,24 @@ import io.headrace.codecs.wire.AppendReply.DataAppended;
 import io.headrace.codecs.wire.FailureReply.InvalidEventNumber;
 import io.headrace.codecs.wire.FailureReply.WrongHost;
 import io.headrace.codecs.wire.SegmentReply.SegmentRead;
+import io.headrace.codecs.wire.SegmentReply.SegmentSealed;
+import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest.GetStreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest.ReadSegment;
+import io.headrace.codecs.wire.SegmentRequest.SealSegment;
+import io.headrace.codecs.wire.TableRequest.GetTableSegmentInfo;
+import io.headrace.codecs.wire.TableRequest.ReadTable;
+import io.headrace.codecs.wire.TableRequest.TableKey;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.verticles.host.HostedPartition;
+import io.netty.buffer.Unpooled;
 import io.vertx.core.Vertx;
 import io.vertx.junit5.VertxExtension;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -27,7 +36,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Tests writer setups and reads for a partition that has no owner. */
+/** Tests requests for a partition that has no owner. */
 @ExtendWith(VertxExtension.class)
 final class TransitPolicyTest {
     private static final long ID = 0x1_0000_0000L;
@@ -125,6 +134,33 @@ final class TransitPolicyTest {
     }
 
     @Test
+    void executesDeferredRequestBeforeLaterOnes() {
+        sendAndAssertDeferred(new SealSegment(ID, SEGMENT, ""));
+        store.partitions.setLocal(index, partition);
+        client.send(new GetStreamSegmentInfo(ID + 1, SEGMENT, ""));
+
+        client.read(SegmentSealed.class);
+        assertThat(client.read(StreamSegmentInfo.class).isSealed()).isTrue();
+    }
+
+    @Test
+    void defersTableRequestUntilAnotherNodeOwnsPartition() {
+        sendAndAssertDeferred(new GetTableSegmentInfo(ID, SEGMENT, ""));
+        hasRemoteOwner.set(true);
+
+        assertThat(client.read()).isEqualTo(WRONG_HOST);
+    }
+
+    @Test
+    void rejectsTableReadsThatWouldExhaustTheBudget() {
+        List<TableKey> keys = Collections.nCopies(16, new TableKey(Unpooled.wrappedBuffer(new byte[1]), 0));
+        sendAndAssertDeferred(new ReadTable(ID, SEGMENT, "", keys));
+
+        client.assertReply(new ReadTable(ID + 1, SEGMENT, "", keys), WRONG_HOST);
+        assertThat(client.read()).isEqualTo(new WrongHost(ID + 1, SEGMENT));
+    }
+
+    @Test
     void countsDeferredRequestUntilDisconnect() {
         sendAndAssertDeferred(new ReadSegment(SEGMENT, 0, 1, "t".repeat(60_000), ID));
         eventually(
@@ -137,10 +173,10 @@ final class TransitPolicyTest {
     }
 
     /**
-     * Sends a request and asserts that it is deferred. Rejections arrive in request order, so the rejection of a later
-     * request proves that this one was not rejected.
+     * Sends a request and asserts that it is deferred. A rejection would arrive before the response to a later
+     * keep-alive.
      */
     private void sendAndAssertDeferred(WireCommand request) {
-        client.send(request).assertReply(new GetStreamSegmentInfo(ID + 1, SEGMENT, ""), new WrongHost(ID + 1, SEGMENT));
+        client.send(request).assertReply(WireCommand.KeepAlive.INSTANCE, WireCommand.KeepAlive.INSTANCE);
     }
 }
