@@ -26,6 +26,11 @@
     <appender-ref ref="stderr-brief"/>
   </logger>
 
+  <!-- The event bus reports each failed attempt to connect to a node. -->
+  <logger name="io.vertx.core.eventbus.impl.clustered" additivity="false">
+    <appender-ref ref="stderr-brief"/>
+  </logger>
+
   <!-- These warn on every start about optional features: a connection limit and a rack resolver script. -->
   <logger name="org.apache.zookeeper.server.ServerCnxnFactory" level="ERROR"/>
   <logger name="org.apache.bookkeeper.client.RackawareEnsemblePlacementPolicyImpl" level="ERROR"/>

@@ -180,8 +180,8 @@ public final class ClusterMembership {
             registry.close();
             state.onSessionLost(); // prevents redirecting writers back to this node
         }
-        // The keeper's event loop stops before the session closes, so it must not receive further changes.
-        state.setListener(null);
+        // The listeners' event loops stop before the session closes, so they must not receive further changes.
+        state.removeListeners();
     }
 
     private static boolean acceptsPartitions(ClusterState state, String self) {

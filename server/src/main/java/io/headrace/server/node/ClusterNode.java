@@ -29,6 +29,7 @@ import io.headrace.server.storage.DataDirectory;
 import io.headrace.server.storage.LongTermStorage;
 import io.headrace.server.storage.NodeFile;
 import io.headrace.verticles.bus.CommandBus;
+import io.headrace.verticles.bus.FailureDetectorVerticle;
 import io.headrace.verticles.cluster.ClusteredVertx;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.PartitionOwnershipManager;
@@ -72,6 +73,9 @@ public final class ClusterNode {
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(4);
     private static final int BACKPRESSURE_CHECK_MILLIS = 50;
     private static final int PARTITION_CHECK_MILLIS = 1_000;
+
+    /** ZooKeeper expires a session up to one of its ticks late, and the expiry then has to reach this node. */
+    private static final long SESSION_EXPIRY_MARGIN_MILLIS = 3_000;
 
     /** Maximum number of concurrent handovers per node. */
     private static final int MAX_CONCURRENT_HANDOVERS = 2;
@@ -151,10 +155,16 @@ public final class ClusterNode {
                 all.segments,
                 all.streams);
         NodeMetrics metrics = new NodeMetrics();
-        startCommandBuses(vertx, self.node(), all, metrics);
+        CommandBus<?, ?> bus = startCommandBuses(vertx, self.node(), all, metrics);
+        TcpProbe probe = new TcpProbe(vertx, ClusterMonitor.CONNECT_TIMEOUT_MILLIS);
+        FailureDetectorVerticle detector = new FailureDetectorVerticle(
+                self.node(), sessionMillis + SESSION_EXPIRY_MARGIN_MILLIS, bus, probe, registry::evict);
+        Await.result("starting the failure detector", vertx.deployVerticle(detector), STARTUP_TIMEOUT);
+        all.state.addListener(detector);
+        all.state.setLivenessCheck(detector::awaitResponse);
         PartitionOwnershipManager keeper = createKeeper(vertx, self.node(), registry, partitions);
         fenced.keeper = keeper::onFenced;
-        all.state.setListener(keeper);
+        all.state.addListener(keeper);
         registry.listen(all.state);
         vertx.setPeriodic(PARTITION_CHECK_MILLIS, id -> keeper.checkDiskFailures(partitionsBlockedByDisk(host)));
 
@@ -164,7 +174,7 @@ public final class ClusterNode {
         vertx.setPeriodic(
                 BACKPRESSURE_CHECK_MILLIS,
                 id -> wire.setWritesPaused(tier2.shouldPauseWriters(logs.space()::isLowOnSpace)));
-        ClusterMonitor monitor = startMonitor(vertx, self.node(), counts, all.state, registry);
+        ClusterMonitor monitor = startMonitor(vertx, self.node(), counts, all.state, registry, probe);
         HealthReporter health =
                 new HealthReporter(host, wire.counters(), Optional.empty(), tier2, Optional.of(monitor));
         health.watch(checkpoints);
@@ -299,8 +309,12 @@ public final class ClusterNode {
     }
 
     private static ClusterMonitor startMonitor(
-            Vertx vertx, String nodeId, PartitionCounts counts, ClusterState state, ZooKeeperRegistry registry) {
-        TcpProbe probe = new TcpProbe(vertx, ClusterMonitor.CONNECT_TIMEOUT_MILLIS);
+            Vertx vertx,
+            String nodeId,
+            PartitionCounts counts,
+            ClusterState state,
+            ZooKeeperRegistry registry,
+            TcpProbe probe) {
         ClusterMonitor monitor = new ClusterMonitor(
                 nodeId,
                 counts,
@@ -351,7 +365,9 @@ public final class ClusterNode {
                 h -> Await.result("shutdown", h.close(), SHUTDOWN_TIMEOUT));
     }
 
-    private static void startCommandBuses(Vertx vertx, String nodeId, AllPartitions all, NodeMetrics metrics) {
+    /** Starts the buses for both partition kinds and returns the one for segments. */
+    private static CommandBus<?, ?> startCommandBuses(
+            Vertx vertx, String nodeId, AllPartitions all, NodeMetrics metrics) {
         CommandBus<SegmentCommand, SegmentReply> toSegments = new CommandBus<>(
                 vertx,
                 "segments",
@@ -372,6 +388,7 @@ public final class ClusterNode {
         toStreams.listen(nodeId, all.streams);
         metrics.addBus(toSegments);
         metrics.addBus(toStreams);
+        return toSegments;
     }
 
     private static PartitionOwnershipManager createKeeper(

@@ -14,11 +14,14 @@ import io.headrace.verticles.net.Endpoint;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the latest cluster view, resolves partition owners and node addresses, and forwards changes to a listener.
+ * Holds the latest cluster view, resolves partition owners and node addresses, and forwards changes to listeners.
  * Queries are thread-safe.
  *
  * <p>After a session loss, commands still go to the last known owner, which rejects them if it no longer owns the
@@ -32,7 +35,9 @@ final class ClusterState implements ClusterRegistry.Listener, EndpointDirectory 
     private final HandoverTracker handovers;
     private volatile ClusterView view = ClusterView.EMPTY;
     private volatile boolean current;
-    private volatile ClusterRegistry.@Nullable Listener delegate;
+    private final List<ClusterRegistry.Listener> listeners = new CopyOnWriteArrayList<>();
+    private volatile Function<String, CompletionStage<Void>> livenessCheck =
+            node -> CompletableFuture.completedFuture(null);
 
     /** @param nodeId this node's ID */
     ClusterState(String nodeId, PartitionRouter<SegmentCommand, SegmentReply> segments, List<String> segmentsNames) {
@@ -51,9 +56,18 @@ final class ClusterState implements ClusterRegistry.Listener, EndpointDirectory 
         this.handovers = new HandoverTracker(segmentsNames, handoverTimeout);
     }
 
-    /** Sets the listener that receives changes, or removes it if null. */
-    void setListener(ClusterRegistry.@Nullable Listener listener) {
-        delegate = listener;
+    /** Adds a listener for subsequent changes. */
+    void addListener(ClusterRegistry.Listener listener) {
+        listeners.add(listener);
+    }
+
+    void removeListeners() {
+        listeners.clear();
+    }
+
+    /** Sets the check that delays a lookup until the owner, given by its ID, has responded or left the cluster. */
+    void setLivenessCheck(Function<String, CompletionStage<Void>> check) {
+        livenessCheck = check;
     }
 
     ClusterView view() {
@@ -112,20 +126,14 @@ final class ClusterState implements ClusterRegistry.Listener, EndpointDirectory 
         view = newView;
         current = true;
         handovers.onViewChanged(newView);
-        ClusterRegistry.Listener listener = delegate;
-        if (listener != null) {
-            listener.onViewChanged(newView);
-        }
+        listeners.forEach(listener -> listener.onViewChanged(newView));
     }
 
     @Override
     public void onSessionLost() {
         current = false;
         handovers.onViewChanged(ClusterView.EMPTY);
-        ClusterRegistry.Listener listener = delegate;
-        if (listener != null) {
-            listener.onSessionLost();
-        }
+        listeners.forEach(ClusterRegistry.Listener::onSessionLost);
     }
 
     @Override
@@ -138,8 +146,25 @@ final class ClusterState implements ClusterRegistry.Listener, EndpointDirectory 
 
     @Override
     public CompletionStage<Optional<Endpoint>> storeOf(String segment) {
-        String partition = NodePartitions.segmentsName(segments.indexOf(segment));
-        return handovers.whenSettled(partition).thenApply(ended -> storeOfPartition(partition));
+        return liveStoreOf(NodePartitions.segmentsName(segments.indexOf(segment)));
+    }
+
+    /**
+     * Waits for an owner that responds. The Pravega client would cache the address of a dead owner for 20 seconds, and
+     * its backoff would extend that outage to almost a minute.
+     */
+    private CompletionStage<Optional<Endpoint>> liveStoreOf(String partition) {
+        return handovers.whenSettled(partition).thenCompose(settled -> {
+            String owner = ownerOf(partition);
+            if (owner == null || owner.equals(nodeId)) {
+                return CompletableFuture.completedFuture(storeOfPartition(partition));
+            }
+            return livenessCheck
+                    .apply(owner)
+                    .thenCompose(checked -> owner.equals(ownerOf(partition))
+                            ? CompletableFuture.completedFuture(storeOfPartition(partition))
+                            : liveStoreOf(partition));
+        });
     }
 
     /**

@@ -50,6 +50,13 @@ enum Fault {
             cluster.process(victim).awaitExit();
         }
     },
+    /** The node is evicted although it is healthy and serving clients. */
+    EVICTED_NODE(TestMember.Kind.NODE) {
+        @Override
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
+            cluster.evict(victim);
+        }
+    },
     /** Only clients can reach the node. */
     ISOLATED_NODE(TestMember.Kind.NODE) {
         @Override

@@ -19,6 +19,8 @@ import io.headrace.testkit.process.ServerProcess;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.ClusterException;
+import io.headrace.verticles.zookeeper.SessionFile;
+import io.headrace.verticles.zookeeper.ZooKeeperRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -35,6 +37,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -405,6 +408,22 @@ final class TestCluster implements AutoCloseable {
     /** Waits until a node has left the cluster view. */
     void awaitDeregistered(TestMember node) throws Exception {
         awaitView(node + " has left the cluster", view -> !view.nodes().containsKey(node.host()));
+    }
+
+    /** Evicts a node as its peers would, and waits until it has lost its registration. */
+    void evict(TestMember node) throws Exception {
+        AtomicLong incarnation = new AtomicLong();
+        awaitView(node + " is registered", view -> {
+            incarnation.set(view.incarnationOf(node.host()));
+            return view.nodes().containsKey(node.host());
+        });
+        try (ZooKeeperRegistry peer =
+                ZooKeeperRegistry.start(zooKeeper(), CONNECT_MILLIS, new SessionFile(directory.resolve("evictor")))) {
+            awaitView(node + " is evicted", view -> {
+                peer.evict(node.host(), incarnation.get());
+                return view.incarnationOf(node.host()) != incarnation.get();
+            });
+        }
     }
 
     /** Waits until the cluster view in ZooKeeper satisfies the predicate. */

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
@@ -46,6 +47,34 @@ final class ClusterStateTest {
         state.onViewChanged(drainingView("b"));
         assertThat(store).isCompletedWithValue(Optional.of(OTHER));
         assertThat(state.isHandingOver()).isFalse();
+    }
+
+    @Test
+    void namesRemoteOwnerOnlyAfterItResponds() {
+        ClusterState state = stateWithLongTimeout();
+        CompletableFuture<Void> response = new CompletableFuture<>();
+        state.setLivenessCheck(node -> response);
+        state.onViewChanged(drainingView("b"));
+
+        CompletionStage<Optional<Endpoint>> store = state.storeOf(SEGMENT);
+        assertThat(store).isNotDone();
+        response.complete(null);
+        assertThat(store).isCompletedWithValue(Optional.of(OTHER));
+    }
+
+    @Test
+    void namesSuccessorOfOwnerThatNeverResponds() {
+        ClusterState state = stateWithLongTimeout();
+        CompletableFuture<Void> departure = new CompletableFuture<>();
+        state.setLivenessCheck(node -> departure);
+        state.onViewChanged(drainingView("b"));
+        CompletionStage<Optional<Endpoint>> store = state.storeOf(SEGMENT);
+
+        state.onViewChanged(new ClusterView(1, view(1).nodes(), Map.of()));
+        departure.complete(null);
+        assertThat(store).isNotDone();
+        state.onViewChanged(view(1));
+        assertThat(store).isCompletedWithValue(Optional.of(STORE));
     }
 
     @Test

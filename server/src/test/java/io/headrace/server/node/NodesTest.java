@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
@@ -132,6 +133,40 @@ final class NodesTest {
                 assertUnreachablePeerReported(a, b);
                 assertThat(rejection.get()).contains("another node named a is running", "--node");
             }
+        }
+    }
+
+    @Test
+    void evictsNodeWhoseEventBusPortRefusesConnections() throws Exception {
+        try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"))) {
+            zooKeeper = ensemble.connectString();
+            try (Node a = start(options("a"));
+                    Node b = startBehindNat(options("b"));
+                    Node c = start(options("c"));
+                    ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, 20_000)) {
+                awaitBalance();
+                // The segment lookups ensure that both observers have reached the node.
+                writeAndRead(a, b);
+                assertThat(countEvents(c)).isEqualTo(EVENTS);
+                long first = admin.view().incarnationOf("b");
+
+                b.forwarder("bus").close();
+
+                eventually("the node has rejoined in a new session", () -> {
+                    ClusterView view = admin.view();
+                    return view.nodes().containsKey("b") && view.incarnationOf("b") != first;
+                });
+            }
+        }
+    }
+
+    private static long countEvents(Node node) {
+        try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://" + node.controller()))) {
+            return client.reader(STREAM, Serializers.utf8())
+                    .until(client.administration().tail(STREAM).blockingGet())
+                    .events()
+                    .count()
+                    .blockingGet();
         }
     }
 

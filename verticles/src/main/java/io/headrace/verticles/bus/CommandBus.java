@@ -6,6 +6,7 @@ import io.headrace.engine.partition.ReplyTo;
 import io.headrace.verticles.cluster.ClusteredVertx;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.host.PartitionRouter;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.DeliveryOptions;
@@ -35,6 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * command  version 1 · partition, 4 bytes · command, see CommandFormat
+ * ping     version 1 · -1, 4 bytes; the reply is "not executed"
  * reply    0 · reply   or   1 (lost) · UTF-8 reason   or   2 (not executed) · UTF-8 reason
  * </pre>
  */
@@ -46,6 +48,9 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
     private static final byte LOST = 1;
     private static final byte NOT_EXECUTED = 2;
     private static final int HEADER_BYTES = 1 + Integer.BYTES;
+
+    /** The partition of a ping. Nodes of all versions respond to a command for a partition that they do not own. */
+    private static final int NO_PARTITION = -1;
 
     /** Memory overhead of an in-flight command, in addition to its serialized size. */
     private static final int OVERHEAD_BYTES = 512;
@@ -135,6 +140,14 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
     /** Returns the memory used by in-flight commands, in bytes. */
     public long inFlightBytes() {
         return bytes.get();
+    }
+
+    /** Pings a node. The future fails if the node does not respond in time. */
+    Future<?> ping(String node, long timeoutMillis) {
+        return bus.request(
+                address(node),
+                Buffer.buffer(HEADER_BYTES).appendByte(VERSION).appendInt(NO_PARTITION),
+                new DeliveryOptions().setSendTimeout(timeoutMillis));
     }
 
     @Override

@@ -11,13 +11,26 @@ import java.util.Optional;
  * @param session the number of the registry session that produced this view, starting at 1
  * @param nodes the live nodes, by ID
  * @param owners the owner node IDs, by partition; a partition is absent during failover
+ * @param incarnations by node ID, a number that changes whenever the node registers in a new session
  */
-public record ClusterView(long session, Map<String, NodeInfo> nodes, Map<String, String> owners) {
+public record ClusterView(
+        long session, Map<String, NodeInfo> nodes, Map<String, String> owners, Map<String, Long> incarnations) {
     public static final ClusterView EMPTY = new ClusterView(0, Map.of(), Map.of());
 
     public ClusterView {
         nodes = Map.copyOf(nodes);
         owners = Map.copyOf(owners);
+        incarnations = Map.copyOf(incarnations);
+    }
+
+    /** Creates a view without incarnations. */
+    public ClusterView(long session, Map<String, NodeInfo> nodes, Map<String, String> owners) {
+        this(session, nodes, owners, Map.of());
+    }
+
+    /** Returns the incarnation of a live node, or 0 if it is unknown. */
+    public long incarnationOf(String node) {
+        return incarnations.getOrDefault(node, 0L);
     }
 
     /** Returns the live nodes with the given role. */

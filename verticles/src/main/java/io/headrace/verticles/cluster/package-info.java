@@ -12,11 +12,13 @@
  * <ul>
  *   <li><b>Membership</b>: each live node has an ephemeral znode. A node that restarts after being killed closes its
  *       previous session, so that other nodes need not wait for the timeout.
+ *   <li><b>Failure detection</b> ({@link FailureDetector}): nodes ping each other over the event bus, and evict a node
+ *       whose process is gone. A controller directs clients only to owners that respond.
  *   <li><b>Placement</b> ({@link Placement}) uses rendezvous hashing with bounded loads and is computed independently
  *       by each node.
  *   <li><b>Ownership</b> is recorded in one ephemeral znode per partition. A node creates the znode before opening the
  *       partition and deletes it after closing the partition. A move is therefore a handover if both nodes are alive,
- *       and a failover with fencing if a session has expired.
+ *       and a failover with fencing if a session has expired or a node was evicted.
  *   <li><b>Handover</b>: the partition is first drained while it keeps serving. If checkpoint storage fails, the
  *       partition stays on its node for as long as that node runs, because the next owner could not read its state
  *       either. If only the local disk fails, the partition moves without a checkpoint.

@@ -15,6 +15,8 @@ import java.util.Optional;
 
 /** Checks whether an address is reachable by opening a TCP connection and closing it immediately. Thread-safe. */
 public final class TcpProbe {
+    private static final String REFUSED = "connection refused";
+
     private final NetClient client;
     private final int timeoutMillis;
 
@@ -38,6 +40,11 @@ public final class TcpProbe {
                 .otherwise(cause -> Optional.of(describeFailure(cause, timeoutMillis)));
     }
 
+    /** Attempts to connect. The future never fails; its result is whether the host refused the connection. */
+    public Future<Boolean> isRefused(Endpoint endpoint) {
+        return probe(endpoint).map(failure -> failure.equals(Optional.of(REFUSED)));
+    }
+
     /** Returns a short description of a connection failure. */
     public static String describeFailure(Throwable cause, int timeoutMillis) {
         if (cause instanceof UnknownHostException) {
@@ -52,6 +59,6 @@ public final class TcpProbe {
         if (cause instanceof NoRouteToHostException) {
             return "no route to host";
         }
-        return cause instanceof ConnectException ? "connection refused" : String.valueOf(cause.getMessage());
+        return cause instanceof ConnectException ? REFUSED : String.valueOf(cause.getMessage());
     }
 }

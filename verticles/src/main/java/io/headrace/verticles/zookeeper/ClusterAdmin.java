@@ -137,11 +137,15 @@ public final class ClusterAdmin implements AutoCloseable {
     /** Returns the live nodes and partition owners. */
     public ClusterView view() throws InterruptedException {
         Map<String, NodeInfo> nodes = new TreeMap<>();
-        for (String text : children(RegistryPaths.NODES).values()) {
-            NodeInfo node = NodeInfo.fromJson(new JsonObject(text));
-            nodes.put(node.id(), node);
+        Map<String, Long> incarnations = new TreeMap<>();
+        for (String id : childNames(RegistryPaths.NODES)) {
+            Stat stat = new Stat();
+            data(RegistryPaths.node(id), stat).ifPresent(text -> {
+                nodes.put(id, NodeInfo.fromJson(new JsonObject(text)));
+                incarnations.put(id, stat.getEphemeralOwner());
+            });
         }
-        return new ClusterView(0, nodes, children(RegistryPaths.OWNERS));
+        return new ClusterView(0, nodes, children(RegistryPaths.OWNERS), incarnations);
     }
 
     /**

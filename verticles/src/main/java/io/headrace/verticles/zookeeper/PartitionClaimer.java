@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
@@ -39,22 +40,20 @@ final class PartitionClaimer {
             callback.onComplete(false);
             return;
         }
-        client.create(
+        Op create = Op.create(
                 RegistryPaths.owner(partition),
                 localNode.id().getBytes(StandardCharsets.UTF_8),
                 ZooDefs.Ids.OPEN_ACL_UNSAFE,
-                CreateMode.EPHEMERAL,
-                (rc, path, context, name) -> registry.execute(() -> {
-                    Code code = Code.get(rc);
-                    if (code == Code.OK) {
-                        callback.onComplete(!session.isClosed());
-                    } else if (code == Code.NODEEXISTS) {
-                        resolve(partition, callback);
-                    } else {
-                        retryUnlessExpired(code, () -> claim(partition, callback), () -> callback.onComplete(false));
-                    }
-                }),
-                null);
+                CreateMode.EPHEMERAL);
+        session.marker().write(create, code -> {
+            if (code == Code.OK) {
+                callback.onComplete(!session.isClosed());
+            } else if (code == Code.NODEEXISTS) {
+                resolve(partition, callback);
+            } else {
+                retryUnlessExpired(code, () -> claim(partition, callback), () -> callback.onComplete(false));
+            }
+        });
     }
 
     /** Reads the current owner, so that the view is up to date before the claim fails. */
@@ -71,20 +70,16 @@ final class PartitionClaimer {
             released.run();
             return;
         }
-        client.delete(
-                RegistryPaths.owner(partition),
-                -1,
-                (rc, path, context) -> registry.execute(() -> {
-                    Code code = Code.get(rc);
-                    if (code == Code.OK || code == Code.NONODE) {
-                        view.remove(path);
-                        view.publish();
-                        released.run();
-                    } else {
-                        retryUnlessExpired(code, () -> releaseIfOwned(partition, released), released);
-                    }
-                }),
-                null);
+        String path = RegistryPaths.owner(partition);
+        session.marker().write(Op.delete(path, -1), code -> {
+            if (code == Code.OK || code == Code.NONODE) {
+                view.remove(path);
+                view.publish();
+                released.run();
+            } else {
+                retryUnlessExpired(code, () -> releaseIfOwned(partition, released), released);
+            }
+        });
     }
 
     /**

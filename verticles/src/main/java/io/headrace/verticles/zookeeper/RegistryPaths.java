@@ -20,7 +20,14 @@ final class RegistryPaths {
     /** Has one ephemeral child per live node, containing that node's report. */
     static final String REPORTS = ROOT + "/reports";
 
+    /** Has one ephemeral child per node session; see {@link SessionMarker}. */
+    static final String SESSIONS = ROOT + "/sessions";
+
     private RegistryPaths() {}
+
+    static String session(long id) {
+        return SESSIONS + "/" + Long.toHexString(id);
+    }
 
     static String node(String id) {
         return NODES + "/" + id;

@@ -20,6 +20,8 @@ final class RegistrySession {
     private final ViewReader view;
     private final NodeRegistrar registrar;
     private final PartitionClaimer claimer;
+    private final SessionMarker marker;
+    private final NodeEvictor evictor;
 
     private boolean closed;
 
@@ -33,6 +35,16 @@ final class RegistrySession {
         view = new ViewReader(registry, this, client, number, this::onViewLoaded);
         registrar = new NodeRegistrar(registry, this, client, view);
         claimer = new PartitionClaimer(registry, this, client, view);
+        marker = new SessionMarker(registry, this, client);
+        evictor = new NodeEvictor(client);
+    }
+
+    SessionMarker marker() {
+        return marker;
+    }
+
+    NodeEvictor evictor() {
+        return evictor;
     }
 
     ViewReader view() {
@@ -69,6 +81,16 @@ final class RegistrySession {
                 }
             });
         } else if (event.getState() == KeeperState.Expired) {
+            abandon();
+        }
+    }
+
+    /** Abandons the session after its marker has been deleted. */
+    void onEvicted() {
+        if (!closed) {
+            LOG.warn(
+                    "This node was removed from the cluster and will rejoin. Either its session expired, or other nodes"
+                            + " evicted it because its event bus port refused their connections; check the firewall");
             abandon();
         }
     }

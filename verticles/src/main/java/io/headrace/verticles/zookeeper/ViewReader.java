@@ -46,6 +46,7 @@ final class ViewReader {
 
     private final Map<String, NodeInfo> nodes = new TreeMap<>();
     private final Map<String, String> owners = new TreeMap<>();
+    private final Map<String, Long> incarnations = new TreeMap<>();
 
     /** Number of outstanding reads. */
     private int pendingReads;
@@ -80,7 +81,12 @@ final class ViewReader {
 
     /** Reloads the view. Must be called after every connect. */
     void reload() {
-        createParents(List.of(RegistryPaths.ROOT, RegistryPaths.NODES, RegistryPaths.OWNERS, RegistryPaths.REPORTS));
+        createParents(List.of(
+                RegistryPaths.ROOT,
+                RegistryPaths.NODES,
+                RegistryPaths.OWNERS,
+                RegistryPaths.REPORTS,
+                RegistryPaths.SESSIONS));
     }
 
     /** Returns whether the view has been loaded. */
@@ -91,8 +97,10 @@ final class ViewReader {
     /** Creates the missing parent znodes in order, then watches and reads them. */
     private void createParents(List<String> missing) {
         if (missing.isEmpty()) {
-            watch(RegistryPaths.NODES);
-            watch(RegistryPaths.OWNERS);
+            session.marker().verify(() -> {
+                watch(RegistryPaths.NODES);
+                watch(RegistryPaths.OWNERS);
+            });
             return;
         }
         client.create(
@@ -208,6 +216,7 @@ final class ViewReader {
         try {
             NodeInfo node = NodeInfo.fromJson(new JsonObject(text));
             nodes.put(node.id(), node);
+            incarnations.put(node.id(), stat.getEphemeralOwner());
             if (session.owns(stat)) {
                 registry.updateLocalNode(node);
             }
@@ -225,7 +234,8 @@ final class ViewReader {
     /** Publishes the view to the registry unless reads are outstanding. */
     void publish() {
         if (loaded && pendingReads == 0 && !session.isClosed()) {
-            registry.onViewChanged(session, new ClusterView(sessionNumber, nodes, owners));
+            incarnations.keySet().retainAll(nodes.keySet());
+            registry.onViewChanged(session, new ClusterView(sessionNumber, nodes, owners, incarnations));
         }
     }
 }

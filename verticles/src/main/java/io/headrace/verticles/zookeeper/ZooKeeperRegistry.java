@@ -116,6 +116,17 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
     }
 
     /**
+     * Removes another node and its claims without waiting for its session to expire. If the node is alive, it acts as on
+     * a lost session. Has no effect on another incarnation, or on a node older than version 0.3.0. The attempt may fail,
+     * so callers must repeat it until the view changes.
+     *
+     * @param incarnation see {@link ClusterView#incarnations}
+     */
+    public void evict(String node, long incarnation) {
+        execute(() -> withCurrentSession(current -> current.evictor().evict(node, incarnation)));
+    }
+
+    /**
      * Publishes a node report for the lifetime of the session. Delivery is best effort.
      *
      * @param onWritten called on any thread with the write time according to ZooKeeper's clock, in epoch milliseconds

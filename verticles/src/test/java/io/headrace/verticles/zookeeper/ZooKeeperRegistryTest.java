@@ -151,6 +151,54 @@ final class ZooKeeperRegistryTest {
     }
 
     @Test
+    void evictsOnlyTheGivenIncarnation() throws Exception {
+        ZooKeeperRegistry registry = startRegistry("a", listener);
+        ZooKeeperRegistry other = startRegistry("b", otherListener);
+        registerBoth(registry, other);
+        assertThat(claim(registry, listener, "segments-0")).isTrue();
+        assertThat(claim(other, otherListener, "segments-1")).isTrue();
+        long first = otherListener.view().incarnationOf("a");
+
+        other.evict("a", first);
+        listener.await(view -> view.nodes().containsKey("a") && view.incarnationOf("a") != first);
+        assertThat(listener.view().owners()).containsExactly(Map.entry("segments-1", "b"));
+
+        assertThat(claim(registry, listener, "segments-0")).isTrue();
+        other.evict("a", first);
+        // An eviction takes four sequential requests.
+        for (int i = 2; i < 6; i++) {
+            assertThat(claim(other, otherListener, "segments-" + i)).isTrue();
+        }
+        assertThat(claim(other, otherListener, "segments-0")).isFalse();
+        assertThat(listener.lostSessions).isEqualTo(1);
+    }
+
+    @Test
+    void ignoresReleaseByNodeThatMissedItsEviction() throws Exception {
+        try (LossyProxy proxy = LossyProxy.to(ensemble.connectString())) {
+            ZooKeeperRegistry registry = startRegistry(proxy.address(), "a", listener);
+            ZooKeeperRegistry other = startRegistry("b", otherListener);
+            registerBoth(registry, other);
+            assertThat(claim(registry, listener, "segments-0")).isTrue();
+            long session = listener.view().session();
+
+            proxy.block();
+            other.evict("a", otherListener.view().incarnationOf("a"));
+            otherListener.await(
+                    view -> view.nodes().size() == 1 && view.owners().isEmpty());
+            assertThat(claim(other, otherListener, "segments-0")).isTrue();
+            CompletableFuture<Void> released = new CompletableFuture<>();
+            registry.release(session, "segments-0", () -> released.complete(null));
+            proxy.unblock();
+
+            released.get();
+            listener.await(view -> view.session() > session && view.nodes().size() == 2);
+            assertThat(listener.view().owners()).containsExactly(Map.entry("segments-0", "b"));
+            registry.close();
+        }
+    }
+
+    @Test
     void delaysRegistrationWhileNodeIdIsInUse() throws Exception {
         ZooKeeperRegistry registry = startRegistry("a", listener);
         registry.register(node("a", 1));
