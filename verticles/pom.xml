@@ -43,6 +43,12 @@
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
     </dependency>
+    <!-- Optional, because an application that embeds the bridge chooses its own cluster manager. -->
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-hazelcast</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- For reading the address that a bookie registers in ZooKeeper. -->
     <dependency>
       <groupId>org.apache.bookkeeper</groupId>

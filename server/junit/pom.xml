@@ -27,7 +27,11 @@
       <groupId>io.headrace</groupId>
       <artifactId>headrace-server</artifactId>
       <exclusions>
-        <!-- An embedded server needs no HDFS, S3 or demo data, and the application chooses the logging backend. -->
+        <!-- An embedded server needs no Hazelcast, HDFS, S3 or demo data, and the application chooses the logging backend. -->
+        <exclusion>
+          <groupId>io.vertx</groupId>
+          <artifactId>vertx-hazelcast</artifactId>
+        </exclusion>
         <exclusion>
           <groupId>io.headrace</groupId>
           <artifactId>headrace-tiering-remote</artifactId>

@@ -26,6 +26,9 @@
     <appender-ref ref="stderr-brief"/>
   </logger>
 
+  <logger name="com.hazelcast" additivity="false">
+    <appender-ref ref="stderr-brief"/>
+  </logger>
   <!-- The event bus reports each failed attempt to connect to a node. -->
   <logger name="io.vertx.core.eventbus.impl.clustered" additivity="false">
     <appender-ref ref="stderr-brief"/>
@@ -40,4 +43,8 @@
   <logger name="org.apache.bookkeeper.meta.ZkLedgerUnderreplicationManager" level="ERROR"/>
   <!-- Warns about its worker pool on every bookie shutdown. -->
   <logger name="org.apache.bookkeeper.client.BookKeeper" level="ERROR"/>
+  <!-- Warns on every start that some optimizations need access to JDK internals. -->
+  <logger name="com.hazelcast.instance.impl.HazelcastInstanceFactory" level="ERROR"/>
+  <!-- Reports each attempt to bind a port that is in use. HazelcastDirectory reports it once. -->
+  <logger name="com.hazelcast.instance.AddressPicker" level="OFF"/>
 </configuration>

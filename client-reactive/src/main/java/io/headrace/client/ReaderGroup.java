@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
@@ -57,6 +58,20 @@ public final class ReaderGroup {
      *     Pravega readers that have not read any event
      */
     public record Session(Duration timeout, Optional<Instant> lastHeartbeat) {}
+
+    /**
+     * The state of the group at one point in time.
+     *
+     * @param id distinguishes the group from a deleted group of the same name
+     * @param revision increases with every change to the group; comparable only between snapshots with the same ID
+     * @param assignments the qualified names of the assigned segments, keyed by reader name
+     * @param lastCheckpoint the cuts of the last completed checkpoint, keyed by {@code scope/stream}; empty if none exists
+     */
+    public record Snapshot(
+            UUID id,
+            long revision,
+            SortedMap<String, SortedSet<String>> assignments,
+            SortedMap<String, StreamCut> lastCheckpoint) {}
 
     private final Supplier<LoopResources> resources;
     private final LoopResources loopResources;
@@ -133,6 +148,11 @@ public final class ReaderGroup {
     /** Emits the qualified names of the assigned segments, keyed by reader name. */
     public Single<SortedMap<String, SortedSet<String>>> assignments() {
         return loopResources.loop().single(() -> control.state().map(GroupView::assignments));
+    }
+
+    /** Emits the current state of the group. Fails with {@link NotFoundException} if the group does not exist. */
+    public Single<Snapshot> snapshot() {
+        return loopResources.loop().single(control::snapshot);
     }
 
     /** Emits the checkpoints in progress, oldest first. */

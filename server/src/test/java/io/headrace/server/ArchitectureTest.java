@@ -147,6 +147,14 @@ final class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAnyPackage("software.amazon..");
 
+    @ArchTest
+    static final ArchRule HAZELCAST_STAYS_BEHIND_ITS_ADAPTER = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.headrace.verticles.hazelcast")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("com.hazelcast..", "io.vertx.spi.cluster.hazelcast..");
+
     /** The cluster manager SPI is exempt, because it is a documented extension point. */
     @ArchTest
     static final ArchRule VERTX_INTERNALS_STAY_BEHIND_THEIR_ADAPTERS = noClasses()
@@ -155,7 +163,7 @@ final class ArchitectureTest {
                     "io.headrace.client.internal.vertx", "io.headrace.verticles.vertx", "io.headrace.server.vertx")
             .should()
             .dependOnClassesThat(resideInAnyPackage("io.vertx..impl..", "io.vertx..internal..", "io.vertx..spi..")
-                    .and(not(resideInAnyPackage("io.vertx.core.spi.cluster"))));
+                    .and(not(resideInAnyPackage("io.vertx.core.spi.cluster", "io.vertx.spi.cluster.hazelcast"))));
 
     /** The public client API exposes only client, JDK and RxJava types, and {@link #APPLICATION_TYPES}. */
     @ArchTest

@@ -1,25 +1,33 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.net.TestPorts;
 import io.headrace.testkit.process.ServerProcess;
+import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a cluster started with {@code headrace cluster start}. */
-@Timeout(300)
+@Timeout(600)
 @Tag("long")
 final class LocalClusterIT {
     private static final int MEMBERS = 7;
 
     @TempDir
     Path temporary;
+
+    private final int hazelcastPort = TestPorts.next(3);
 
     @Test
     void survivesNodeLossAndStopsAllProcessesOnShutdown() throws Exception {
@@ -36,6 +44,11 @@ final class LocalClusterIT {
             // A request to a slow node is retried, and the retry may find that the resource already exists.
             run("scope", "create", "s", "--if-absent", "--controller", controllers);
             run("stream", "create", "s/t", "--if-absent", "--controller", controllers);
+
+            eventually(
+                    () -> Files.readString(temporary.resolve("data/node-1.log")).contains("Joined Hazelcast"));
+            assertThat(runEventBusExample("s/t"))
+                    .contains("received tea\nreceived milk\nreceived bread\n", "checkpoint at");
 
             // The most recently started process is a node.
             ProcessHandle node = members.stream()
@@ -63,8 +76,40 @@ final class LocalClusterIT {
                 "0",
                 "--store-port",
                 "0",
+                "--hazelcast-port",
+                Integer.toString(hazelcastPort),
                 "--http-port",
                 "0");
+    }
+
+    /** Runs the example without any Headrace jar and returns its output. */
+    private String runEventBusExample(String stream) throws Exception {
+        String classPath;
+        try (Stream<Path> jars = Files.list(Path.of(System.getProperty("headrace.distribution"), "lib"))) {
+            classPath = jars.filter(
+                            jar -> jar.getFileName().toString().matches("(vertx|netty|hazelcast|jackson-core).*"))
+                    .map(Path::toString)
+                    .collect(Collectors.joining(File.pathSeparator));
+        }
+        Path output = temporary.resolve("example.out");
+        Path errors = temporary.resolve("example.err");
+        Process example = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        classPath,
+                        "../verticles/examples/OrdersOnEventBus.java",
+                        stream,
+                        "127.0.0.1:" + hazelcastPort)
+                .redirectOutput(output.toFile())
+                .redirectError(errors.toFile())
+                .start();
+        try {
+            assertThat(example.waitFor()).as(Files.readString(errors)).isZero();
+            return Files.readString(output);
+        } finally {
+            example.destroyForcibly();
+        }
     }
 
     private void run(String... command) throws Exception {

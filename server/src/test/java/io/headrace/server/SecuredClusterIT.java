@@ -2,6 +2,7 @@
 package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.security.GeneratedCertificates;
 import io.headrace.testkit.net.TestPorts;
@@ -24,6 +25,9 @@ import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -80,6 +84,7 @@ final class SecuredClusterIT {
     @Test
     void servesAuthenticatedUsersAndSurvivesNodeLoss() throws Exception {
         Path data = directory.resolve("data");
+        int hazelcastPort = TestPorts.next(3);
         try (ServerProcess cluster = ServerProcess.start(
                 directory,
                 "cluster",
@@ -88,6 +93,8 @@ final class SecuredClusterIT {
                 "on",
                 "--data",
                 data.toString(),
+                "--hazelcast-port",
+                Integer.toString(hazelcastPort),
                 "--controller-port",
                 "0",
                 "--store-port",
@@ -105,6 +112,10 @@ final class SecuredClusterIT {
                     directory, "scope", "list", "--controller", ready.controller(), "--trust", ready.field("trust"))) {
                 assertThat(anonymous.awaitExit()).as(anonymous.toString()).isEqualTo(1);
             }
+
+            assertThatThrownBy(() -> new Socket(InetAddress.getLoopbackAddress(), hazelcastPort).close())
+                    .isInstanceOf(ConnectException.class);
+            assertThat(data.resolve("node-1.log")).content().doesNotContain("Hazelcast");
 
             // The most recently started process is a node.
             ProcessHandle node = ProcessHandle.of(cluster.pid())

@@ -69,6 +69,8 @@ final class ClusterProcesses implements Server {
     private ServerProcess launchNode(int number) {
         List<String> arguments = new ArrayList<>(List.of(
                 "server",
+                "--cluster-manager",
+                "zookeeper",
                 "--data",
                 data.resolve("node-" + number).toString(),
                 "--node",

@@ -34,6 +34,8 @@ final class LocalClusterProcess implements Server {
                 Integer.toString(controllerPort),
                 "--store-port",
                 Integer.toString(TestPorts.next(NODES)),
+                "--hazelcast-port",
+                Integer.toString(TestPorts.next(NODES)),
                 "--http-port",
                 Integer.toString(TestPorts.next(NODES))));
         command.addAll(options);

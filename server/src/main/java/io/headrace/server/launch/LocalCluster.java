@@ -44,6 +44,8 @@ final class LocalCluster {
             Settings.CONTROLLER_PORT,
             Settings.STORE_PORT,
             Settings.HTTP_PORT,
+            Settings.CLUSTER_MANAGER,
+            Settings.HAZELCAST_PORT,
             Settings.SECURITY,
             Settings.TIER2,
             Settings.RETENTION_CHECK_INTERVAL,
@@ -175,6 +177,10 @@ final class LocalCluster {
                 port(settings.get(Settings.STORE_PORT), index),
                 "--http-port",
                 port(settings.get(Settings.HTTP_PORT), index),
+                "--cluster-manager",
+                settings.text(Settings.CLUSTER_MANAGER),
+                "--hazelcast-port",
+                port(settings.get(Settings.HAZELCAST_PORT), index),
                 "--bus-port",
                 freePort());
     }

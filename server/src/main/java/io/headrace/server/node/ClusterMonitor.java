@@ -69,6 +69,7 @@ final class ClusterMonitor {
     private int checksUntilReport;
     private List<ReportedProblem> problems = List.of();
     private volatile Supplier<List<ReportedProblem>> problemSource = List::of;
+    private volatile Optional<Supplier<JsonObject>> hazelcast = Optional.empty();
     private volatile Map<String, String> unreachable = Map.of();
     private volatile long aheadMillis;
 
@@ -101,6 +102,11 @@ final class ClusterMonitor {
     /** Sets the source of the problems included in this node's reports. The source must not block. */
     void reportProblems(Supplier<List<ReportedProblem>> source) {
         problemSource = source;
+    }
+
+    /** Adds the state of Hazelcast to {@link #toJson}. The source must not block. */
+    void reportHazelcast(Supplier<JsonObject> source) {
+        hazelcast = Optional.of(source);
     }
 
     /**
@@ -209,7 +215,7 @@ final class ClusterMonitor {
         JsonObject moves = new JsonObject();
         PendingMoves.of(partitions.segmentsPartitions(), partitions.streamsPartitions(), snapshot)
                 .forEach(moves::put);
-        return new JsonObject()
+        JsonObject json = new JsonObject()
                 .put("node", nodeId)
                 .put("zooKeeper", isInCluster() ? "connected" : "session lost")
                 .put(
@@ -221,5 +227,7 @@ final class ClusterMonitor {
                 .put("unreachable", reasons)
                 .put("clockAheadMillis", aheadMillis)
                 .put("clockDiffers", hasClockSkew());
+        hazelcast.ifPresent(source -> json.put("hazelcast", source.get()));
+        return json;
     }
 }

@@ -96,6 +96,9 @@ public final class ClusterNode {
     private final Listeners listeners;
     private final AdvertisedAddresses advertised;
 
+    /** Set when the listeners start, if the node is a gateway. */
+    private Optional<HeadraceClient> gatewayClient = Optional.empty();
+
     private ClusterNode(Settings settings, StartedComponents started) {
         this.settings = settings;
         this.started = started;
@@ -144,7 +147,8 @@ public final class ClusterNode {
                 ZooKeeperRegistry::close);
 
         AllPartitions all = AllPartitions.of(self);
-        ClusteredVertx.JoinResult joined = startEventLoops(self.node(), all.state);
+        Optional<ApplicationBus> applications = ApplicationBus.create(settings, listenerConfig, self, all.state);
+        ClusteredVertx.JoinResult joined = startEventLoops(self.node(), all.state, applications);
         Vertx vertx = joined.vertx();
         FencingNotifier fenced = new FencingNotifier();
         PartitionHost host = startHost(vertx, fenced);
@@ -197,11 +201,17 @@ public final class ClusterNode {
                 chunkChecks,
                 CheckpointVerificationService.start(vertx, checkpoints, self.node(), all.state::ownerOf),
                 partitions.streamsNames());
-        NodeInfo nodeInfo = startListeners(joined, self.node(), all, wire, health, metrics, integrity);
+        NodeInfo nodeInfo = startListeners(joined, self.node(), all, wire, health, metrics, integrity)
+                .withHazelcast(applications.map(ApplicationBus::advertised));
 
         membership.announce(registry, nodeInfo);
         health.markStarted();
         started.add("ownership", keeper, k -> ClusterMembership.handOver(registry, nodeInfo, k::shutdown, all.state));
+        if (applications.isPresent()) {
+            // Components stop in reverse order, so members can still commit their positions when the bridge stops.
+            applications.get().start(vertx, gatewayClient, started);
+            monitor.reportHazelcast(applications.get()::toJson);
+        }
         started.add("readiness", health, HealthReporter::markStopping);
         ClusterMembership.awaitOwners(all.state, partitions);
         LOG.info("Started node {} of cluster {}", nodeInfo.id(), self.facts().id());
@@ -293,6 +303,7 @@ public final class ClusterNode {
         if (!isGateway) {
             return (router, login) -> {};
         }
+        gatewayClient = Optional.of(client);
         Listeners.Routes routes = listeners.gatewayRoutes(vertx, client, all.streams);
         return (router, login) -> {
             routes.mount(router, login);
@@ -332,7 +343,8 @@ public final class ClusterNode {
                 ClusterMonitor.PERIOD_MILLIS, id -> monitor.check().onComplete(done -> scheduleCheck(vertx, monitor)));
     }
 
-    private ClusteredVertx.JoinResult startEventLoops(String nodeId, ClusterState state) throws InterruptedException {
+    private ClusteredVertx.JoinResult startEventLoops(
+            String nodeId, ClusterState state, Optional<ApplicationBus> applications) throws InterruptedException {
         VertxOptions options = Server.vertxOptions();
         int port = settings.get(Settings.BUS_PORT);
         ClusteredVertx.Listener listener = new ClusteredVertx.Listener(
@@ -346,8 +358,8 @@ public final class ClusterNode {
                                 nodeId,
                                 state::busOf,
                                 listener,
-                                certificate.map(
-                                        cert -> new ClusteredVertx.TlsConfig(cert.keyManager(), cert.caFile()))),
+                                certificate.map(cert -> new ClusteredVertx.TlsConfig(cert.keyManager(), cert.caFile())),
+                                applications.map(ApplicationBus::directory)),
                         STARTUP_TIMEOUT),
                 j -> Await.result("shutdown", j.vertx().close(), SHUTDOWN_TIMEOUT));
         joined.vertx().exceptionHandler(cause -> FatalErrorHandler.handle("an event loop", cause));

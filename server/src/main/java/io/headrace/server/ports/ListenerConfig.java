@@ -27,7 +27,8 @@ public record ListenerConfig(String bind, String advertised, Map<Setting<Optiona
             Settings.ADVERTISED_CONTROLLER,
             Settings.ADVERTISED_STORE,
             Settings.ADVERTISED_HTTP,
-            Settings.ADVERTISED_BUS);
+            Settings.ADVERTISED_BUS,
+            Settings.ADVERTISED_HAZELCAST);
 
     public ListenerConfig {
         overrides = Map.copyOf(overrides);

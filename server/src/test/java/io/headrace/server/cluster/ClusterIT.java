@@ -50,6 +50,7 @@ final class ClusterIT {
             traffic.awaitProgress();
             FaultRunner run = new FaultRunner(cluster, traffic, LOG::info);
 
+            run.inject(Fault.NODE_WITHOUT_HAZELCAST, TestMember.node(1));
             run.inject(Fault.KILLED_NODE, TestMember.node(0));
             run.inject(Fault.KILLED_ZOOKEEPER, TestMember.zooKeeper(2));
             run.inject(Fault.STOPPED_NODE, TestMember.node(1));
@@ -79,7 +80,7 @@ final class ClusterIT {
     void keepsAcknowledgedEventsThroughStorageFaultsOnHdfs() throws Exception {
         FaultPlan plan =
                 FaultPlan.parse("corrupt-chunk,wiped-bookie-before-failover,rolled-back-bookie+hdfs-safe-mode");
-        try (TestCluster cluster = start(plan, "2/2/2", SharedStorage.Type.HDFS_EC);
+        try (TestCluster cluster = start(plan, "2/2/2", SharedStorage.Type.HDFS_EC, "zookeeper");
                 FaultCampaign campaign = new FaultCampaign(cluster, "", LOG::info)) {
             campaign.run(plan, new Random(1), Duration.ofHours(1));
         }
@@ -98,7 +99,7 @@ final class ClusterIT {
         Random random = new Random(seed);
         FaultPlan plan = plan(random, storage);
         Files.writeString(REPORT, "### Seed " + seed + ", " + quorums + ", " + storageName + "\n\n");
-        try (TestCluster cluster = start(plan, quorums, storage);
+        try (TestCluster cluster = start(plan, quorums, storage, property("cluster-manager", "hazelcast"));
                 FaultCampaign campaign = new FaultCampaign(cluster, property("pravega", ""), ClusterIT::report)) {
             campaign.run(plan, random, Duration.ofMinutes(Integer.getInteger(PROPERTIES + "limit", 24 * 60)));
             campaign.exceedReplicationFactor();
@@ -120,12 +121,19 @@ final class ClusterIT {
                         && (storage != SharedStorage.Type.FILES || fault.layer() != Layer.HDFS));
     }
 
-    private TestCluster start(FaultPlan plan, String quorums, SharedStorage.Type storage) throws Exception {
+    private TestCluster start(FaultPlan plan, String quorums, SharedStorage.Type storage, String clusterManager)
+            throws Exception {
         ClusterSetup setup = new ClusterSetup(
                 quorums,
                 storage,
                 plan.count(name -> name.startsWith(DiskFaults.FULL)) > 0,
-                List.of("--tier2-delay", "5s", "--session-timeout", property("session-timeout", "5s")),
+                List.of(
+                        "--cluster-manager",
+                        clusterManager,
+                        "--tier2-delay",
+                        "5s",
+                        "--session-timeout",
+                        property("session-timeout", "5s")),
                 List.of("--bookie-timeout", property("bookie-timeout", "6s")));
         return TestCluster.start(temporary, TestClusterNetwork.proxied(), setup, TestMember.COUNT_PER_KIND);
     }

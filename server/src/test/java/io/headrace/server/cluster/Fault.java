@@ -122,6 +122,15 @@ enum Fault {
             }
         }
     },
+    /** Splits the Hazelcast cluster. Has no effect on nodes that do not use Hazelcast. */
+    NODE_WITHOUT_HAZELCAST(TestMember.Kind.NODE) {
+        @Override
+        void inject(TestCluster cluster, TestMember victim) {
+            cluster.health().awaitHazelcast(true);
+            cluster.network().cut(link -> link.involves(victim) && link.type == TrafficType.HAZELCAST);
+            cluster.health().awaitHazelcast(false);
+        }
+    },
     NODE_WITHOUT_A_BOOKIE(TestMember.Kind.NODE) {
         @Override
         void inject(TestCluster cluster, TestMember victim) {

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
+
 import io.headrace.verticles.cluster.ReportedProblem;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -63,6 +65,20 @@ final class HealthProbe {
             }
         }
         return problems;
+    }
+
+    /** Waits until each node that uses Hazelcast sees all other nodes in its cluster, or until none does. */
+    void awaitHazelcast(boolean isComplete) {
+        for (URI node : nodes) {
+            eventually("the Hazelcast cluster of " + node + " is " + (isComplete ? "complete" : "split"), () -> {
+                JsonObject hazelcast = get(node).getJsonObject("cluster").getJsonObject("hazelcast");
+                if (hazelcast == null || hazelcast.getJsonArray("missingNodes").isEmpty() == isComplete) {
+                    return true;
+                }
+                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+                return false;
+            });
+        }
     }
 
     /** Returns whether all segment data has moved to long-term storage. */

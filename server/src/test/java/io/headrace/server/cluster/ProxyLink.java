@@ -20,6 +20,7 @@ final class ProxyLink implements AutoCloseable {
         ZOOKEEPER,
         BOOKIE,
         BUS,
+        HAZELCAST,
         /** Traffic between ZooKeeper servers. */
         QUORUM
     }

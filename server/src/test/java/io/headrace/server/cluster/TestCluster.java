@@ -48,12 +48,13 @@ import org.jspecify.annotations.Nullable;
 /** A local multi-process cluster: three ZooKeeper servers, three nodes, bookies, and optionally HDFS. */
 final class TestCluster implements AutoCloseable {
     private static final List<String> PORT_OPTIONS =
-            List.of("--controller-port", "--store-port", "--http-port", "--bus-port");
+            List.of("--controller-port", "--store-port", "--http-port", "--bus-port", "--hazelcast-port");
 
     private static final List<String> SHORT_SESSIONS = List.of("--session-timeout", "4s");
 
     private static final int CONTROLLER = 0;
     private static final int HTTP = 2;
+    private static final int HAZELCAST = 4;
 
     static final int DISK_MIB = 1_024;
     private static final long REPLICATION_POLL_MILLIS = 1_000;
@@ -159,7 +160,11 @@ final class TestCluster implements AutoCloseable {
                         if (from.kind() == Kind.NODE) {
                             // A gateway is also a client of the other nodes.
                             for (int i = 0; i < PORT_OPTIONS.size(); i++) {
-                                network.open(from, to, TrafficType.BUS, port(to, i));
+                                network.open(
+                                        from,
+                                        to,
+                                        i == HAZELCAST ? TrafficType.HAZELCAST : TrafficType.BUS,
+                                        port(to, i));
                             }
                         }
                     }

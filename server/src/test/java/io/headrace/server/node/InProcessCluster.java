@@ -80,6 +80,7 @@ final class InProcessCluster implements AutoCloseable {
         for (String listener : List.of("controller", "store", "http", "bus")) {
             options.put(listener + "-port", Integer.toString(TestPorts.next()));
         }
+        options.put("cluster-manager", "zookeeper"); // starts faster
         for (int i = 0; i < overrides.length; i += 2) {
             options.put(overrides[i], overrides[i + 1]);
         }

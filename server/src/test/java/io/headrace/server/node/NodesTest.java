@@ -97,7 +97,9 @@ final class NodesTest {
                 "bookies",
                 "1/1/1",
                 "session-timeout",
-                "4s"));
+                "4s",
+                "cluster-manager",
+                "zookeeper"));
         for (String listener : LISTENERS) {
             options.put(listener + "-port", Integer.toString(TestPorts.next()));
         }

@@ -3,7 +3,8 @@
 /**
  * Transports commands and replies between nodes over the event bus. Messages can be sent and delivered on any event
  * loop; they are immutable, have a versioned format, and may be lost. Code in this package must not block, and must not
- * resend a command that may have been executed unless the partition kind allows it.
+ * resend a command that may have been executed unless the partition kind allows it. The failure detector and the
+ * ownership notifications each run in a verticle.
  *
  * <p>A command that was definitely not executed ({@code ReplyTo.notExecuted}: the node does not own the partition) is
  * forwarded to the next owner, so a handover only adds latency. If the outcome is unknown, a command for a

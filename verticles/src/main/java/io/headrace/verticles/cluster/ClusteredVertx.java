@@ -80,13 +80,15 @@ public final class ClusteredVertx {
      * @param nodeId the ID of this node
      * @param endpointLookup returns the event bus endpoint for a node ID, or null if the node is not live; called on any thread
      * @param encryption the TLS settings, or empty for plaintext
+     * @param applications locates applications, or empty if only nodes use the event bus
      */
     public static Future<JoinResult> start(
             VertxOptions options,
             String nodeId,
             Function<String, @Nullable Endpoint> endpointLookup,
             Listener listener,
-            Optional<TlsConfig> encryption) {
+            Optional<TlsConfig> encryption,
+            Optional<? extends ApplicationDirectory> applications) {
         Endpoint advertised = listener.advertised();
         EventBusOptions bus = options.getEventBusOptions()
                 .setHost(listener.bind())
@@ -101,7 +103,7 @@ public final class ClusteredVertx {
         }
         encryption.ifPresent(
                 tls -> bus.setSsl(true).setTrustOptions(tls.trustOptions()).setClientAuth(ClientAuth.REQUIRED));
-        ViewClusterManager manager = new ViewClusterManager(nodeId, endpointLookup);
+        ViewClusterManager manager = new ViewClusterManager(nodeId, endpointLookup, applications.orElse(null));
         return Vertx.builder()
                 .with(options)
                 .withClusterManager(manager)

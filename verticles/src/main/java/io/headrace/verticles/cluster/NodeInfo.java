@@ -7,6 +7,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -21,6 +22,7 @@ import java.util.Set;
  * @param weight the node's relative share of partitions, at least 1; 0 while the node is drained of all partitions
  * @param rejected the partitions that the node cannot open because of a local disk failure, to be assigned to other
  *     nodes
+ * @param hazelcast the advertised Hazelcast endpoint, or empty if the node does not use Hazelcast
  */
 public record NodeInfo(
         String id,
@@ -30,7 +32,8 @@ public record NodeInfo(
         Endpoint bus,
         Set<Role> roles,
         int weight,
-        Set<String> rejected) {
+        Set<String> rejected,
+        Optional<Endpoint> hazelcast) {
     private static final int FORMAT = 1;
 
     public NodeInfo {
@@ -45,10 +48,10 @@ public record NodeInfo(
         rejected = Set.copyOf(rejected);
     }
 
-    /** Creates a registration with no rejected partitions. */
+    /** Creates a registration with no rejected partitions and no Hazelcast endpoint. */
     public NodeInfo(
             String id, Endpoint store, Endpoint controller, Endpoint http, Endpoint bus, Set<Role> roles, int weight) {
-        this(id, store, controller, http, bus, roles, weight, Set.of());
+        this(id, store, controller, http, bus, roles, weight, Set.of(), Optional.empty());
     }
 
     /** Returns whether the text is a valid node ID. */
@@ -58,12 +61,17 @@ public record NodeInfo(
 
     /** Returns a copy with the given weight. */
     public NodeInfo withWeight(int newWeight) {
-        return new NodeInfo(id, store, controller, http, bus, roles, newWeight, rejected);
+        return new NodeInfo(id, store, controller, http, bus, roles, newWeight, rejected, hazelcast);
     }
 
     /** Returns a copy that rejects exactly the given partitions. */
     public NodeInfo withRejected(Set<String> partitions) {
-        return new NodeInfo(id, store, controller, http, bus, roles, weight, partitions);
+        return new NodeInfo(id, store, controller, http, bus, roles, weight, partitions, hazelcast);
+    }
+
+    /** Returns a copy with the given Hazelcast endpoint. */
+    public NodeInfo withHazelcast(Optional<Endpoint> endpoint) {
+        return new NodeInfo(id, store, controller, http, bus, roles, weight, rejected, endpoint);
     }
 
     /** Returns the JSON representation. Older versions ignore fields that newer versions add. */
@@ -71,7 +79,7 @@ public record NodeInfo(
         JsonArray names = new JsonArray();
         // Use declaration order, because the set is unordered.
         sorted(roles).forEach(role -> names.add(role.text()));
-        return new JsonObject()
+        JsonObject json = new JsonObject()
                 .put("format", FORMAT)
                 .put("id", id)
                 .put("store", store.toString())
@@ -81,6 +89,8 @@ public record NodeInfo(
                 .put("roles", names)
                 .put("weight", weight)
                 .put("refused", new JsonArray(rejected.stream().sorted().toList()));
+        hazelcast.ifPresent(endpoint -> json.put("hazelcast", endpoint.toString()));
+        return json;
     }
 
     private static Set<Role> sorted(Collection<Role> roles) {
@@ -113,7 +123,8 @@ public record NodeInfo(
                     Endpoint.parse(json.getString("bus")),
                     roles,
                     json.getInteger("weight"),
-                    rejected);
+                    rejected,
+                    Optional.ofNullable(json.getString("hazelcast")).map(Endpoint::parse));
         } catch (ClassCastException | NullPointerException e) {
             throw new IllegalArgumentException("invalid node registration: " + json.encode(), e);
         }

@@ -14,12 +14,14 @@ import io.vertx.core.spi.cluster.RegistrationInfo;
 import io.vertx.core.spi.cluster.RegistrationListener;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves event bus recipients from the registry view. A command address ends with the node ID, and the view maps that
- * ID to an endpoint. No other state is shared between nodes, so this class opens no connections.
+ * ID to an endpoint. All other addresses belong to applications and are resolved by the {@link ApplicationDirectory},
+ * if there is one, so its failure cannot affect commands.
  *
  * <p>May be called on any thread.
  */
@@ -31,12 +33,19 @@ final class ViewClusterManager implements ClusterManager {
 
     private final String nodeId;
     private final Function<String, @Nullable Endpoint> endpointLookup;
+    private final @Nullable ApplicationDirectory applications;
+    private volatile @Nullable Vertx vertx;
+    private volatile @Nullable RegistrationListener registrationListener;
     private volatile NodeInfo nodeInfo = new NodeInfo();
     private volatile boolean isActive;
 
-    ViewClusterManager(String nodeId, Function<String, @Nullable Endpoint> endpointLookup) {
+    ViewClusterManager(
+            String nodeId,
+            Function<String, @Nullable Endpoint> endpointLookup,
+            @Nullable ApplicationDirectory applications) {
         this.nodeId = nodeId;
         this.endpointLookup = endpointLookup;
+        this.applications = applications;
     }
 
     /** Returns the address on which a node receives commands of one kind. Node IDs may contain dots; kinds may not. */
@@ -46,7 +55,7 @@ final class ViewClusterManager implements ClusterManager {
 
     /** Returns whether the address was created by {@link #address}. */
     static boolean isNodeAddress(String address) {
-        return address.startsWith(ADDRESS_PREFIX);
+        return address.startsWith(ADDRESS_PREFIX) && address.indexOf('.', ADDRESS_PREFIX.length()) >= 0;
     }
 
     private static String nodeOf(String address) {
@@ -54,7 +63,9 @@ final class ViewClusterManager implements ClusterManager {
     }
 
     @Override
-    public void init(Vertx vertx) {}
+    public void init(Vertx vertx) {
+        this.vertx = vertx;
+    }
 
     @Override
     public String getNodeId() {
@@ -64,6 +75,9 @@ final class ViewClusterManager implements ClusterManager {
     @Override
     public void setNodeInfo(NodeInfo info, Completable<Void> done) {
         nodeInfo = info;
+        if (applications != null) {
+            applications.attach(Objects.requireNonNull(vertx), info, Objects.requireNonNull(registrationListener));
+        }
         done.succeed();
     }
 
@@ -75,10 +89,12 @@ final class ViewClusterManager implements ClusterManager {
     @Override
     public void getNodeInfo(String node, Completable<NodeInfo> promise) {
         Endpoint bus = endpointLookup.apply(node);
-        if (bus == null) {
-            promise.fail("node " + node + " is not currently in the cluster");
-        } else {
+        if (bus != null) {
             promise.succeed(new NodeInfo(bus.host(), bus.port(), null));
+        } else if (applications != null) {
+            applications.getNodeInfo(node, promise);
+        } else {
+            promise.fail("node " + node + " is not currently in the cluster");
         }
     }
 
@@ -88,24 +104,38 @@ final class ViewClusterManager implements ClusterManager {
         return List.of(nodeId);
     }
 
-    /** Returns no registrations for non-node addresses, so that Vert.x delivers those messages locally. */
+    /** Vert.x delivers a message locally if its address has no registrations. */
     @Override
     public void getRegistrations(String address, Completable<List<RegistrationInfo>> promise) {
-        promise.succeed(isNodeAddress(address) ? List.of(new RegistrationInfo(nodeOf(address), 0, false)) : List.of());
+        if (isNodeAddress(address)) {
+            promise.succeed(List.of(new RegistrationInfo(nodeOf(address), 0, false)));
+        } else if (applications != null) {
+            applications.getRegistrations(address, promise);
+        } else {
+            promise.succeed(List.of());
+        }
     }
 
     @Override
     public void addRegistration(String address, RegistrationInfo registration, Completable<Void> done) {
+        if (applications != null && !isNodeAddress(address)) {
+            applications.addRegistration(address, registration);
+        }
         done.succeed();
     }
 
     @Override
     public void removeRegistration(String address, RegistrationInfo registration, Completable<Void> done) {
+        if (applications != null && !isNodeAddress(address)) {
+            applications.removeRegistration(address, registration);
+        }
         done.succeed();
     }
 
     @Override
-    public void registrationListener(RegistrationListener listener) {}
+    public void registrationListener(RegistrationListener listener) {
+        registrationListener = listener;
+    }
 
     @Override
     public void nodeListener(NodeListener listener) {}

@@ -32,7 +32,8 @@
  *   <li><b>Clients</b> can query any controller for the owner of a segment. A segment store rejects requests for
  *       segments that it does not own. A controller whose node has lost its session does not respond, and clients fail
  *       over to another controller.
- *   <li><b>The event bus</b> looks up nodes in the registry view ({@code ViewClusterManager}).
+ *   <li><b>The event bus</b> looks up nodes in the registry view ({@code ViewClusterManager}), and applications in
+ *       an {@link ApplicationDirectory}.
  *   <li><b>Shared state</b>: all nodes share the log, and the data and checkpoints in long-term storage. A node does
  *       not start if its long-term storage differs from that of the first node, for example because it is not mounted.
  *   <li><b>Immutable metadata</b>: the first node permanently sets the partition count and the slot assignment

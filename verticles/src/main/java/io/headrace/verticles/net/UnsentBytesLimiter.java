@@ -99,14 +99,17 @@ public final class UnsentBytesLimiter {
     /**
      * Runs a task that builds and sends a message once capacity is available. Tasks start in submission order.
      *
+     * @param peer null if the peer has no connection that could be closed; the task must then time out by itself
      * @param bytes the maximum message size
      * @param task called once the bytes are reserved; returns a future for its completion
      * @return the result of {@code task}
      */
-    public Future<Void> send(Channel peer, long bytes, Function<Reservation, Future<Void>> task) {
+    public Future<Void> send(@Nullable Channel peer, long bytes, Function<Reservation, Future<Void>> task) {
         long reserved = Math.min(bytes, budget.limit());
         Promise<Void> done = Promise.promise();
-        waiting.add(peer);
+        if (peer != null) {
+            waiting.add(peer);
+        }
         budget.reserve(reserved, () -> {
             waiting.remove(peer);
             Reservation reservation = new Reservation(peer, reserved);
@@ -115,16 +118,18 @@ public final class UnsentBytesLimiter {
                 done.handle(result);
             });
         });
-        scheduleCheck(peer);
+        if (peer != null) {
+            scheduleCheck(peer);
+        }
         return done.future();
     }
 
     /** Capacity reserved for one outbound message. */
     public final class Reservation {
-        private final Channel peer;
+        private final @Nullable Channel peer;
         private long bytes;
 
-        private Reservation(Channel peer, long bytes) {
+        private Reservation(@Nullable Channel peer, long bytes) {
             this.peer = peer;
             this.bytes = bytes;
         }
@@ -138,7 +143,7 @@ public final class UnsentBytesLimiter {
          */
         public Future<Void> trackWrite(long length, Future<Void> writeFuture) {
             shrinkTo(length);
-            if (peer.isOpen() && !writeFuture.isComplete()) {
+            if (peer != null && peer.isOpen() && !writeFuture.isComplete()) {
                 hold(peer, bytes, writeFuture);
                 bytes = 0;
             }

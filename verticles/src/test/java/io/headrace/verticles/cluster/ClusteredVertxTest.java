@@ -64,7 +64,7 @@ final class ClusteredVertxTest {
     private Vertx start(String id, String bind, Optional<ClusteredVertx.TlsConfig> encryption) {
         ClusteredVertx.Listener listener = new ClusteredVertx.Listener(bind, 0, new Endpoint(LOOPBACK, 0));
         ClusteredVertx.JoinResult joined =
-                await(ClusteredVertx.start(minimalOptions(), id, buses::get, listener, encryption));
+                await(ClusteredVertx.start(minimalOptions(), id, buses::get, listener, encryption, Optional.empty()));
         started.add(joined.vertx());
         buses.put(id, new Endpoint(LOOPBACK, joined.busPort()));
         return joined.vertx();

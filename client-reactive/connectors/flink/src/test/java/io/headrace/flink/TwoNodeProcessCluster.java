@@ -46,7 +46,8 @@ final class TwoNodeProcessCluster implements AutoCloseable {
     }
 
     private ServerProcess launchNode(int node) {
-        List<String> arguments = new ArrayList<>(List.of("server", "--node", "n" + node, "--zookeeper", zooKeeper));
+        List<String> arguments = new ArrayList<>(
+                List.of("server", "--cluster-manager", "zookeeper", "--node", "n" + node, "--zookeeper", zooKeeper));
         arguments.addAll(List.of("--bookies", "1/1/1", "--session-timeout", SESSION_TIMEOUT));
         arguments.addAll(List.of("--tier2", directory.resolve("tier2").toUri().toString()));
         for (int listener = 0; listener < PORT_OPTIONS.size(); listener++) {

@@ -5,6 +5,7 @@ import io.headrace.client.Checkpoint;
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.Position;
+import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.StreamCut;
@@ -122,6 +123,11 @@ public final class ReaderGroupAdmin {
 
     public Future<GroupState> state() {
         return shared.fetch();
+    }
+
+    public Future<ReaderGroup.Snapshot> snapshot() {
+        return shared.fetch((state, revision) -> new ReaderGroup.Snapshot(
+                state.config().id(), revision, GroupView.assignments(state), GroupView.lastCheckpoint(state)));
     }
 
     /**

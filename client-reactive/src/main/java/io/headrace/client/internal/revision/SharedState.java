@@ -16,6 +16,7 @@ import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -90,6 +91,11 @@ public final class SharedState<S, U> {
 
     public Future<S> fetch() {
         return run(this::catchUp);
+    }
+
+    /** Fetches the state and converts it together with its revision, which is the offset of the next entry. */
+    public <R> Future<R> fetch(BiFunction<S, Long, R> converter) {
+        return run(() -> catchUp().map(latest -> converter.apply(latest, offset)));
     }
 
     /** Writes the initial state. Completes with false if the stream is already initialized. */

@@ -393,6 +393,34 @@ public final class Settings {
             "Cluster only: event bus address advertised to other nodes. Defaults to advertised-host and"
                     + " bus-port.");
 
+    /** How the event bus locates its members. */
+    public enum ClusterManager {
+        HAZELCAST,
+        ZOOKEEPER
+    }
+
+    public static final Setting<ClusterManager> CLUSTER_MANAGER = Setting.choice(
+            "cluster-manager",
+            EnumSet.allOf(ClusterManager.class),
+            ClusterManager.HAZELCAST,
+            "Cluster only: hazelcast lets Vert.x applications join the event bus; zookeeper limits it to the"
+                    + " nodes. Nodes with security=on always use zookeeper.");
+
+    public static final Setting<Integer> HAZELCAST_PORT =
+            Setting.port("hazelcast-port", 5701, "Cluster only: port for Hazelcast. Not opened with security=on.");
+
+    public static final Setting<Optional<Endpoint>> ADVERTISED_HAZELCAST = Setting.endpoint(
+            "advertised-hazelcast",
+            "Cluster only: Hazelcast address advertised to other nodes and applications. Defaults to"
+                    + " advertised-host and hazelcast-port.");
+
+    public static final Setting<Optional<String>> HAZELCAST_CLUSTER_NAME = Setting.text(
+            "hazelcast-cluster-name",
+            "NAME",
+            "any name",
+            "Cluster only: Hazelcast cluster name, which must be the same for all nodes and applications."
+                    + " Defaults to headrace.");
+
     public static final Setting<LogLevel> LOG_LEVEL = Setting.choice(
             "log-level",
             EnumSet.allOf(LogLevel.class),
@@ -463,6 +491,10 @@ public final class Settings {
             SESSION_TIMEOUT,
             BUS_PORT,
             ADVERTISED_BUS,
+            CLUSTER_MANAGER,
+            HAZELCAST_PORT,
+            ADVERTISED_HAZELCAST,
+            HAZELCAST_CLUSTER_NAME,
             LOG_LEVEL,
             LOG_FORMAT);
 
@@ -479,7 +511,11 @@ public final class Settings {
             CLUSTER_TRUST,
             SESSION_TIMEOUT,
             BUS_PORT,
-            ADVERTISED_BUS);
+            ADVERTISED_BUS,
+            CLUSTER_MANAGER,
+            HAZELCAST_PORT,
+            ADVERTISED_HAZELCAST,
+            HAZELCAST_CLUSTER_NAME);
 
     /** Settings that apply to a standalone server. */
     public static final List<Setting<?>> STANDALONE =

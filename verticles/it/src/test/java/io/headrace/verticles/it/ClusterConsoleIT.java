@@ -30,6 +30,8 @@ final class ClusterConsoleIT {
                 "0",
                 "--store-port",
                 "0",
+                "--cluster-manager",
+                "zookeeper",
                 "--http-port",
                 "0")) {
             String http = cluster.awaitReady().http().split(",", 2)[0];

@@ -44,7 +44,8 @@ final class EventFlow<M> implements FlowableSubscriber<EventFlow.Item<M>> {
 
     /** Receives the events of a flow. */
     interface Sink<M> {
-        /** Returns the peer's connection. */
+        /** Returns the peer's connection, or null for an event bus peer, which has no quota. */
+        @Nullable
         Channel channel();
 
         /** Returns the size of a message, in bytes or characters. Called on the client's event loop. */
@@ -220,7 +221,9 @@ final class EventFlow<M> implements FlowableSubscriber<EventFlow.Item<M>> {
 
     /** Requests the next batch as soon as the peer's quota allows. */
     private void onBatchSent() {
-        QuotaManager.awaitOutbound(sink.channel()).onComplete(granted -> {
+        Channel channel = sink.channel();
+        Future<Void> permit = channel == null ? Future.succeededFuture() : QuotaManager.awaitOutbound(channel);
+        permit.onComplete(granted -> {
             isBatchInFlight = false;
             addPermits(remaining);
             pump();

@@ -103,6 +103,14 @@ final class GatewayPublisher {
         return client.writer(stream, Serializers.bytes(), options.withLease(lease));
     }
 
+    /** Closes all writers once their events are durable. */
+    void close() {
+        for (CachedWriter cached : writers.values()) {
+            var unused = cached.writer.close().onErrorComplete().subscribe();
+        }
+        writers.clear();
+    }
+
     /**
      * Closes the least recently used writers above the limit. Writers with events in flight are kept, because a new
      * writer could reorder events with the same key.

@@ -12,6 +12,7 @@ import io.netty.channel.Channel;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches large events under a memory budget, because the server cannot hold a copy for every subscriber at once. The
@@ -31,7 +32,9 @@ final class LargeEventFetcher {
 
     /** @param delivery called once capacity is reserved; its future completes when the event has been sent */
     Future<Void> withReservation(
-            Channel peer, Event<byte[]> event, Function<UnsentBytesLimiter.Reservation, Future<Void>> delivery) {
+            @Nullable Channel peer,
+            Event<byte[]> event,
+            Function<UnsentBytesLimiter.Reservation, Future<Void>> delivery) {
         return unsent.send(peer, event.pointer().length(), delivery);
     }
 

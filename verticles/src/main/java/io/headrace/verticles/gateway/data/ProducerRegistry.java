@@ -204,6 +204,12 @@ final class ProducerRegistry {
         }
     }
 
+    /** Closes all writers once their events are durable. */
+    void close() {
+        open.values().forEach(ProducerState::closeWriter);
+        open.clear();
+    }
+
     /** Closes idle writers. Called periodically. */
     void tick() {
         open.values().removeIf(candidate -> {

@@ -26,9 +26,10 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Acts as a regular reader group member on behalf of a WebSocket, and forwards the peer's acknowledgements to the
+ * Acts as a regular reader group member on behalf of a {@link MemberPeer}, and forwards the peer's acknowledgements to the
  * client. The client's heartbeats show that this node is alive, so the member leaves when the peer goes silent. It
  * briefly outlives a lost connection, so no segments are reassigned if the peer reconnects in time under the same name.
  */
@@ -71,7 +72,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
     }
 
     private final String id;
-    private final SocketPeer peer;
+    private final MemberPeer peer;
     private final Consumer<StreamName> checkStream;
     private final Context context;
     private final Duration sessionTimeout;
@@ -101,7 +102,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
      */
     SocketMembership(
             String id,
-            SocketPeer peer,
+            MemberPeer peer,
             Consumer<StreamName> checkStream,
             Context context,
             LargeEventFetcher largeEvents,
@@ -162,15 +163,28 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
             last = remove(unacknowledged.keySet().iterator().next());
             isAccepted = last.delivery.ack();
         } while (!last.position.equals(position));
-        onAnswered(isAccepted);
+        flow.pump();
+        requireAccepted(isAccepted);
     }
 
     void ack(String deliveryId) {
-        onAnswered(remove(deliveryId).delivery.ack());
+        requireAccepted(answer(deliveryId, null));
     }
 
     void nack(String deliveryId, String error) {
-        onAnswered(remove(deliveryId).delivery.nack(new PeerFailure(error)));
+        requireAccepted(answer(deliveryId, error));
+    }
+
+    /**
+     * Acknowledges a delivery, or counts a failed attempt if {@code error} is not null.
+     *
+     * @return false if the delivery is stale, in which case the event will be delivered again
+     */
+    boolean answer(String deliveryId, @Nullable String error) {
+        Delivery<byte[]> delivery = remove(deliveryId).delivery;
+        boolean isAccepted = error == null ? delivery.ack() : delivery.nack(new PeerFailure(error));
+        flow.pump();
+        return isAccepted;
     }
 
     private SentEvent remove(String deliveryId) {
@@ -187,8 +201,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
         return sent;
     }
 
-    private void onAnswered(boolean isAccepted) {
-        flow.pump();
+    private static void requireAccepted(boolean isAccepted) {
         if (!isAccepted) {
             throw ProblemException.badField(
                     SocketMessage.DELIVERY,
@@ -214,7 +227,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
     }
 
     @Override
-    public Channel channel() {
+    public @Nullable Channel channel() {
         return peer.channel();
     }
 
@@ -249,6 +262,12 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
                 onFailure(e);
                 return Future.succeededFuture();
             }
+        }
+        if (event.frame.length() > peer.maxFrameLength()) {
+            event.delivery.nack(
+                    new PeerFailure("the event takes " + event.frame.length() + " characters as JSON, but the limit is "
+                            + peer.maxFrameLength() + "; read it with a Java client"));
+            return Future.succeededFuture();
         }
         SentEvent sent = new SentEvent(event.delivery, event.position);
         unacknowledged.put(event.deliveryId, sent);

@@ -14,8 +14,9 @@ import io.reactivex.rxjava3.core.Completable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.function.Consumer;
 
-/** Creates the reader group members of all WebSockets. Confined to the gateway's event loop. */
+/** Creates the reader group members of a gateway or bridge. Confined to its event loop. */
 final class SocketMembershipManager {
     /** Identifies a reader in a group. Groups have scoped names, like streams. */
     record Reader(StreamName group, String name) {}
@@ -65,16 +66,16 @@ final class SocketMembershipManager {
             Reader reader,
             ConsumerOptions options,
             String id,
-            SocketPeer peer,
-            SocketAuthorizer access,
+            MemberPeer peer,
+            Consumer<StreamName> checkStream,
             long permits,
             Runnable endHandler) {
         GroupReader<byte[]> groupReader = group(reader)
                 .reader(reader.name, Serializers.bytes())
                 .with(EventFlow.readerOptions(peer.batchBytes()))
                 .with(options.withMaxPending(SocketMembership.MAX_PENDING_EVENTS, SocketMembership.MAX_PENDING_BYTES));
-        SocketMembership member = new SocketMembership(
-                id, peer, access::checkGroupStream, context, largeEvents, options.sessionTimeout(), endHandler);
+        SocketMembership member =
+                new SocketMembership(id, peer, checkStream, context, largeEvents, options.sessionTimeout(), endHandler);
         member.join(groupReader.deliveries(), permits);
         return member;
     }

@@ -154,8 +154,8 @@ final class SocketSubscriptionHandler {
 
     private void join(String id, Reader reader, ConsumerOptions options, long permits) {
         try {
-            SocketMembership member =
-                    memberships.join(reader, options, id, peer, access, permits, () -> members.remove(id));
+            SocketMembership member = memberships.join(
+                    reader, options, id, peer, access::checkGroupStream, permits, () -> members.remove(id));
             members.put(id, member);
             peer.respond(SocketMessage.response("joined", id).put("reader", reader.name()));
         } catch (ProblemException | IllegalArgumentException e) {
@@ -227,7 +227,7 @@ final class SocketSubscriptionHandler {
         }
 
         @Override
-        public Channel channel() {
+        public @Nullable Channel channel() {
             return peer.channel();
         }
 

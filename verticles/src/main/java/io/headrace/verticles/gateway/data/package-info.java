@@ -29,6 +29,8 @@
  *       acknowledgement timeout, and replaces a member when its name is used again. The members of a dead node therefore
  *       expire without its help. The gateway adds only what concerns the connection: a member leaves when its peer
  *       goes silent ({@link PeerWatchdog}), or a few seconds after the connection closes.
+ *   <li><b>The event bus bridge</b> ({@link BridgeVerticle}) uses the same publishers and group members, with its own
+ *       instances on its own event loop.
  *   <li><b>The API specifications</b> ({@code openapi.json}, {@code asyncapi.json}) are maintained by hand. A test
  *       compares them with the routes and messages, and validates their examples.
  *   <li><b>The console</b> ({@link io.headrace.verticles.gateway.ConsoleRoutes}) uses only public endpoints, so all its

@@ -70,7 +70,7 @@ final class SocketMembershipTest {
     }
 
     /** Records all messages and never applies backpressure. */
-    private static final class RecordingPeer implements SocketPeer {
+    private static final class RecordingPeer implements MemberPeer {
         final BlockingQueue<JsonObject> events = new LinkedBlockingQueue<>();
         final BlockingQueue<ProblemException> errors = new LinkedBlockingQueue<>();
 
@@ -104,12 +104,6 @@ final class SocketMembershipTest {
         public void sendError(String id, Throwable cause) {
             errors.add((ProblemException) cause);
         }
-
-        @Override
-        public void addInFlight(long bytes) {}
-
-        @Override
-        public void setAwaitingCapacity(boolean isWaiting) {}
 
         @Override
         public Runnable watchSilence(Duration timeout, Runnable onSilent) {

@@ -108,10 +108,19 @@ public final class EventJson {
             throw new IllegalArgumentException("is not valid UTF-8");
         }
         try {
-            return parse(JsonBody.parse(text).allowOnly(ENVELOPE_FIELDS), null);
+            return parseEnvelope(JsonBody.parse(text));
         } catch (ProblemException e) {
             throw new IllegalArgumentException("is not a valid envelope: " + e.getMessage(), e);
         }
+    }
+
+    /**
+     * Parses an envelope that is part of a larger message.
+     *
+     * @throws ProblemException if the envelope is invalid
+     */
+    public static StreamRecord<byte[]> parseEnvelope(JsonBody envelope) {
+        return parse(envelope.allowOnly(ENVELOPE_FIELDS), null);
     }
 
     /**

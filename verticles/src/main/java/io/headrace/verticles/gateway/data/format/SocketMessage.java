@@ -51,6 +51,11 @@ public final class SocketMessage {
         return new SocketMessage(JsonBody.parse(text), null, null);
     }
 
+    /** Wraps the fields of an event bus request, whose address takes the place of the operation. */
+    public static SocketMessage of(JsonBody body) {
+        return new SocketMessage(body, null, null);
+    }
+
     /** Parses a message of the binary protocol; see {@link SocketFormat}. */
     public static SocketMessage parse(Buffer bytes) {
         if (bytes.length() < SocketFormat.HEADER_BYTES) {
