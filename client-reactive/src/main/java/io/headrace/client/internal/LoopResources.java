@@ -128,7 +128,8 @@ public record LoopResources(
                         sockets,
                         streams,
                         options.deadline(),
-                        options.credentials().isPresent()),
+                        options.credentials().isPresent()
+                                || options.certificate().isPresent()),
                 options,
                 new HashMap<>(),
                 groupMembers);

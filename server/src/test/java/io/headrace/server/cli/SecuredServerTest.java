@@ -292,6 +292,9 @@ final class SecuredServerTest {
         Map<String, String> guest = Map.of("HEADRACE_CERTIFICATE", certificate.toString());
         eventually(() -> run(guest, "scope", "list").out().contains("plant"));
         assertThat(run(guest, "tier").err()).isEmpty();
+        asAdministrator("stream", "create", "plant/raw");
+        Outcome read = run(guest, "read", "plant/raw");
+        assertThat(read.exitCode()).as(read.toString()).isZero();
         assertThat(run(guest, "scope", "create", "shop").exitCode()).isEqualTo(1);
         assertThat(run(Map.of(), "scope", "list").exitCode()).isEqualTo(1);
 

@@ -95,7 +95,7 @@ public final class StoreConnectionPool {
     /**
      * Creates an empty pool.
      *
-     * @param useTokens whether to fetch delegation tokens; false for a client without credentials
+     * @param useTokens whether to fetch delegation tokens; false for a client without credentials or certificate
      */
     public StoreConnectionPool(
             ClientLoop loop, NetClient client, StreamMetadataCalls controller, Duration deadline, boolean useTokens) {
