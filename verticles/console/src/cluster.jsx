@@ -6,15 +6,46 @@ import { useState } from 'preact/hooks'
 import { usePolling } from './polling.js'
 import { Commands, PropertyList, Field, Form, Collapsible, Table, Title, Loader } from './components.jsx'
 import { get, fetchNodeHealth, put } from './server.js'
-import { bytes, count, plural } from './units.js'
+import { bytes, count, formatTime, plural } from './units.js'
 
 const MAX_MOVES = 50
+const MAX_LISTED = 8
 
-function Partitions({ of }) {
+function PartitionList({ of }) {
   return (
     <ul class="partitions">
-      {Object.entries(of).map(([name, state]) => <li key={name} class={state === 'serving' ? '' : 'bad'}><b>{name}</b> {state}</li>)}
+      {of.map(([name, state]) => <li key={name} class={state === 'serving' ? '' : 'bad'}><b>{name}</b> {state}</li>)}
     </ul>
+  )
+}
+
+/** A node can own hundreds of partitions, so a long list of healthy ones is collapsed. */
+function Partitions({ of }) {
+  const all = Object.entries(of)
+  const serving = all.filter(([, state]) => state === 'serving')
+  if (serving.length <= MAX_LISTED) return <PartitionList of={all} />
+  return (
+    <>
+      <PartitionList of={all.filter(([, state]) => state !== 'serving')} />
+      <details><summary>{serving.length} serving</summary><PartitionList of={serving} /></details>
+    </>
+  )
+}
+
+function RecentMoves({ of }) {
+  return of.length > 0 && (
+    <>
+      <h2>Latest moves</h2>
+      <Table caption="Latest moves" headings={['time', 'partitions', 'from, to', 'reason']} rows={of.map(({ time, partitions, from, to, reason }) => ({
+        key: `${time} ${partitions[0]}`,
+        cells: [
+          formatTime(time),
+          partitions.length <= MAX_LISTED ? partitions.join(' ') : <details><summary>{partitions.length} partitions</summary>{partitions.join(' ')}</details>,
+          `${from} → ${to}`,
+          reason
+        ]
+      }))} />
+    </>
   )
 }
 
@@ -35,7 +66,7 @@ function State({ health: { status, problems = [] } }) {
 }
 
 function Nodes({ of, refresh, me }) {
-  const { weights = {}, moves = {} } = of[0].health.cluster
+  const { weights = {}, moves = {}, recentMoves = [] } = of[0].health.cluster
   const left = Object.entries(moves)
   return (
     <>
@@ -55,11 +86,12 @@ function Nodes({ of, refresh, me }) {
         ? <p class="quiet">All partitions are on their assigned nodes. If a node fails, its partitions fail over within seconds.</p>
         : (
           <>
-            <h2>Partition moves</h2>
-            <Table caption="Partition moves" headings={['partition', 'from, to']} rows={left.slice(0, MAX_MOVES).map(([partition, move]) => ({ key: partition, cells: [partition, move.replace('->', '→')] }))} />
+            <h2>Moves in progress</h2>
+            <Table caption="Moves in progress" headings={['partition', 'from, to']} rows={left.slice(0, MAX_MOVES).map(([partition, move]) => ({ key: partition, cells: [partition, move.replace('->', '→')] }))} />
             {left.length > MAX_MOVES && <p class="quiet">{plural(left.length - MAX_MOVES, 'more')} not shown.</p>}
           </>
         )}
+      <RecentMoves of={recentMoves} />
     </>
   )
 }

@@ -51,9 +51,11 @@ function checkNode(health, bad, note) {
     note(`Partition ${partition} cannot write a checkpoint: ${problem}.`, 'Recovery will be slower until a checkpoint succeeds.'))
 }
 
-/** Reports unowned partitions. Every node tracks all partitions, but a node without a ZooKeeper session has a stale view. */
+/** Reports unowned partitions and flapping nodes. Every node tracks them all, but a node without a ZooKeeper session has a stale view. */
 function checkCluster(nodes, bad) {
-  const { moves = {} } = nodes.map(({ health }) => health?.cluster).find(cluster => cluster?.zooKeeper === 'connected') ?? {}
+  const { moves = {}, flapping = [] } = nodes.map(({ health }) => health?.cluster).find(cluster => cluster?.zooKeeper === 'connected') ?? {}
+  flapping.forEach(node => bad(`Node ${node} keeps failing and rejoining.`,
+    'Check its log. Its partitions move back after two minutes without a failure.', { command: './headrace cluster status' }))
   const ownerless = Object.keys(moves).filter(partition => moves[partition].startsWith('nobody -> '))
   if (ownerless.length > 0) {
     const names = ownerless.slice(0, MAX_NAMES).join(', ') + (ownerless.length > MAX_NAMES ? ' and others' : '')

@@ -98,11 +98,16 @@ final class ClusterCommands extends BaseCommand {
         }
     }
 
-    @Command(name = "status", description = "Shows the live nodes and their partitions.")
+    @Command(
+            name = "status",
+            description = "Shows the live nodes, their partitions, and the latest moves with their reasons.")
     static final class Status extends AdminCommand {
+        @Option(names = "--all", description = "Lists every partition and every recorded move.")
+        private boolean isVerbose;
+
         @Override
         int run(Target cluster) throws InterruptedException {
-            cluster.operations().status();
+            cluster.operations().status(isVerbose);
             return ExitCode.OK;
         }
     }

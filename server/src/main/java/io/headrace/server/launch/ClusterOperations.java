@@ -12,23 +12,30 @@ import io.headrace.verticles.cluster.ClockSkew;
 import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
+import io.headrace.verticles.cluster.PartitionMove;
+import io.headrace.verticles.cluster.PartitionNames;
 import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.io.PrintStream;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Shows cluster status, moves partitions and recovers lost bookies for {@link ClusterCommands}. All methods block. */
 public final class ClusterOperations {
     private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
     private static final int POLL_MILLIS = 200;
+    private static final int RECENT_MOVES = 10;
     private static final long STALL_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final String zooKeeper;
@@ -44,8 +51,13 @@ public final class ClusterOperations {
         this.out = out;
     }
 
-    /** Prints the live nodes with their partitions and problems. */
-    public void status() throws InterruptedException {
+    /**
+     * Prints the live nodes with their partitions and problems, and the latest partition moves.
+     *
+     * @param isVerbose whether to list every partition and every recorded move
+     */
+    public void status(boolean isVerbose) throws InterruptedException {
+        Function<List<String>, String> names = isVerbose ? PartitionNames::list : PartitionNames::summarize;
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
             ClusterMetadata cluster = requireCluster(admin);
             ClusterView view = admin.view();
@@ -54,7 +66,9 @@ public final class ClusterOperations {
             view.owners().forEach((partition, node) -> owned.computeIfAbsent(node, key -> new ArrayList<>())
                     .add(partition));
             out.printf("%-20s %-26s %6s  %-22s %s%n", "NODE", "ROLES", "WEIGHT", "CONTROLLER", "PARTITIONS");
-            new TreeMap<>(view.nodes()).values().forEach(node -> print(node, owned.getOrDefault(node.id(), List.of())));
+            new TreeMap<>(view.nodes())
+                    .values()
+                    .forEach(node -> print(node, names.apply(owned.getOrDefault(node.id(), List.of()))));
             int partitions = cluster.segmentsPartitions() + cluster.streamsPartitions();
             out.printf("%n%d of %d partitions have an owner%n", view.owners().size(), partitions);
             List<ReportedProblem> problems = ClusterProblems.collect(admin);
@@ -71,19 +85,33 @@ public final class ClusterOperations {
             new TreeMap<>(view.nodes()).values().forEach(this::printDiskWarning);
             new TreeMap<>(admin.reports()).forEach(this::print);
             problems.forEach(problem -> out.printf("problem: %s: %s%n", problem.subject(), problem.message()));
+            view.assignment().flappingWarnings().values().forEach(warning -> out.println("warning: " + warning));
+            printMoves(view.assignment().history(), isVerbose ? Integer.MAX_VALUE : RECENT_MOVES, names);
         }
     }
 
-    private void print(NodeInfo node, List<String> partitions) {
+    private void printMoves(List<PartitionMove> history, int limit, Function<List<String>, String> names) {
+        if (!history.isEmpty()) {
+            out.printf("%nlatest moves:%n");
+        }
+        history.stream()
+                .limit(limit)
+                .forEach(move -> out.printf(
+                        "%s  %s -> %s  %s: %s%n",
+                        Instant.ofEpochMilli(move.timeMillis()).truncatedTo(ChronoUnit.SECONDS),
+                        move.from(),
+                        move.to(),
+                        names.apply(move.partitions()),
+                        move.reason()));
+        if (history.size() > limit) {
+            out.printf("use --all to show all %d recorded moves%n", history.size());
+        }
+    }
+
+    private void print(NodeInfo node, String partitions) {
         String roles = node.roles().stream().sorted().map(Role::text).collect(Collectors.joining(","));
         String weight = node.weight() == 0 ? "drain" : Integer.toString(node.weight());
-        out.printf(
-                "%-20s %-26s %6s  %-22s %s%n",
-                node.id(),
-                roles,
-                weight,
-                node.controller(),
-                partitions.stream().sorted().collect(Collectors.joining(" ")));
+        out.printf("%-20s %-26s %6s  %-22s %s%n", node.id(), roles, weight, node.controller(), partitions);
     }
 
     private void printDiskWarning(NodeInfo node) {
@@ -105,6 +133,7 @@ public final class ClusterOperations {
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
             ClusterMetadata cluster = requireCluster(admin);
             Map<String, String> previous = Map.of();
+            Set<String> printed = new HashSet<>();
             long deadline = System.nanoTime() + STALL_TIMEOUT_NANOS;
             while (true) {
                 Map<String, String> moves = pendingMoves(cluster, admin.view());
@@ -113,7 +142,9 @@ public final class ClusterOperations {
                     return true;
                 }
                 if (!moves.equals(previous)) {
-                    moves.forEach((partition, move) -> out.println(partition + ": " + move));
+                    moves.keySet().stream()
+                            .filter(printed::add)
+                            .forEach(partition -> out.println(partition + ": " + moves.get(partition)));
                     out.printf("pending partition moves: %d%n", moves.size());
                     previous = moves;
                     deadline = System.nanoTime() + STALL_TIMEOUT_NANOS;

@@ -5,6 +5,7 @@ import io.headrace.verticles.cluster.ClockSkew;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
+import io.headrace.verticles.cluster.PartitionMove;
 import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
@@ -21,6 +22,7 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +49,12 @@ final class ClusterMonitor {
      */
     private static final int FAILURE_THRESHOLD = 2;
 
+    /** Keeps the number of connections linear in the cluster size. */
+    static final int PROBES_PER_CHECK = 5;
+
+    /** Keeps {@code /health} small, because load balancers poll it. */
+    private static final int MAX_RECENT_MOVES = 50;
+
     /** Publishes node reports. */
     @FunctionalInterface
     interface ReportWriter {
@@ -67,6 +75,7 @@ final class ClusterMonitor {
     private final LongSupplier clock;
     private final Map<String, Integer> failures = new ConcurrentHashMap<>();
     private int checksUntilReport;
+    private long rotation;
     private List<ReportedProblem> problems = List.of();
     private volatile Supplier<List<ReportedProblem>> problemSource = List::of;
     private volatile Optional<Supplier<JsonObject>> hazelcast = Optional.empty();
@@ -110,18 +119,16 @@ final class ClusterMonitor {
     }
 
     /**
-     * Probes all other nodes and publishes a report if one is due. Must not be called again until the returned future
+     * Probes other nodes and publishes a report if one is due. Must not be called again until the returned future
      * completes.
      */
     Future<Void> check() {
         Map<String, String> found = new ConcurrentHashMap<>();
         List<Future<?>> attempts = new ArrayList<>();
         Map<String, NodeInfo> nodes = view.get().nodes();
-        nodes.forEach((id, node) -> {
-            if (!id.equals(nodeId) && node.bus().port() != 0) {
-                attempts.add(probe.apply(node.bus()).onSuccess(failure -> onProbeResult(node, failure, found)));
-            }
-        });
+        for (NodeInfo node : selectProbes(nodes)) {
+            attempts.add(probe.apply(node.bus()).onSuccess(failure -> onProbeResult(node, failure, found)));
+        }
         failures.keySet().retainAll(nodes.keySet());
         return Future.all(attempts).<Void>mapEmpty().onSuccess(done -> {
             List<ReportedProblem> current = problemSource.get();
@@ -133,6 +140,20 @@ final class ClusterMonitor {
                 report();
             }
         });
+    }
+
+    /** Returns the nodes that failed their last probe, and the next few of the others in rotation. */
+    private List<NodeInfo> selectProbes(Map<String, NodeInfo> nodes) {
+        List<NodeInfo> others = new TreeMap<>(nodes)
+                .values().stream()
+                        .filter(node -> !node.id().equals(nodeId) && node.bus().port() != 0)
+                        .toList();
+        rotation += PROBES_PER_CHECK;
+        return IntStream.range(0, others.size())
+                .filter(i -> Math.floorMod(i - rotation, others.size()) < PROBES_PER_CHECK
+                        || failures.containsKey(others.get(i).id()))
+                .mapToObj(others::get)
+                .toList();
     }
 
     private void onProbeResult(NodeInfo node, Optional<String> failure, Map<String, String> found) {
@@ -224,6 +245,16 @@ final class ClusterMonitor {
                                 snapshot.nodes().keySet().stream().sorted().toList()))
                 .put("weights", weights)
                 .put("moves", moves)
+                .put(
+                        "recentMoves",
+                        new JsonArray(snapshot.assignment().history().stream()
+                                .limit(MAX_RECENT_MOVES)
+                                .map(PartitionMove::toJson)
+                                .toList()))
+                .put(
+                        "flapping",
+                        new JsonArray(List.copyOf(
+                                snapshot.assignment().flappingWarnings().keySet())))
                 .put("unreachable", reasons)
                 .put("clockAheadMillis", aheadMillis)
                 .put("clockDiffers", hasClockSkew());

@@ -30,6 +30,8 @@ import io.headrace.server.storage.LongTermStorage;
 import io.headrace.server.storage.NodeFile;
 import io.headrace.verticles.bus.CommandBus;
 import io.headrace.verticles.bus.FailureDetectorVerticle;
+import io.headrace.verticles.bus.LoadBalancerVerticle;
+import io.headrace.verticles.cluster.AssignmentCoordinator;
 import io.headrace.verticles.cluster.ClusteredVertx;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.PartitionOwnershipManager;
@@ -54,7 +56,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -169,6 +170,7 @@ public final class ClusterNode {
         PartitionOwnershipManager keeper = createKeeper(vertx, self.node(), registry, partitions);
         fenced.keeper = keeper::onFenced;
         all.state.addListener(keeper);
+        all.state.addListener(startBalancer(vertx, self.node(), registry, partitions, host));
         registry.listen(all.state);
         vertx.setPeriodic(PARTITION_CHECK_MILLIS, id -> keeper.checkDiskFailures(partitionsBlockedByDisk(host)));
 
@@ -403,6 +405,24 @@ public final class ClusterNode {
         return toSegments;
     }
 
+    private LoadBalancerVerticle startBalancer(
+            Vertx vertx, String nodeId, ZooKeeperRegistry registry, NodePartitions partitions, PartitionHost host)
+            throws InterruptedException {
+        AssignmentCoordinator coordinator = new AssignmentCoordinator(
+                nodeId,
+                partitions.namesByRole(),
+                settings.get(Settings.BALANCE_THRESHOLD) / 100.0,
+                System::currentTimeMillis,
+                registry::store);
+        LoadBalancerVerticle balancer = new LoadBalancerVerticle(
+                nodeId,
+                settings.get(Settings.BALANCE_INTERVAL),
+                new NodeLoadSampler(nodeId, host)::sample,
+                coordinator);
+        Await.result("starting the load balancer", vertx.deployVerticle(balancer), STARTUP_TIMEOUT);
+        return balancer;
+    }
+
     private static PartitionOwnershipManager createKeeper(
             Vertx vertx, String nodeId, ZooKeeperRegistry registry, NodePartitions partitions) {
         VertxLoop loop = new VertxLoop(vertx.getOrCreateContext());
@@ -437,9 +457,8 @@ public final class ClusterNode {
                 vertx.setTimer(millis, id -> loop.execute(task));
             }
         };
-        Map<Role, List<String>> kinds =
-                Map.of(Role.STORE, partitions.segmentsNames(), Role.CONTROLLER, partitions.streamsNames());
-        return new PartitionOwnershipManager(nodeId, kinds, registry, lifecycle, loop, MAX_CONCURRENT_HANDOVERS);
+        return new PartitionOwnershipManager(
+                nodeId, partitions.namesByRole(), registry, lifecycle, loop, MAX_CONCURRENT_HANDOVERS);
     }
 
     /**

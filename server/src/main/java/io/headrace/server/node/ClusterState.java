@@ -3,16 +3,17 @@ package io.headrace.server.node;
 
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
+import io.headrace.verticles.cluster.AssignmentPlanner;
 import io.headrace.verticles.cluster.ClusterRegistry;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
-import io.headrace.verticles.cluster.Placement;
 import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.control.EndpointDirectory;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.Endpoint;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -182,7 +183,7 @@ final class ClusterState implements ClusterRegistry.Listener, EndpointDirectory 
     }
 
     private Optional<NodeInfo> nextOwner(ClusterView snapshot, String partition) {
-        return Optional.ofNullable(Placement.assign(segmentsNames, snapshot.nodesWithRole(Role.STORE))
+        return Optional.ofNullable(AssignmentPlanner.targets(Map.of(Role.STORE, segmentsNames), snapshot)
                         .get(partition))
                 .map(snapshot.nodes()::get);
     }

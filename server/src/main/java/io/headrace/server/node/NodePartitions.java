@@ -17,11 +17,13 @@ import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.LongTermStorage;
 import io.headrace.verticles.cluster.ClusterMetadata;
+import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.host.PartitionRouter;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -77,6 +79,11 @@ public final class NodePartitions {
 
     public List<String> streamsNames() {
         return streamsNames(streams.count());
+    }
+
+    /** Returns all partition names, by the role that is required to own them. */
+    Map<Role, List<String>> namesByRole() {
+        return Map.of(Role.STORE, segmentsNames(), Role.CONTROLLER, streamsNames());
     }
 
     /** Returns the names of all partitions in a cluster. */

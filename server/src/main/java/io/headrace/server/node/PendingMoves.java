@@ -1,10 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import io.headrace.verticles.cluster.AssignmentPlanner;
 import io.headrace.verticles.cluster.ClusterView;
-import io.headrace.verticles.cluster.Placement;
 import io.headrace.verticles.cluster.Role;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -23,8 +24,8 @@ public final class PendingMoves {
     public static SortedMap<String, String> of(int segmentsPartitions, int streamsPartitions, ClusterView view) {
         List<String> segments = NodePartitions.segmentsNames(segmentsPartitions);
         List<String> streams = NodePartitions.streamsNames(streamsPartitions);
-        SortedMap<String, String> targets = new TreeMap<>(Placement.assign(segments, view.nodesWithRole(Role.STORE)));
-        targets.putAll(Placement.assign(streams, view.nodesWithRole(Role.CONTROLLER)));
+        Map<String, String> targets =
+                AssignmentPlanner.targets(Map.of(Role.STORE, segments, Role.CONTROLLER, streams), view);
         SortedMap<String, String> moves = new TreeMap<>();
         Stream.concat(segments.stream(), streams.stream()).forEach(partition -> {
             String owner = view.owners().getOrDefault(partition, "nobody");

@@ -89,6 +89,17 @@ final class ClusterMonitorTest {
     }
 
     @Test
+    void probesLargeClusterInRotation() {
+        for (int port = 1; port <= 100; port++) {
+            addNode("n" + port, port);
+            unreachablePorts.add(port);
+        }
+        for (int probed = 0; probed <= 100; probed += ClusterMonitor.PROBES_PER_CHECK) {
+            assertThat(check().getJsonObject("unreachable")).hasSize(probed);
+        }
+    }
+
+    @Test
     void reportsNoLiveNodesWithoutSession() {
         addNode("me", 10);
         assertThat(monitor.nodes()).isEqualTo(1);

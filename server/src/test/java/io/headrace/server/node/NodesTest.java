@@ -414,7 +414,7 @@ final class NodesTest {
         } while (unreachable.isEmpty());
         String reason = "127.0.0.1:" + b.forwarder("bus").port() + ": connection refused";
         assertThat(unreachable.getString("b")).isEqualTo(reason);
-        while (!command(ClusterOperations::status).contains("warning: a cannot reach b")) {
+        while (!command(commands -> commands.status(false)).contains("warning: a cannot reach b")) {
             TimeUnit.MILLISECONDS.sleep(50);
         }
     }

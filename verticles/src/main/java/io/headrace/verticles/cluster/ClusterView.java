@@ -12,9 +12,14 @@ import java.util.Optional;
  * @param nodes the live nodes, by ID
  * @param owners the owner node IDs, by partition; a partition is absent during failover
  * @param incarnations by node ID, a number that changes whenever the node registers in a new session
+ * @param assignment the stored assignment, which may predate the latest membership change
  */
 public record ClusterView(
-        long session, Map<String, NodeInfo> nodes, Map<String, String> owners, Map<String, Long> incarnations) {
+        long session,
+        Map<String, NodeInfo> nodes,
+        Map<String, String> owners,
+        Map<String, Long> incarnations,
+        PartitionAssignment assignment) {
     public static final ClusterView EMPTY = new ClusterView(0, Map.of(), Map.of());
 
     public ClusterView {
@@ -23,9 +28,19 @@ public record ClusterView(
         incarnations = Map.copyOf(incarnations);
     }
 
-    /** Creates a view without incarnations. */
+    /** Creates a view without incarnations or a stored assignment. */
     public ClusterView(long session, Map<String, NodeInfo> nodes, Map<String, String> owners) {
-        this(session, nodes, owners, Map.of());
+        this(session, nodes, owners, Map.of(), PartitionAssignment.NONE);
+    }
+
+    /** Returns whether all live nodes follow the stored assignment. Otherwise they all use placement by hash. */
+    boolean followsAssignment() {
+        return nodes.values().stream().allMatch(NodeInfo::followsAssignment);
+    }
+
+    /** Returns whether both views have the same inputs for {@link AssignmentPlanner#targets}. */
+    boolean hasSameTargets(ClusterView other) {
+        return nodes.equals(other.nodes) && assignment.equals(other.assignment);
     }
 
     /** Returns the incarnation of a live node, or 0 if it is unknown. */

@@ -23,6 +23,7 @@ import java.util.Set;
  * @param rejected the partitions that the node cannot open because of a local disk failure, to be assigned to other
  *     nodes
  * @param hazelcast the advertised Hazelcast endpoint, or empty if the node does not use Hazelcast
+ * @param followsAssignment whether the node follows the stored {@link PartitionAssignment}; false before version 0.3.0
  */
 public record NodeInfo(
         String id,
@@ -33,7 +34,8 @@ public record NodeInfo(
         Set<Role> roles,
         int weight,
         Set<String> rejected,
-        Optional<Endpoint> hazelcast) {
+        Optional<Endpoint> hazelcast,
+        boolean followsAssignment) {
     private static final int FORMAT = 1;
 
     public NodeInfo {
@@ -51,7 +53,7 @@ public record NodeInfo(
     /** Creates a registration with no rejected partitions and no Hazelcast endpoint. */
     public NodeInfo(
             String id, Endpoint store, Endpoint controller, Endpoint http, Endpoint bus, Set<Role> roles, int weight) {
-        this(id, store, controller, http, bus, roles, weight, Set.of(), Optional.empty());
+        this(id, store, controller, http, bus, roles, weight, Set.of(), Optional.empty(), true);
     }
 
     /** Returns whether the text is a valid node ID. */
@@ -61,17 +63,17 @@ public record NodeInfo(
 
     /** Returns a copy with the given weight. */
     public NodeInfo withWeight(int newWeight) {
-        return new NodeInfo(id, store, controller, http, bus, roles, newWeight, rejected, hazelcast);
+        return new NodeInfo(id, store, controller, http, bus, roles, newWeight, rejected, hazelcast, followsAssignment);
     }
 
     /** Returns a copy that rejects exactly the given partitions. */
     public NodeInfo withRejected(Set<String> partitions) {
-        return new NodeInfo(id, store, controller, http, bus, roles, weight, partitions, hazelcast);
+        return new NodeInfo(id, store, controller, http, bus, roles, weight, partitions, hazelcast, followsAssignment);
     }
 
     /** Returns a copy with the given Hazelcast endpoint. */
     public NodeInfo withHazelcast(Optional<Endpoint> endpoint) {
-        return new NodeInfo(id, store, controller, http, bus, roles, weight, rejected, endpoint);
+        return new NodeInfo(id, store, controller, http, bus, roles, weight, rejected, endpoint, followsAssignment);
     }
 
     /** Returns the JSON representation. Older versions ignore fields that newer versions add. */
@@ -90,7 +92,7 @@ public record NodeInfo(
                 .put("weight", weight)
                 .put("refused", new JsonArray(rejected.stream().sorted().toList()));
         hazelcast.ifPresent(endpoint -> json.put("hazelcast", endpoint.toString()));
-        return json;
+        return followsAssignment ? json.put("assignment", true) : json;
     }
 
     private static Set<Role> sorted(Collection<Role> roles) {
@@ -124,7 +126,8 @@ public record NodeInfo(
                     roles,
                     json.getInteger("weight"),
                     rejected,
-                    Optional.ofNullable(json.getString("hazelcast")).map(Endpoint::parse));
+                    Optional.ofNullable(json.getString("hazelcast")).map(Endpoint::parse),
+                    json.getBoolean("assignment", false));
         } catch (ClassCastException | NullPointerException e) {
             throw new IllegalArgumentException("invalid node registration: " + json.encode(), e);
         }

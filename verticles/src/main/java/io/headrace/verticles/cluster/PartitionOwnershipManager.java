@@ -2,7 +2,6 @@
 package io.headrace.verticles.cluster;
 
 import io.headrace.engine.partition.Loop;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -105,6 +104,7 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
     private final Map<String, Integer> rejected = new TreeMap<>();
 
     private ClusterView view = ClusterView.EMPTY;
+    private Map<String, String> targets = Map.of();
     private boolean shuttingDown;
 
     /**
@@ -132,6 +132,9 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
     @Override
     public void onViewChanged(ClusterView newView) {
         loop.execute(() -> {
+            if (!newView.hasSameTargets(view)) {
+                targets = AssignmentPlanner.targets(partitionsByRole, newView);
+            }
             view = newView;
             reconcile();
         });
@@ -222,14 +225,9 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
         if (!shuttingDown && view.nodes().isEmpty()) {
             return;
         }
-        partitionsByRole.forEach((role, partitions) -> {
-            Map<String, String> targets = targets(role, partitions);
-            partitions.forEach(partition -> reconcile(partition, targets.get(partition)));
-        });
-    }
-
-    private Map<String, String> targets(Role role, Collection<String> partitions) {
-        return Placement.assign(partitions, view.nodesWithRole(role));
+        partitionsByRole
+                .values()
+                .forEach(partitions -> partitions.forEach(partition -> reconcile(partition, targets.get(partition))));
     }
 
     private void reconcile(String partition, @Nullable String target) {

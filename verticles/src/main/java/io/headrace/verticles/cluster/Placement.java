@@ -2,7 +2,6 @@
 package io.headrace.verticles.cluster;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -10,15 +9,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.stream.Stream;
+import java.util.function.ToDoubleFunction;
 
 /**
- * Assigns partitions to nodes with a deterministic function that every node computes independently. The function is
- * weighted rendezvous hashing ("highest random weight", Thaler and Ravishankar 1998) with bounded loads: each partition
+ * Makes the first assignment of partitions to nodes. Versions before 0.3.0 use no other, so its results must not change.
+ * It uses weighted rendezvous hashing ("highest random weight", Thaler and Ravishankar 1998) with bounded loads: each partition
  * goes to the highest-scoring node with spare capacity. The distribution is as even as the weights allow, and few
  * partitions move when a node joins or leaves.
  */
-public final class Placement {
+final class Placement {
     private Placement() {}
 
     /**
@@ -28,7 +27,7 @@ public final class Placement {
      * @param nodes the eligible nodes; nodes with weight 0 receive no partitions
      * @return the node IDs by partition; empty if no node is eligible
      */
-    public static Map<String, String> assign(Collection<String> partitions, Collection<NodeInfo> nodes) {
+    static Map<String, String> assign(Collection<String> partitions, Collection<NodeInfo> nodes) {
         List<NodeInfo> candidates = nodes.stream()
                 .filter(node -> node.weight() > 0)
                 .sorted(Comparator.comparing(NodeInfo::id))
@@ -39,37 +38,47 @@ public final class Placement {
         }
         Capacity capacity = new Capacity(partitions.size(), candidates);
         for (String partition : partitions.stream().sorted().toList()) {
-            List<NodeInfo> byScore = new ArrayList<>(candidates);
-            byScore.sort(Comparator.comparingDouble((NodeInfo node) -> score(partition, node))
-                    .reversed());
-            for (NodeInfo node : byScore) {
-                if (capacity.tryReserve(node.id())) {
-                    assignment.put(
-                            partition, firstAccepting(partition, node, byScore).id());
-                    break;
-                }
-            }
+            NodeInfo node = highest(
+                    candidates.stream().filter(capacity::hasRoom).toList(), candidate -> score(partition, candidate));
+            capacity.reserve(node);
+            assignment.put(partition, node.id());
         }
         return assignment;
     }
 
     /**
-     * Returns {@code node} or, if it rejects the partition, the highest-scoring node that accepts it. The capacity on
-     * {@code node} stays reserved, so that no other partition moves. If all nodes reject the partition, it stays on
-     * {@code node}.
+     * Returns {@code preferred} or, if it rejects the partition, the highest-scoring node that accepts it. No other
+     * partition moves as a result. If all nodes reject the partition, it stays on {@code preferred}.
      */
-    private static NodeInfo firstAccepting(String partition, NodeInfo node, List<NodeInfo> byScore) {
-        return Stream.concat(Stream.of(node), byScore.stream())
-                .filter(candidate -> !candidate.rejected().contains(partition))
-                .findFirst()
-                .orElse(node);
+    static NodeInfo firstAccepting(String partition, NodeInfo preferred, List<NodeInfo> nodes) {
+        if (!preferred.rejected().contains(partition)) {
+            return preferred;
+        }
+        List<NodeInfo> accepting = nodes.stream()
+                .filter(node -> !node.rejected().contains(partition))
+                .toList();
+        return accepting.isEmpty() ? preferred : highest(accepting, node -> score(partition, node));
+    }
+
+    /** Returns the first element with the highest score, computing each score once. The list must not be empty. */
+    static <T> T highest(List<T> candidates, ToDoubleFunction<T> scorer) {
+        T best = candidates.get(0);
+        double bestScore = Double.NEGATIVE_INFINITY;
+        for (T candidate : candidates) {
+            double score = scorer.applyAsDouble(candidate);
+            if (score > bestScore) {
+                best = candidate;
+                bestScore = score;
+            }
+        }
+        return best;
     }
 
     /**
      * Returns the score of a node for a partition; higher is better. Uses StrictMath so that all nodes compute the same
      * result.
      */
-    private static double score(String partition, NodeInfo node) {
+    static double score(String partition, NodeInfo node) {
         byte[] key = (partition + "@" + node.id()).getBytes(StandardCharsets.UTF_8);
         long hash = UUID.nameUUIDFromBytes(key).getLeastSignificantBits() & (1L << 52) - 1;
         double uniform = (hash + 0.5) / (1L << 52);
@@ -91,18 +100,15 @@ public final class Placement {
             }
         }
 
-        boolean tryReserve(String node) {
-            int capacity = remaining.getOrDefault(node, 0);
-            if (capacity > 0) {
-                remaining.put(node, capacity - 1);
-                return true;
-            }
-            if (capacity == 0 && extra > 0) {
+        boolean hasRoom(NodeInfo node) {
+            int capacity = remaining.getOrDefault(node.id(), 0);
+            return capacity > 0 || (capacity == 0 && extra > 0);
+        }
+
+        void reserve(NodeInfo node) {
+            if (remaining.merge(node.id(), -1, Integer::sum) < 0) {
                 extra--;
-                remaining.put(node, -1);
-                return true;
             }
-            return false;
         }
     }
 }

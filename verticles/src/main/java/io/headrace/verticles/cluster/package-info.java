@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Assigns partitions to cluster nodes. Placement is a function of the live nodes, and each node's
- * {@link PartitionOwnershipManager} opens and closes the partitions assigned to that node. That class is confined to one event
- * loop; views are immutable and can be used on any thread. Code in this package must not block.
+ * Assigns partitions to cluster nodes. The targets are a function of the view, and each node's
+ * {@link PartitionOwnershipManager} opens and closes the partitions assigned to that node. The stateful classes are confined to one event
+ * loop each; views are immutable and can be used on any thread. Code in this package must not block.
  *
  * <p><b>Safety does not depend on this package:</b> it relies on log fencing and compare-and-set. A stale owner is
  * fenced when it writes, and its responses are held until a frame is committed. A node that cannot reach ZooKeeper
@@ -14,8 +14,11 @@
  *       previous session, so that other nodes need not wait for the timeout.
  *   <li><b>Failure detection</b> ({@link FailureDetector}): nodes ping each other over the event bus, and evict a node
  *       whose process is gone. A controller directs clients only to owners that respond.
- *   <li><b>Placement</b> ({@link Placement}) uses rendezvous hashing with bounded loads and is computed independently
- *       by each node.
+ *   <li><b>Assignment</b>: {@link Placement} makes the first {@link PartitionAssignment} by hashing. Every node adapts
+ *       the stored assignment to the live nodes ({@link AssignmentPlanner}), and one node stores the result
+ *       ({@link AssignmentCoordinator}). A failover therefore needs no coordinator and moves no healthy partition.
+ *   <li><b>Load balancing</b>: nodes send their {@link NodeLoad} to the coordinator over the event bus, and it stores
+ *       the moves that {@link LoadBalancer} plans.
  *   <li><b>Ownership</b> is recorded in one ephemeral znode per partition. A node creates the znode before opening the
  *       partition and deletes it after closing the partition. A move is therefore a handover if both nodes are alive,
  *       and a failover with fencing if a session has expired or a node was evicted.

@@ -57,8 +57,19 @@ public final class HostedPartition<C, R> {
         static final Sample NONE = new Sample(0, 0, 0, 0, 0, 0, "");
     }
 
+    /**
+     * The work of a partition since this process opened it.
+     *
+     * @param loopNanos the time spent on the event loop
+     * @param commandBytes the total size of the executed commands, including appended data
+     */
+    public record Usage(long loopNanos, long commandBytes) {}
+
     private final String name;
     private final VertxLoop loop;
+    private final MeteredLoop metered;
+    private final ToLongFunction<? super C> sizeEstimator;
+    private final Runnable onServing;
     private final PartitionFactory<C, R> factory;
     private final BiConsumer<String, Throwable> onFenced;
     private final PendingCommandQueue<C, R> waiting;
@@ -68,6 +79,8 @@ public final class HostedPartition<C, R> {
     private volatile @Nullable Throwable failure;
     private volatile boolean diskFailed;
     private volatile long openedNanos = System.nanoTime();
+    private volatile Usage usage = new Usage(0, 0);
+    private long commandBytes;
     private long recoveryNanos;
     private int attempts;
     private @Nullable Partition<C, R> partition;
@@ -82,8 +95,12 @@ public final class HostedPartition<C, R> {
             PartitionFactory<C, R> factory,
             ToLongFunction<? super C> sizeEstimator,
             HostOptions options,
-            BiConsumer<String, Throwable> onFenced) {
+            BiConsumer<String, Throwable> onFenced,
+            Runnable onServing) {
         this.name = name;
+        this.metered = new MeteredLoop(loop);
+        this.sizeEstimator = sizeEstimator;
+        this.onServing = onServing;
         this.loop = loop;
         this.factory = factory;
         this.backoff = new Backoff(options.initialBackoffMillis(), options.maxBackoffMillis());
@@ -104,6 +121,11 @@ public final class HostedPartition<C, R> {
     /** Returns the latest metrics sample. Thread-safe. */
     public Sample sample() {
         return sample;
+    }
+
+    /** Returns the usage as of the latest tick. Thread-safe. */
+    public Usage usage() {
+        return usage;
     }
 
     /**
@@ -138,9 +160,9 @@ public final class HostedPartition<C, R> {
      */
     public void submit(C command, ReplyTo<? super R> replyTo) {
         if (loop.inLoop()) {
-            accept(command, replyTo);
+            metered.run(() -> accept(command, replyTo));
         } else {
-            loop.execute(() -> accept(command, replyTo));
+            metered.execute(() -> accept(command, replyTo));
         }
     }
 
@@ -150,14 +172,18 @@ public final class HostedPartition<C, R> {
      */
     public void submit(CommandBatch<C, R> batch) {
         if (loop.inLoop()) {
-            batch.forEach(this::accept);
+            metered.run(() -> batch.forEach(this::accept));
         } else {
-            loop.execute(() -> batch.forEach(this::accept));
+            metered.execute(() -> batch.forEach(this::accept));
         }
     }
 
     VertxLoop loop() {
         return loop;
+    }
+
+    boolean hasQueuedCommands() {
+        return !waiting.isEmpty();
     }
 
     /** Creates and starts a new partition instance. */
@@ -169,7 +195,7 @@ public final class HostedPartition<C, R> {
         attempts++;
         Attempt attempt = new Attempt();
         try {
-            Partition<C, R> created = factory.create(name, loop, attempt);
+            Partition<C, R> created = factory.create(name, metered, attempt);
             attempt.partition = created;
             partition = created;
             created.start();
@@ -186,6 +212,7 @@ public final class HostedPartition<C, R> {
         if (current != null) {
             current.tick();
         }
+        usage = new Usage(metered.busyNanos(), commandBytes);
         sample = current == null
                 ? new Sample(0, 0, 0, 0, attempts, recoveryNanos, "")
                 : new Sample(
@@ -240,6 +267,7 @@ public final class HostedPartition<C, R> {
     private void accept(C command, ReplyTo<? super R> replyTo) {
         Partition<C, R> current = partition;
         if (state == State.SERVING && current != null) {
+            commandBytes += sizeEstimator.applyAsLong(command);
             current.submit(command, replyTo);
         } else if (state != State.OPENING) {
             replyTo.notExecuted("partition " + name + " is not hosted on this node");
@@ -278,6 +306,7 @@ public final class HostedPartition<C, R> {
                 recoveryNanos = System.nanoTime() - openedNanos;
 
                 waiting.drain(HostedPartition.this::acceptQueued);
+                loop.execute(onServing);
             }
         }
 

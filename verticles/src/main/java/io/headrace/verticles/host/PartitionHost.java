@@ -8,12 +8,14 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.ToLongFunction;
 
@@ -27,7 +29,6 @@ public final class PartitionHost {
     private final BiConsumer<String, Throwable> onFenced;
     private final List<OwnedLoop> loops = new CopyOnWriteArrayList<>();
     private final Map<String, Assignment> hosted = new ConcurrentHashMap<>();
-    private final AtomicInteger nextLoop = new AtomicInteger();
     private volatile String deployment = "";
 
     private PartitionHost(Vertx vertx, HostOptions options, BiConsumer<String, Throwable> onFenced) {
@@ -59,14 +60,20 @@ public final class PartitionHost {
      */
     public <C, R> HostedPartition<C, R> open(
             String name, PartitionFactory<C, R> factory, ToLongFunction<? super C> sizeEstimator) {
-        OwnedLoop owned = loops.get(Math.floorMod(nextLoop.getAndIncrement(), loops.size()));
-        HostedPartition<C, R> partition =
-                new HostedPartition<>(name, owned.loop, factory, sizeEstimator, options, onFenced);
+        OwnedLoop owned = emptiestLoop();
+        HostedPartition<C, R> partition = new HostedPartition<>(
+                name, owned.loop, factory, sizeEstimator, options, onFenced, owned.recoveries::advance);
         if (hosted.putIfAbsent(name, new Assignment(owned, partition)) != null) {
             throw new IllegalStateException("partition " + name + " is already open");
         }
         owned.loop.execute(() -> owned.open(partition));
         return partition;
+    }
+
+    private OwnedLoop emptiestLoop() {
+        Map<OwnedLoop, Integer> counts = new HashMap<>();
+        hosted.values().forEach(assignment -> counts.merge(assignment.loop, 1, Integer::sum));
+        return Collections.min(loops, Comparator.comparingInt(owned -> counts.getOrDefault(owned, 0)));
     }
 
     /**
@@ -131,6 +138,11 @@ public final class PartitionHost {
         return loops.stream().map(owned -> owned.maxLag).toList();
     }
 
+    /** Returns the thread IDs of the event loops. */
+    public List<Long> threadIds() {
+        return loops.stream().map(owned -> owned.threadId).toList();
+    }
+
     /** Returns all hosted partitions, regardless of state. */
     public Collection<HostedPartition<?, ?>> partitions() {
         return hosted.values().stream()
@@ -138,9 +150,11 @@ public final class PartitionHost {
                 .toList();
     }
 
-    /** An event loop and its partitions. Confined to that loop after construction. */
+    /** An event loop and its partitions. Created on and confined to that loop. */
     private static final class OwnedLoop {
         final VertxLoop loop;
+        final long threadId = Thread.currentThread().getId();
+        final RecoveryQueue recoveries = new RecoveryQueue();
         private final List<HostedPartition<?, ?>> partitions = new ArrayList<>();
         private volatile long maxLag;
         private long lastTickNanos;
@@ -153,11 +167,12 @@ public final class PartitionHost {
 
         void open(HostedPartition<?, ?> partition) {
             partitions.add(partition);
-            partition.open();
+            recoveries.add(partition);
         }
 
         void tick(long expectedMillis) {
             measureLag(expectedMillis);
+            recoveries.advance();
             // Iterate by index, because a tick may close a partition.
             for (int i = 0; i < partitions.size(); i++) {
                 partitions.get(i).tick();

@@ -24,6 +24,10 @@ final class PendingCommandQueue<C, R> {
         this.sizeEstimator = sizeEstimator;
     }
 
+    boolean isEmpty() {
+        return queue.isEmpty();
+    }
+
     /** Adds a command. Returns false if the queue is full. */
     boolean offer(C command, ReplyTo<? super R> replyTo) {
         long bytes = sizeEstimator.applyAsLong(command);

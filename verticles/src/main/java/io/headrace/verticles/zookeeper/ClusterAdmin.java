@@ -5,6 +5,7 @@ import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
+import io.headrace.verticles.cluster.PartitionAssignment;
 import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.json.DecodeException;
@@ -134,7 +135,7 @@ public final class ClusterAdmin implements AutoCloseable {
         }
     }
 
-    /** Returns the live nodes and partition owners. */
+    /** Returns the live nodes, the partition owners and the stored assignment. */
     public ClusterView view() throws InterruptedException {
         Map<String, NodeInfo> nodes = new TreeMap<>();
         Map<String, Long> incarnations = new TreeMap<>();
@@ -145,7 +146,11 @@ public final class ClusterAdmin implements AutoCloseable {
                 incarnations.put(id, stat.getEphemeralOwner());
             });
         }
-        return new ClusterView(0, nodes, children(RegistryPaths.OWNERS), incarnations);
+        Stat stat = new Stat();
+        PartitionAssignment assignment = data(RegistryPaths.ASSIGNMENT, stat)
+                .map(text -> AssignmentEntry.parse(text, stat))
+                .orElse(PartitionAssignment.NONE);
+        return new ClusterView(0, nodes, children(RegistryPaths.OWNERS), incarnations, assignment);
     }
 
     /**

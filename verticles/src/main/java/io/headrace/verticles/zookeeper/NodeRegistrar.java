@@ -3,6 +3,7 @@ package io.headrace.verticles.zookeeper;
 
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongConsumer;
 import org.apache.zookeeper.CreateMode;
@@ -25,6 +26,9 @@ final class NodeRegistrar {
 
     /** Whether the latest registration has been written to ZooKeeper. */
     private boolean registered;
+
+    /** Whether the registration in ZooKeeper lacks fields of the local one. */
+    private boolean isIncomplete;
 
     NodeRegistrar(ZooKeeperRegistry registry, RegistrySession session, ZooKeeper client, ViewReader view) {
         this.registry = registry;
@@ -113,7 +117,9 @@ final class NodeRegistrar {
      */
     void reject(Set<String> partitions) {
         NodeInfo localNode = registry.localNode();
-        if (localNode != null && !session.isClosed() && !localNode.rejected().equals(partitions)) {
+        if (localNode != null
+                && !session.isClosed()
+                && (isIncomplete || !localNode.rejected().equals(partitions))) {
             view.read(RegistryPaths.node(localNode.id()), stat -> reject(partitions, stat), code -> {});
         }
     }
@@ -130,6 +136,19 @@ final class NodeRegistrar {
                     (rc, path, context, newStat) -> {},
                     null);
         }
+    }
+
+    /**
+     * Adopts the weight and rejections in this node's registration as read from ZooKeeper, so that they carry over to the
+     * next session. An older version that changes the weight drops the fields that it does not know; the next call of
+     * {@link #reject(Set)} restores them.
+     */
+    void onRead(NodeInfo stored) {
+        NodeInfo localNode = Objects.requireNonNull(registry.localNode())
+                .withWeight(stored.weight())
+                .withRejected(stored.rejected());
+        isIncomplete = !localNode.equals(stored);
+        registry.updateLocalNode(localNode);
     }
 
     private void onRegistered() {

@@ -11,6 +11,9 @@ final class RegistryPaths {
     /** Identity of the long-term storage that all nodes share. */
     static final String STORAGE = ROOT + "/storage";
 
+    /** The assignment of partitions to nodes. */
+    static final String ASSIGNMENT = ROOT + "/assignment";
+
     /** Has one ephemeral child per live node. */
     static final String NODES = ROOT + "/nodes";
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.zookeeper;
 
+import io.headrace.verticles.cluster.PartitionAssignment;
 import java.io.IOException;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.WatchedEvent;
@@ -57,6 +58,10 @@ final class RegistrySession {
 
     PartitionClaimer claimer() {
         return claimer;
+    }
+
+    void store(PartitionAssignment assignment) {
+        AssignmentEntry.compareAndSet(client, assignment);
     }
 
     private void onViewLoaded() {

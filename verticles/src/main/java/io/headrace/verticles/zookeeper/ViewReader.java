@@ -3,6 +3,7 @@ package io.headrace.verticles.zookeeper;
 
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
+import io.headrace.verticles.cluster.PartitionAssignment;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
@@ -47,6 +48,7 @@ final class ViewReader {
     private final Map<String, NodeInfo> nodes = new TreeMap<>();
     private final Map<String, String> owners = new TreeMap<>();
     private final Map<String, Long> incarnations = new TreeMap<>();
+    private PartitionAssignment assignment = PartitionAssignment.NONE;
 
     /** Number of outstanding reads. */
     private int pendingReads;
@@ -98,8 +100,9 @@ final class ViewReader {
     private void createParents(List<String> missing) {
         if (missing.isEmpty()) {
             session.marker().verify(() -> {
-                watch(RegistryPaths.NODES);
-                watch(RegistryPaths.OWNERS);
+                watch(RegistryPaths.ASSIGNMENT, this::read);
+                watch(RegistryPaths.NODES, this::readAll);
+                watch(RegistryPaths.OWNERS, this::readAll);
             });
             return;
         }
@@ -119,18 +122,15 @@ final class ViewReader {
                 null);
     }
 
-    /**
-     * Watches a parent znode and then reads all its children, because a watch does not report changes missed while
-     * disconnected.
-     */
-    private void watch(String parent) {
+    /** Watches a subtree and then loads it, because a watch does not report changes missed while disconnected. */
+    private void watch(String root, Consumer<String> loader) {
         client.addWatch(
-                parent,
+                root,
                 watcher,
                 AddWatchMode.PERSISTENT_RECURSIVE,
                 (rc, path, context) -> registry.execute(() -> {
                     if (Code.get(rc) == Code.OK) {
-                        readAll(parent);
+                        loader.accept(root);
                     } else {
                         session.abandonUnlessDisconnected("watch " + path, Code.get(rc));
                     }
@@ -209,6 +209,10 @@ final class ViewReader {
 
     private void put(String path, byte[] data, Stat stat) {
         String text = new String(data, StandardCharsets.UTF_8);
+        if (path.equals(RegistryPaths.ASSIGNMENT)) {
+            assignment = AssignmentEntry.parse(text, stat);
+            return;
+        }
         if (path.startsWith(RegistryPaths.OWNERS)) {
             owners.put(RegistryPaths.name(path), text);
             return;
@@ -218,7 +222,7 @@ final class ViewReader {
             nodes.put(node.id(), node);
             incarnations.put(node.id(), stat.getEphemeralOwner());
             if (session.owns(stat)) {
-                registry.updateLocalNode(node);
+                session.registrar().onRead(node);
             }
         } catch (IllegalArgumentException | DecodeException e) {
             LOG.error("Ignoring invalid znode {}: {}", path, e.getMessage());
@@ -228,14 +232,18 @@ final class ViewReader {
 
     /** Removes a znode from the view. */
     void remove(String path) {
-        (path.startsWith(RegistryPaths.OWNERS) ? owners : nodes).remove(RegistryPaths.name(path));
+        if (path.equals(RegistryPaths.ASSIGNMENT)) {
+            assignment = PartitionAssignment.NONE;
+        } else {
+            (path.startsWith(RegistryPaths.OWNERS) ? owners : nodes).remove(RegistryPaths.name(path));
+        }
     }
 
     /** Publishes the view to the registry unless reads are outstanding. */
     void publish() {
         if (loaded && pendingReads == 0 && !session.isClosed()) {
             incarnations.keySet().retainAll(nodes.keySet());
-            registry.onViewChanged(session, new ClusterView(sessionNumber, nodes, owners, incarnations));
+            registry.onViewChanged(session, new ClusterView(sessionNumber, nodes, owners, incarnations, assignment));
         }
     }
 }

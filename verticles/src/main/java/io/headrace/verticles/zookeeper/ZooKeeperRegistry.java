@@ -5,6 +5,7 @@ import io.headrace.verticles.cluster.ClusterRegistry;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
+import io.headrace.verticles.cluster.PartitionAssignment;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -127,6 +128,14 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
     }
 
     /**
+     * Replaces the stored assignment if its version is still {@link PartitionAssignment#version}. The attempt may fail;
+     * success becomes visible in the view.
+     */
+    public void store(PartitionAssignment assignment) {
+        execute(() -> withCurrentSession(current -> current.store(assignment)));
+    }
+
+    /**
      * Publishes a node report for the lifetime of the session. Delivery is best effort.
      *
      * @param onWritten called on any thread with the write time according to ZooKeeper's clock, in epoch milliseconds
@@ -210,10 +219,6 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
         return localNode;
     }
 
-    /**
-     * Stores this node's registration as read from ZooKeeper, so that operator changes such as a new weight carry over
-     * to the next session.
-     */
     void updateLocalNode(NodeInfo node) {
         localNode = node;
     }

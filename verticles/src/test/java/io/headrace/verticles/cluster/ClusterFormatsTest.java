@@ -29,7 +29,7 @@ final class ClusterFormatsTest {
     void roundTripsNodeInfo() {
         String text = "{\"format\":1,\"id\":\"n1\",\"store\":\"10.0.0.1:12345\",\"controller\":\"[::1]:9090\","
                 + "\"http\":\"host.test:10081\",\"bus\":\"10.0.0.1:5702\",\"roles\":[\"store\",\"controller\"],\"weight\":3,"
-                + "\"refused\":[\"segments-1\",\"segments-2\"]}";
+                + "\"refused\":[\"segments-1\",\"segments-2\"],\"assignment\":true}";
         NodeInfo node = NODE.withRejected(Set.of("segments-2", "segments-1"));
         assertThat(node.toJson().encode()).isEqualTo(text);
         assertThat(NodeInfo.fromJson(new JsonObject(text))).isEqualTo(node);
@@ -40,6 +40,45 @@ final class ClusterFormatsTest {
         JsonObject older = NODE.toJson();
         older.remove("refused");
         assertThat(NodeInfo.fromJson(older)).isEqualTo(NODE);
+    }
+
+    @Test
+    void roundTripsAssignment() {
+        JsonObject json = new JsonObject("""
+                {"format":1,"nodes":{"segments-0":"b"},"balanced":{"segments-0":7},
+                 "members":{"b":{"weight":2,"failures":3,"failed":5,"flapping":true}},
+                 "history":[{"time":7,"partitions":["segments-0"],"from":"a","to":"b","reason":"why"}]}""");
+        PartitionAssignment assignment = new PartitionAssignment(
+                4,
+                Map.of("segments-0", "b"),
+                Map.of("b", new PartitionAssignment.Member(2, 3, 5, true)),
+                Map.of("segments-0", 7L),
+                List.of(new PartitionMove(7, List.of("segments-0"), "a", "b", "why")));
+        assertThat(assignment.toJson()).isEqualTo(json);
+        assertThat(PartitionAssignment.fromJson(4, json)).isEqualTo(assignment);
+        for (String field : json.fieldNames()) {
+            for (Object invalid : Arrays.asList(null, 2, "text", JsonObject.of("x", true))) {
+                assertThatThrownBy(() ->
+                                PartitionAssignment.fromJson(4, json.copy().put(field, invalid)))
+                        .isInstanceOf(IllegalArgumentException.class);
+            }
+        }
+    }
+
+    @Test
+    void roundTripsLoadReportAndRejectsMalformedOnes() {
+        JsonObject json = new JsonObject("{\"node\":\"a\",\"utilization\":0.5,\"partitions\":{\"segments-0\":0.25}}");
+        NodeLoad load = new NodeLoad("a", 0.5, Map.of("segments-0", 0.25));
+        assertThat(load.toJson()).isEqualTo(json);
+        assertThat(NodeLoad.fromJson(json)).isEqualTo(load);
+        for (Object invalid : List.of(
+                "text",
+                new JsonObject(),
+                json.copy().put("utilization", 2),
+                json.copy().put("partitions", JsonObject.of("segments-0", -1)),
+                json.copy().put("partitions", JsonObject.of("segments-0", Double.NaN)))) {
+            assertThatThrownBy(() -> NodeLoad.fromJson(invalid)).isInstanceOf(IllegalArgumentException.class);
+        }
     }
 
     @Test

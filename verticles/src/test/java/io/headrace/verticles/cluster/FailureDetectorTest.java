@@ -205,7 +205,7 @@ final class FailureDetectorTest {
     }
 
     private void publishView() {
-        ClusterView view = new ClusterView(1, nodes, Map.of(), incarnations);
+        ClusterView view = new ClusterView(1, nodes, Map.of(), incarnations, PartitionAssignment.NONE);
         detectors.values().forEach(detector -> detector.onViewChanged(view));
     }
 

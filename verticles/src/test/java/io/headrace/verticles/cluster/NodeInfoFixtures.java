@@ -2,6 +2,7 @@
 package io.headrace.verticles.cluster;
 
 import io.headrace.verticles.net.Endpoint;
+import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -14,6 +15,13 @@ public final class NodeInfoFixtures {
 
     public static NodeInfo node(String id, int weight) {
         return new NodeInfo(id, ENDPOINT, ENDPOINT, ENDPOINT, ENDPOINT, EnumSet.allOf(Role.class), weight);
+    }
+
+    /** Returns the registration that a version before 0.3.0 writes. */
+    public static NodeInfo olderNode(String id, int weight) {
+        JsonObject json = node(id, weight).toJson();
+        json.remove("assignment");
+        return NodeInfo.fromJson(json);
     }
 
     public static List<String> partitions(String kind, int count) {

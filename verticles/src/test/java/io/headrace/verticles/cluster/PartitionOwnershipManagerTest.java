@@ -42,6 +42,22 @@ final class PartitionOwnershipManagerTest {
     }
 
     @Test
+    void growsFromThreeToOneHundredNodesAndSurvivesFailures() {
+        ClusterSimulation cluster = new ClusterSimulation(1, partitions("segments", 256), partitions("streams", 16));
+        for (int size : List.of(3, 6, 30, 100)) {
+            while (cluster.members.size() < size) {
+                cluster.startNode("node-" + cluster.members.size());
+            }
+            cluster.settle();
+            assertThat(cluster.members.values()).allSatisfy(member -> assertThat(member.open.keySet())
+                    .filteredOn(partition -> partition.startsWith("segments"))
+                    .hasSizeBetween(256 / size, 256 / size + 1));
+        }
+        cluster.members.values().stream().limit(5).forEach(cluster::expire);
+        cluster.settle();
+    }
+
+    @Test
     void releasesAllPartitionsOnShutdown() {
         ClusterSimulation cluster = new ClusterSimulation(1);
         Member a = cluster.startNode("a");
@@ -143,11 +159,20 @@ final class PartitionOwnershipManagerTest {
         final Map<String, Member> members = new TreeMap<>();
         final Map<String, NodeInfo> nodes = new TreeMap<>();
         /** The owning session of each partition. */
-        final Map<String, Session> owners = new TreeMap<>();
+        final Map<String, Session> owners = new HashMap<>();
 
         long sessions;
 
+        final Map<Role, List<String>> partitions;
+        PartitionAssignment assignment = PartitionAssignment.NONE;
+        long nowMillis;
+
         ClusterSimulation(int seed) {
+            this(seed, SEGMENTS, STREAMS);
+        }
+
+        ClusterSimulation(int seed, List<String> segments, List<String> streams) {
+            partitions = Map.of(Role.STORE, segments, Role.CONTROLLER, streams);
             random = new Random(seed);
         }
 
@@ -172,6 +197,7 @@ final class PartitionOwnershipManagerTest {
             publishView();
             member.post(() -> {
                 member.manager.onSessionLost();
+                member.coordinator.onSessionLost();
                 startNode(member.id);
             });
         }
@@ -182,13 +208,37 @@ final class PartitionOwnershipManagerTest {
             ClusterView view = new ClusterView(0, nodes, ownerIds);
             members.values().stream().filter(member -> member.session != null).forEach(member -> {
                 Session session = member.session;
-                ClusterView sessionView = new ClusterView(session.number, view.nodes(), view.owners());
+                ClusterView sessionView =
+                        new ClusterView(session.number, view.nodes(), view.owners(), Map.of(), assignment);
+                long viewNumber = ++member.viewCount;
                 member.post(() -> {
-                    if (session == member.session) {
+                    // Like the real registry, skip some of the views that are already outdated.
+                    if (session == member.session
+                            && (member.viewCount == viewNumber || random.nextInt(members.size()) < 3)) {
+                        member.coordinator.onViewChanged(sessionView);
                         member.manager.onViewChanged(sessionView);
                     }
                 });
             });
+        }
+
+        /** Applies a compare-and-set, unless the request is lost. */
+        void store(PartitionAssignment update) {
+            if (update.version() == assignment.version() && random.nextInt(10) > 0) {
+                assignment = PartitionAssignment.fromJson(update.version() + 1, update.toJson());
+                publishView();
+            }
+        }
+
+        /** Runs a balancing round in which a partition's load grows with its number. */
+        void balance() {
+            nowMillis += 60_000;
+            for (Member reporter : members.values()) {
+                Map<String, Double> costs = new HashMap<>();
+                reporter.open.keySet().forEach(name -> costs.put(name, Math.pow(2, SEGMENTS.indexOf(name))));
+                members.values().forEach(member -> member.coordinator.onLoad(new NodeLoad(reporter.id, 1, costs)));
+            }
+            members.values().forEach(member -> member.coordinator.balance());
         }
 
         void injectRandomEvent() {
@@ -216,6 +266,7 @@ final class PartitionOwnershipManagerTest {
                 case 3 -> all.forEach(member -> member.fence(random));
                 case 4 -> all.forEach(member -> member.failures = random.nextInt(4));
                 case 5 -> all.forEach(member -> member.checkDiskFailures(random));
+                case 6, 7, 8 -> balance();
                 default -> {}
             }
         }
@@ -239,7 +290,7 @@ final class PartitionOwnershipManagerTest {
         }
 
         void run() {
-            for (int i = 0; i < 100_000; i++) {
+            for (int i = 0; i < 1_000_000; i++) {
                 if (!step()) {
                     return;
                 }
@@ -256,8 +307,9 @@ final class PartitionOwnershipManagerTest {
             for (Member member : members.values()) {
                 for (Map.Entry<String, Session> open : member.open.entrySet()) {
                     Session session = open.getValue();
-                    if (session.alive) {
-                        assertThat(owners.get(open.getKey())).as(open.getKey()).isSameAs(session);
+                    if (session.alive && owners.get(open.getKey()) != session) {
+                        throw new AssertionError(
+                                open.getKey() + " is open on " + member.id + ", which does not own it");
                     }
                 }
             }
@@ -270,8 +322,9 @@ final class PartitionOwnershipManagerTest {
             if (nodes.isEmpty()) {
                 return;
             }
-            Map<String, String> expected = new TreeMap<>(Placement.assign(SEGMENTS, nodes.values()));
-            expected.putAll(Placement.assign(STREAMS, nodes.values()));
+            Map<String, String> expected =
+                    AssignmentPlanner.targets(partitions, new ClusterView(0, nodes, Map.of(), Map.of(), assignment));
+            partitions.values().forEach(names -> assertThat(expected.keySet()).containsAll(names));
             Map<String, String> found = new TreeMap<>();
             members.values().forEach(member -> member.open.keySet().forEach(name -> {
                 assertThat(found.put(name, member.id)).as(name).isNull();
@@ -303,6 +356,8 @@ final class PartitionOwnershipManagerTest {
         final List<Runnable> inbox = new ArrayList<>();
         final Map<String, Session> open = new TreeMap<>();
         final PartitionOwnershipManager manager;
+        final AssignmentCoordinator coordinator;
+        long viewCount;
 
         @Nullable
         Session session;
@@ -317,13 +372,9 @@ final class PartitionOwnershipManagerTest {
         Member(ClusterSimulation cluster, String id) {
             this.cluster = cluster;
             this.id = id;
-            manager = new PartitionOwnershipManager(
-                    id,
-                    Map.of(Role.STORE, SEGMENTS, Role.CONTROLLER, STREAMS),
-                    this,
-                    this,
-                    this,
-                    ClusterSimulation.MOVES);
+            coordinator = new AssignmentCoordinator(
+                    id, cluster.partitions, 0.5, () -> cluster.nowMillis, update -> post(() -> cluster.store(update)));
+            manager = new PartitionOwnershipManager(id, cluster.partitions, this, this, this, ClusterSimulation.MOVES);
         }
 
         void post(Runnable task) {

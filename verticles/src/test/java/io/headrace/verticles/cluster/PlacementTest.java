@@ -82,17 +82,23 @@ final class PlacementTest {
     void movesOnlyRejectedPartition() {
         List<String> partitions = partitions("p", 32);
         List<NodeInfo> nodes = new ArrayList<>(cluster(3));
-        Map<String, String> expected = new HashMap<>(Placement.assign(partitions, nodes));
+        Map<String, String> expected = new HashMap<>(targets(partitions, nodes));
         String first = String.valueOf(expected.get("p-0"));
         nodes.replaceAll(node -> node.id().equals(first) ? node.withRejected(Set.of("p-0")) : node);
-        String second = String.valueOf(Placement.assign(partitions, nodes).get("p-0"));
+        String second = String.valueOf(targets(partitions, nodes).get("p-0"));
         assertThat(second).isNotEqualTo(first);
         expected.put("p-0", second);
-        assertThat(Placement.assign(partitions, nodes)).isEqualTo(expected);
+        assertThat(targets(partitions, nodes)).isEqualTo(expected);
 
         nodes.replaceAll(node -> node.withRejected(Set.of("p-0")));
         expected.put("p-0", first);
-        assertThat(Placement.assign(partitions, nodes)).isEqualTo(expected);
+        assertThat(targets(partitions, nodes)).isEqualTo(expected);
+    }
+
+    private static Map<String, String> targets(List<String> partitions, List<NodeInfo> nodes) {
+        Map<String, NodeInfo> byId = new HashMap<>();
+        nodes.forEach(node -> byId.put(node.id(), node));
+        return AssignmentPlanner.targets(Map.of(Role.STORE, partitions), new ClusterView(1, byId, Map.of()));
     }
 
     @Test

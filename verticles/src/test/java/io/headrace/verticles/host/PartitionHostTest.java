@@ -37,6 +37,7 @@ final class PartitionHostTest {
     private final List<String> fenced = new CopyOnWriteArrayList<>();
     private final List<EchoMachine> machines = new CopyOnWriteArrayList<>();
     private final Set<String> threads = ConcurrentHashMap.newKeySet();
+    private final List<String> opened = new CopyOnWriteArrayList<>();
     private PartitionHost host;
     private Vertx vertx;
 
@@ -68,6 +69,7 @@ final class PartitionHostTest {
                 (partition, loop, listener) -> {
                     EchoMachine machine = new EchoMachine();
                     machines.add(machine);
+                    opened.add(partition);
                     threads.add(Thread.currentThread().getName());
                     return new Partition<>(
                             partition,
@@ -110,6 +112,34 @@ final class PartitionHostTest {
         assertThat(submit(partition, 1).join()).isEqualTo(1);
         assertThat(submit(partition, 2).join()).isEqualTo(3);
         assertThat(partition.state()).isEqualTo(HostedPartition.State.SERVING);
+    }
+
+    @Test
+    void measuresUsagePerPartition() {
+        HostedPartition<Long, Long> busy = open("busy");
+        HostedPartition<Long, Long> idle = open("idle");
+        submit(busy, 700).join();
+        eventually(() -> busy.usage().commandBytes() == 700);
+        assertThat(busy.usage().loopNanos()).isPositive();
+        assertThat(idle.usage().commandBytes()).isZero();
+    }
+
+    @Test
+    void recoversPartitionWithWaitingClientFirst() {
+        PartitionHost single = await(PartitionHost.start(vertx, 1, OPTIONS, (name, cause) -> {}));
+        HostedPartition<Long, Long> first = open(single, "first");
+        submit(first, 0).join();
+        opened.clear();
+        // One task, so that no recovery completes before all partitions are queued.
+        first.loop().execute(() -> {
+            for (int i = 0; i < 50; i++) {
+                open(single, "idle-" + i);
+            }
+            var unused = submit(open(single, "wanted"), 1);
+        });
+        eventually(() -> opened.size() == 51);
+        assertThat(opened).endsWith("idle-49");
+        await(single.close());
     }
 
     @Test

@@ -2,6 +2,7 @@
 package io.headrace.verticles.zookeeper;
 
 import static io.headrace.verticles.cluster.NodeInfoFixtures.node;
+import static io.headrace.verticles.cluster.NodeInfoFixtures.olderNode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,7 +13,9 @@ import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterRegistry;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
+import io.headrace.verticles.cluster.PartitionAssignment;
 import io.headrace.verticles.host.PartitionRouter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -91,6 +95,49 @@ final class ZooKeeperRegistryTest {
         released.get();
         otherListener.await(view -> view.owners().isEmpty());
         assertThat(claim(other, otherListener, "segments-0")).isTrue();
+    }
+
+    @Test
+    void storesAssignmentByCompareAndSetAndReplacesInvalidOne() throws Exception {
+        ZooKeeperRegistry registry = startRegistry("a", listener);
+        registerBoth(registry, startRegistry("b", otherListener));
+        registry.store(assignedTo("a", -1));
+        registry.store(assignedTo("b", 0));
+        registry.store(assignedTo("stale", 0));
+        registry.store(assignedTo("c", 1));
+        otherListener.await(view -> view.assignment().equals(assignedTo("c", 2)));
+        overwrite(RegistryPaths.ASSIGNMENT, "{");
+        otherListener.await(view -> view.assignment().equals(PartitionAssignment.empty(3)));
+        registry.store(assignedTo("d", 3));
+        otherListener.await(view -> view.assignment().equals(assignedTo("d", 4)));
+
+        RecordingListener late = new RecordingListener();
+        startRegistry("c", late);
+        late.await(view -> true);
+        assertThat(late.view().assignment()).isEqualTo(assignedTo("d", 4));
+    }
+
+    @Test
+    void restoresFieldsThatOlderVersionDroppedFromRegistration() throws Exception {
+        ZooKeeperRegistry registry = startRegistry("a", listener);
+        registerBoth(registry, startRegistry("b", otherListener));
+        overwrite(RegistryPaths.node("a"), olderNode("a", 2).toJson().encode());
+        listener.await(view -> view.nodes().containsValue(olderNode("a", 2)));
+        registry.reject(Set.of());
+        otherListener.await(view -> view.nodes().containsValue(node("a", 2)));
+    }
+
+    private static PartitionAssignment assignedTo(String node, int version) {
+        return new PartitionAssignment(version, Map.of("segments-0", node), Map.of(), Map.of(), List.of());
+    }
+
+    private static void overwrite(String path, String text) throws Exception {
+        ZooKeeper client = new ZooKeeper(ensemble.connectString(), SESSION_MILLIS, event -> {});
+        try {
+            client.setData(path, text.getBytes(StandardCharsets.UTF_8), -1);
+        } finally {
+            client.close();
+        }
     }
 
     @Test

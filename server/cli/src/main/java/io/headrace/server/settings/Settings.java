@@ -341,6 +341,23 @@ public final class Settings {
     public static final Setting<Integer> WEIGHT = Setting.number(
             "weight", "N", 1, 100, 1, "Cluster only: this node's share of partitions relative to other nodes.");
 
+    public static final Setting<Integer> BALANCE_THRESHOLD = Setting.number(
+            "balance-threshold",
+            "PERCENT",
+            0,
+            100,
+            50,
+            "Cluster only: CPU utilization above which partitions move off a node that has more than its share"
+                    + " of the load. 100 disables load balancing. Use the same value on all nodes.");
+
+    public static final Setting<Duration> BALANCE_INTERVAL = Setting.duration(
+            "balance-interval",
+            Duration.ofMillis(500),
+            Duration.ofMinutes(10),
+            Duration.ofSeconds(10),
+            "Cluster only: time between load reports. An imbalance must last for three reports before partitions"
+                    + " move. Use the same value on all nodes.");
+
     public static final Setting<Quorums> BOOKIES = new Setting<>(
             "bookies",
             "E/W/A",
@@ -483,6 +500,8 @@ public final class Settings {
             NODE,
             ROLES,
             WEIGHT,
+            BALANCE_THRESHOLD,
+            BALANCE_INTERVAL,
             BOOKIES,
             BOOKIE_RACKS,
             BOOKIE_TIMEOUT,
@@ -504,6 +523,8 @@ public final class Settings {
             NODE,
             ROLES,
             WEIGHT,
+            BALANCE_THRESHOLD,
+            BALANCE_INTERVAL,
             BOOKIES,
             BOOKIE_RACKS,
             BOOKIE_TIMEOUT,

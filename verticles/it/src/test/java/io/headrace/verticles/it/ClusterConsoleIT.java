@@ -47,6 +47,7 @@ final class ClusterConsoleIT {
                 page.await("[...document.querySelectorAll('tbody tr')].some(row => row.cells[4]?.innerText === '0'"
                         + " && row.cells[5].innerText === '')");
                 page.awaitText(BALANCED_MESSAGE);
+                page.awaitText("was drained or stopped");
                 page.click("Undrain");
                 page.await(allNodesMatch("row.cells[5].innerText.includes('serving')"));
 
@@ -58,7 +59,7 @@ final class ClusterConsoleIT {
 
     /** Returns a script that checks a condition on all three node rows. */
     private static String allNodesMatch(String condition) {
-        return "document.querySelectorAll('tbody tr').length === 3 && [...document.querySelectorAll('tbody tr')].every(row => "
+        return "document.querySelector('tbody')?.rows.length === 3 && [...document.querySelector('tbody').rows].every(row => "
                 + condition + ")";
     }
 }

@@ -1,0 +1,78 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.verticles.cluster.ClusterView;
+import io.headrace.verticles.host.PartitionRouter;
+import io.headrace.verticles.zookeeper.ClusterAdmin;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Verifies the path from measured load, over the event bus and ZooKeeper, to a move and its reason. */
+@Timeout(240)
+@Tag("long")
+final class LoadBalancingTest {
+    private static final int PARTITIONS = 8;
+    private static final int BATCH = 1_000;
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void movesBusyPartitionToIdleNodeAndReportsTheReason() throws Exception {
+        try (InProcessCluster cluster = new InProcessCluster(directory)) {
+            cluster.startEnsemble();
+            for (int i = 0; i < 2; i++) {
+                cluster.startNode(
+                        "segments-partitions",
+                        Integer.toString(PARTITIONS),
+                        "balance-threshold",
+                        "0",
+                        "balance-interval",
+                        "1s");
+            }
+            cluster.expect(0, "cluster rebalance");
+            try (ClusterAdmin admin = ClusterAdmin.connect(cluster.zooKeeper(), 60_000)) {
+                Map<String, String> streams = streamPerPartition(admin.view(), "node-1");
+                streams.values().forEach(cluster::createStream);
+                int written = 0;
+                do {
+                    for (String stream : streams.values()) {
+                        cluster.write(stream, written, written + BATCH);
+                    }
+                    written += BATCH;
+                } while (!ownsAny(admin.view(), "node-0", streams.keySet()));
+
+                assertThat(cluster.expect(0, "cluster status --all"))
+                        .containsPattern("node-0 -> node-1  segments-.*: node-1 joined")
+                        .containsPattern("node-1 -> node-0  segments-.*had \\S+ times the mean load");
+                for (String stream : streams.values()) {
+                    assertThat(cluster.expect(0, "read " + stream)).isEqualTo(InProcessCluster.events(0, written));
+                }
+            }
+        }
+    }
+
+    private static boolean ownsAny(ClusterView view, String node, Set<String> partitions) {
+        return partitions.stream().map(view.owners()::get).anyMatch(node::equals);
+    }
+
+    /** Returns, for each partition of a node, the name of a stream whose only segment is in that partition. */
+    private static Map<String, String> streamPerPartition(ClusterView view, String node) {
+        var router = PartitionRouter.ofSegments(PartitionRouter.evenTable(PARTITIONS));
+        Map<String, String> streams = new HashMap<>();
+        for (int i = 0; streams.size() < PARTITIONS; i++) {
+            String stream = "s/stream" + i;
+            streams.putIfAbsent(NodePartitions.segmentsName(router.indexOf(stream + "/0.#epoch.0")), stream);
+        }
+        streams.keySet().removeIf(partition -> !node.equals(view.owners().get(partition)));
+        return streams;
+    }
+}
