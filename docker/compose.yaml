@@ -53,6 +53,8 @@ x-node: &node
 x-node-settings: &node-settings
   <<: *member-settings
   HEADRACE_BOOKIES: 2/2/2
+  HEADRACE_SEGMENTS_PARTITIONS:
+  HEADRACE_STREAMS_PARTITIONS:
   HEADRACE_TIER2: file:///var/lib/headrace/tier2
   HEADRACE_HOST: 0.0.0.0
   HEADRACE_ADVERTISED_HOST: localhost

@@ -33,6 +33,8 @@ cluster:
   nodes: {count: 3, disk: 20Gi, resources: {requests: {cpu: "1", memory: 3Gi}, limits: {memory: 3Gi}}}
   # Ensemble size, write quorum and ack quorum. With four or more bookies, use 3/3/2.
   copies: 2/2/2
+  # Partition counts, fixed at the first start. 0 keeps those of an existing cluster, and gives a new one 256 and 16.
+  partitions: {segments: 0, streams: 0}
   # The zone of each bookie, used to spread replicas across zones: headrace-bookie-0=a,…
   racks: ""
   # Each component's pods are spread across zones and machines. With DoNotSchedule, a pod that would violate this stays pending, and every

@@ -4,6 +4,8 @@ set -euo pipefail
 current_step=
 # These processes are too short-lived to benefit from C2.
 export HEADRACE_JAVA_OPTS=-XX:TieredStopAtLevel=1
+# Few partitions keep the many cluster restarts short.
+export HEADRACE_SEGMENTS_PARTITIONS=4 HEADRACE_STREAMS_PARTITIONS=1
 
 # step TEXT   completes the previous step and starts a new one; TEXT is the expected outcome. A leading * marks an untimed result.
 step() {
@@ -64,6 +66,7 @@ boot_systemd() {
   mkdir -p /run/booted
   mountpoint -q /run/booted || mount --bind / /run/booted
   echo "HEADRACE_JAVA_OPTS=$HEADRACE_JAVA_OPTS" >/etc/default/headrace
+  env | grep '^HEADRACE_.*_PARTITIONS=' >>/etc/default/headrace
   podman run -d -t --name machine --privileged --systemd=always --network=host --uts=host --no-hosts "$@" --rootfs /run/booted:O \
     /sbin/init SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1 systemd.unified_cgroup_hierarchy=0 systemd.mask=docker.service \
     systemd.mask={containerd,docker-registry,prometheus}.service $mask_prepare

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import io.headrace.server.settings.Settings;
+import io.netty.util.internal.PlatformDependent;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import java.io.IOException;
@@ -69,6 +71,14 @@ public final class Server<A> {
         FileSystemOptions files =
                 new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false);
         return new VertxOptions().setEventLoopPoolSize(EVENT_LOOPS).setFileSystemOptions(files);
+    }
+
+    /** Returns the configured cache size in bytes, or else a quarter of the direct memory limit. */
+    public static long cacheBytes(Settings settings) {
+        return settings.get(Settings.CACHE_MIB)
+                .map(mib -> (long) mib << 20)
+                .orElseGet(() ->
+                        Math.max((long) Settings.MIN_CACHE_MIB << 20, PlatformDependent.estimateMaxDirectMemory() / 4));
     }
 
     /** Returns the addresses that clients connect to. */

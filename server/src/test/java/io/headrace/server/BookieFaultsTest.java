@@ -159,7 +159,7 @@ final class BookieFaultsTest {
                         "0",
                         "cluster-manager",
                         "zookeeper"),
-                Map.of(),
+                Map.of("HEADRACE_SEGMENTS_PARTITIONS", "4", "HEADRACE_STREAMS_PARTITIONS", "1"),
                 null));
         resources.push(node::stop);
         return node;

@@ -35,7 +35,10 @@ final class LocalClusterIT {
         try (ServerProcess cluster = start()) {
             String controllers = cluster.awaitReady().controller();
             assertThat(cluster.errorLines()).singleElement().asString().contains("Cluster ZooKeeper is at 127.0.0.1:");
-            assertThat(temporary.resolve("data/node-1.log")).content().contains("node node-1 of cluster");
+            assertThat(temporary.resolve("data/node-1.log"))
+                    .content()
+                    .contains("node node-1 of cluster")
+                    .doesNotContain("MiB of direct memory");
             assertThat(controllers.split(",", -1)).hasSize(3);
             assertThat(temporary.resolve("archive")).isNotEmptyDirectory();
             assertThat(temporary.resolve("data/tier2")).doesNotExist();

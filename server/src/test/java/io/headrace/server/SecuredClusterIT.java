@@ -287,6 +287,10 @@ final class SecuredClusterIT {
         return startSecured(
                 security,
                 "server",
+                "--segments-partitions",
+                "4",
+                "--streams-partitions",
+                "1",
                 "--node",
                 role,
                 "--roles",

@@ -67,9 +67,9 @@ public final class LogAppendStats {
         return buckets.clone();
     }
 
-    /** Returns the sum of all append latencies, in seconds. */
-    public double seconds() {
-        return nanos / 1e9;
+    /** Returns the sum of all append latencies, in nanoseconds. */
+    public long nanos() {
+        return nanos;
     }
 
     /** Returns the number of acknowledged frames. */

@@ -17,9 +17,16 @@ final class CheckpointPolicy {
      */
     private static final int MIN_RECLAIMABLE_FRAMES = 100;
 
+    /** Replaying a frame takes time however small it is, so it counts as at least this many bytes. */
+    private static final int MIN_REPLAY_BYTES_PER_FRAME = 2 << 10;
+
     private final PartitionLog log;
     private final Clock clock;
     private final PartitionOptions options;
+    private final NodeBudget.Share replayShare;
+
+    /** The amount of log since the last checkpoint that counts against the node's budget. */
+    private long replayBytes;
 
     /** Bytes logged since the last checkpoint. May be inflated to trigger the next checkpoint sooner. */
     private long bytes;
@@ -47,6 +54,8 @@ final class CheckpointPolicy {
         this.log = log;
         this.clock = clock;
         this.options = options;
+        this.replayShare = options.budgets().replay().newShare();
+        this.replayBytes = recovered.replayedBytes();
         Checkpointer.RecoveryPoint from = recovered.from();
         this.countedFrom = from == null ? log.firstFrame() : from.checkpoint().frame() + 1;
         this.countedBytes = recovered.replayedBytes();
@@ -66,12 +75,18 @@ final class CheckpointPolicy {
     void onFrameLogged(int length) {
         bytes += length;
         countedBytes += length;
+        replayBytes += Math.max(length, MIN_REPLAY_BYTES_PER_FRAME);
         frames++;
         idleTicks = 0;
     }
 
     void tick() {
         idleTicks++;
+        replayShare.setUsed(replayBytes);
+    }
+
+    void close() {
+        replayShare.close();
     }
 
     /** Resets the counters after a snapshot, since earlier frames no longer need to be replayed. */
@@ -79,6 +94,8 @@ final class CheckpointPolicy {
         snapshotBytes = snapshotSize;
         bytes = 0;
         frames = 0;
+        replayBytes = 0;
+        replayShare.setUsed(0);
         deadlineMillis = clock.millis() + options.checkpointMillis();
     }
 
@@ -87,9 +104,10 @@ final class CheckpointPolicy {
         bytes = Math.max(bytes, options.checkpointBytes());
     }
 
-    /** Returns whether the byte, frame or time threshold has been reached. */
+    /** Returns whether the byte, frame or time threshold, or this partition's part of the replay budget, has been reached. */
     boolean isDue() {
         return bytes >= options.checkpointBytes()
+                || replayBytes >= replayShare.limit()
                 || frames >= options.checkpointFrames()
                 || (frames > 0 && clock.millis() >= deadlineMillis);
     }

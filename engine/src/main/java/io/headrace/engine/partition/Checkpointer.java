@@ -94,9 +94,7 @@ final class Checkpointer {
         this.name = name;
         this.machine = machine;
         LayeredState layers = machine.rows();
-        this.rows = layers == null
-                ? null
-                : new RowWriter(name, layers, store, options.checkpointRowBytes(), clock, onFatalError);
+        this.rows = layers == null ? null : new RowWriter(name, layers, store, options, clock, onFatalError);
         this.log = log;
         this.store = store;
         this.clock = clock;
@@ -285,6 +283,10 @@ final class Checkpointer {
     /** Cancels any checkpoint in progress. Called when the partition is dropped. */
     void close() {
         closed = true;
+        policy.close();
+        if (rows != null) {
+            rows.close();
+        }
         if (run != null) {
             run.close();
         }

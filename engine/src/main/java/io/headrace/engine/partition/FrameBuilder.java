@@ -103,8 +103,9 @@ final class FrameBuilder {
     }
 
     private void begin(int size, long committedFrame) {
-        if (cache.remainingCapacity() < Frame.HEADER_BYTES + Frame.RECORD_HEADER_BYTES + size) {
-            cache.addSlab(number, committedFrame);
+        int needed = Frame.HEADER_BYTES + Frame.RECORD_HEADER_BYTES + size;
+        if (cache.remainingCapacity() < needed) {
+            cache.addSlab(number, needed, committedFrame);
         }
         slab = cache.slab();
         start = slab.writerIndex();

@@ -15,11 +15,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * Caches frames in memory. Frames written by this owner remain in the slabs in which they were built (the tail cache).
  * Older frames read back from the log are cached separately, so that catch-up reads cannot evict the tail. Both caches
- * are bounded in bytes. The tail cache uses the partition's reserved slabs plus slabs borrowed from the node's budget.
- * A slab is evicted as a whole, and only after all its frames are committed.
+ * are bounded by the node's budgets, and are released when the partition is idle. A slab is evicted as a whole, and
+ * only after all its frames are committed.
  */
 final class FrameCache {
+    /** Size of the first slab. Each further slab is twice as large, up to {@link #SLAB_BYTES}. */
+    static final int MIN_SLAB_BYTES = 16 << 10;
+
     static final int SLAB_BYTES = 4 << 20;
+
+    /** A cache is released after this many ticks without activity. By then, written data has normally been tiered. */
+    static final int IDLE_TICKS = 1_200;
+
+    /** Number of ticks for which loaded frames may exceed the budget, so that their readers can make progress. */
+    static final int READ_GRACE_TICKS = 10;
 
     private static final class Slab {
         final ByteBuf memory;
@@ -38,25 +47,20 @@ final class FrameCache {
     }
 
     private final ByteBufAllocator allocator;
-    private final int reservedSlabs;
-    private final MemoryBudget budget;
-    private final long maxReadBytes;
+    private final NodeBudget.Share tailShare;
+    private final NodeBudget.Share readShare;
     private final Deque<Slab> slabs = new ArrayDeque<>();
     private final Map<Long, ByteBuf> read = new LinkedHashMap<>(16, 0.75f, true);
     private long readBytes;
+    private long tailBytes;
+    private long ticksSinceWrite;
+    private long ticksSinceLoad;
+    private long ticksSinceRead;
 
-    /** Number of slabs borrowed from the budget. */
-    private int borrowedSlabs;
-
-    private int lastDenials;
-
-    /** @param budget the shared budget for slabs beyond {@code tailBytes} */
-    FrameCache(ByteBufAllocator allocator, long tailBytes, MemoryBudget budget, long maxReadBytes) {
+    FrameCache(ByteBufAllocator allocator, NodeBudget.Share tailShare, NodeBudget.Share readShare) {
         this.allocator = allocator;
-        this.reservedSlabs = Math.toIntExact(tailBytes / SLAB_BYTES);
-        this.budget = budget;
-        this.maxReadBytes = maxReadBytes;
-        this.lastDenials = budget.denials();
+        this.tailShare = tailShare;
+        this.readShare = readShare;
     }
 
     /** Returns the number of free bytes in the newest slab. */
@@ -66,44 +70,58 @@ final class FrameCache {
     }
 
     /**
-     * Adds a slab starting at {@code frame} and evicts old slabs above the limit. An evicted slab with no other
-     * references is reused, because a new allocation of this size comes from the OS and must be zeroed first.
+     * Adds a slab of at least {@code minBytes} starting at {@code frame}, and evicts old slabs above the limit. An
+     * evicted slab with no other references is reused, because a large allocation comes from the OS and must be zeroed first.
      */
-    void addSlab(long frame, long committedFrame) {
-        if (slabs.size() >= reservedSlabs + borrowedSlabs && budget.tryAcquire(borrowedSlabs)) {
-            borrowedSlabs++;
-        }
+    void addSlab(long frame, int minBytes, long committedFrame) {
+        long limit = tailShare.limit();
+        int size = Math.max(minBytes, nextSlabBytes(limit));
         ByteBuf memory = null;
-        while (slabs.size() >= reservedSlabs + borrowedSlabs && canEvictOldest(committedFrame)) {
-            ByteBuf oldest = slabs.removeFirst().memory;
-            if (memory == null && oldest.refCnt() == 1) {
+        while (tailBytes + size > limit && canEvictOldest(committedFrame, true)) {
+            ByteBuf oldest = removeOldest();
+            if (memory == null && oldest.refCnt() == 1 && oldest.capacity() == size) {
                 memory = oldest.clear();
             } else {
                 oldest.release();
             }
         }
-        slabs.addLast(new Slab(memory == null ? allocator.directBuffer(SLAB_BYTES, SLAB_BYTES) : memory, frame));
+        slabs.addLast(new Slab(memory == null ? allocator.directBuffer(size, size) : memory, frame));
+        tailBytes += size;
+        tailShare.setUsed(tailBytes);
     }
 
-    /** Releases slabs above the fair share if another partition was denied a slab. */
-    void tick(long committedFrame) {
-        int denials = budget.denials();
-        int surplus = denials == lastDenials ? 0 : borrowedSlabs - budget.fairShare();
-        lastDenials = denials;
-        for (int left = surplus; left > 0; left--) {
-            if (slabs.size() > reservedSlabs + borrowedSlabs - 1) {
-                if (!canEvictOldest(committedFrame)) {
-                    return;
-                }
-                slabs.removeFirst().memory.release();
-            }
-            budget.release(borrowedSlabs--);
+    /** Doubles the slab size as long as two slabs fit within the limit. */
+    private int nextSlabBytes(long limit) {
+        long doubled = slabs.isEmpty() ? 0 : 2L * slab().capacity();
+        long size = Math.min(SLAB_BYTES, Math.min(doubled, limit / 2));
+        return (int) Math.max(MIN_SLAB_BYTES, Long.highestOneBit(size));
+    }
+
+    /**
+     * Releases memory that other partitions need or that this one no longer uses.
+     *
+     * @param hasOpenFrame whether the newest slab holds records that are not sealed yet
+     */
+    void tick(long committedFrame, boolean hasOpenFrame) {
+        long limit = ++ticksSinceWrite >= IDLE_TICKS ? 0 : tailShare.limit();
+        while (tailBytes > limit && canEvictOldest(committedFrame, hasOpenFrame)) {
+            removeOldest().release();
+        }
+        tailShare.setUsed(tailBytes);
+        ticksSinceRead++;
+        if (++ticksSinceLoad >= READ_GRACE_TICKS) {
+            trimRead(ticksSinceRead >= IDLE_TICKS ? 0 : readShare.limit());
         }
     }
 
-    /** Returns whether the oldest slab can be evicted. */
-    private boolean canEvictOldest(long committedFrame) {
-        return slabs.size() > 1 && slabs.getFirst().lastFrame() <= committedFrame;
+    private boolean canEvictOldest(long committedFrame, boolean keepNewest) {
+        return slabs.size() > (keepNewest ? 1 : 0) && slabs.getFirst().lastFrame() <= committedFrame;
+    }
+
+    private ByteBuf removeOldest() {
+        ByteBuf oldest = slabs.removeFirst().memory;
+        tailBytes -= oldest.capacity();
+        return oldest;
     }
 
     /** Returns the buffer that holds the open frame. Its writer index is the append position. */
@@ -116,6 +134,7 @@ final class FrameCache {
         Slab slab = slabs.getLast();
         assert frame == slab.lastFrame() + 1 : "frame " + frame + " is out of sequence after " + slab.lastFrame();
         slab.frames.add(view);
+        ticksSinceWrite = 0;
     }
 
     /** Caches a frame read from the log. Ownership of {@code bytes} passes to the cache. */
@@ -126,19 +145,38 @@ final class FrameCache {
             readBytes -= previous.readableBytes();
             previous.release();
         }
-        Iterator<ByteBuf> eldest = read.values().iterator();
-        while (readBytes > maxReadBytes && read.size() > 1) {
+        ticksSinceLoad = 0;
+        ticksSinceRead = 0;
+        trimRead(Math.max(readLimit(), bytes.readableBytes()));
+    }
+
+    /** Returns the current size limit of the read cache in bytes, which is enough for at least two reads. */
+    long readLimit() {
+        return Math.max(2L * Partition.READ_AHEAD_BYTES, readShare.limit());
+    }
+
+    private void trimRead(long limit) {
+        while (readBytes > limit) {
+            Iterator<ByteBuf> eldest = read.values().iterator();
             ByteBuf evicted = eldest.next();
             eldest.remove();
             readBytes -= evicted.readableBytes();
             evicted.release();
         }
+        readShare.setUsed(readBytes);
     }
 
     @Nullable
     ByteBuf get(long frame) {
         ByteBuf tail = getFromTail(frame);
-        return tail != null ? tail : read.get(frame);
+        if (tail != null) {
+            return tail;
+        }
+        ByteBuf loaded = read.get(frame);
+        if (loaded != null) {
+            ticksSinceRead = 0;
+        }
+        return loaded;
     }
 
     /** Searches the slabs from newest to oldest; there are few slabs, and most lookups are for recent frames. */
@@ -154,15 +192,15 @@ final class FrameCache {
     }
 
     long bytes() {
-        return (long) slabs.size() * SLAB_BYTES + readBytes;
+        return tailBytes + readBytes;
     }
 
     void release() {
         slabs.forEach(slab -> slab.memory.release());
         slabs.clear();
-        while (borrowedSlabs > 0) {
-            budget.release(borrowedSlabs--);
-        }
+        tailBytes = 0;
+        tailShare.close();
+        readShare.close();
         read.values().forEach(ByteBuf::release);
         read.clear();
         readBytes = 0;

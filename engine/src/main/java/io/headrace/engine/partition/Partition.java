@@ -81,9 +81,8 @@ public final class Partition<C, R> {
         this.rows = machine.rows();
         this.cache = new FrameCache(
                 PooledByteBufAllocator.DEFAULT,
-                options.tailCacheBytes(),
-                options.sharedTailBudget(),
-                options.readCacheBytes());
+                options.budgets().tailCache().newShare(options.tailCacheBytes()),
+                options.budgets().readCache().newShare(options.readCacheBytes()));
         this.turn = new PartitionTurn<>(this);
     }
 
@@ -146,7 +145,7 @@ public final class Partition<C, R> {
         }
         ServingContext current = serving;
         if (phase == Phase.SERVING && current != null) {
-            cache.tick(current.frames.committed());
+            cache.tick(current.frames.committed(), !current.frames.isEmpty());
             current.checkpointer.tick();
             current.backPressure.resume();
             Throwable failure = current.log.failure();

@@ -7,8 +7,7 @@ package io.headrace.engine.partition;
  * @param maxFramesInFlight the maximum number of unacknowledged frames, 1 to 1,024. Below this limit, a frame is sent
  *     as soon as the queued tasks have run; otherwise it keeps accumulating records
  * @param tailCacheBytes memory for this owner's newest frames, at least two slabs of {@link FrameCache#SLAB_BYTES}
- * @param sharedTailBudget additional tail cache slabs shared by the node's partitions. A busy partition borrows capacity from
- *     idle ones to keep its data in memory until it is written to long-term storage
+ * @param budgets the node's budgets, which lower this partition's byte limits while other partitions use them
  * @param readCacheBytes memory for older frames read back from the log
  * @param checkpointBytes the number of logged bytes that triggers a checkpoint
  * @param checkpointFrames the number of logged frames that triggers a checkpoint
@@ -20,7 +19,7 @@ package io.headrace.engine.partition;
 public record PartitionOptions(
         int maxFramesInFlight,
         long tailCacheBytes,
-        MemoryBudget sharedTailBudget,
+        PartitionBudgets budgets,
         long readCacheBytes,
         long checkpointBytes,
         long checkpointFrames,
@@ -52,18 +51,13 @@ public record PartitionOptions(
         this(
                 maxFramesInFlight,
                 tailCacheBytes,
-                MemoryBudget.NONE,
+                PartitionBudgets.UNLIMITED,
                 readCacheBytes,
                 checkpointBytes,
                 checkpointFrames,
                 DEFAULT_CHECKPOINT_ROW_BYTES,
                 DEFAULT_CHECKPOINT_MILLIS,
                 false);
-    }
-
-    /** Creates a slab budget of {@code bytes} bytes, shared by {@code partitions} partitions. */
-    public static MemoryBudget sharedTailBudget(long bytes, int partitions) {
-        return new MemoryBudget(0, Math.max(0, bytes) / FrameCache.SLAB_BYTES, partitions);
     }
 
     public PartitionOptions {

@@ -51,7 +51,7 @@ public final class PartitionRecovery {
     private final @Nullable LayeredState rows;
     private final PartitionLog log;
     private final PartitionCheckpoints store;
-    private final PartitionOptions options;
+    private final NodeBudget.Share rowShare;
     private final LogPrefetcher prefetcher;
 
     /** Frames still to be applied, starting with the current one. */
@@ -75,7 +75,7 @@ public final class PartitionRecovery {
         this.rows = machine.rows();
         this.log = log;
         this.store = store;
-        this.options = options;
+        this.rowShare = options.budgets().changedRows().newShare(options.checkpointRowBytes());
         this.prefetcher = new LogPrefetcher(log, readBytes);
         this.replay = new FrameReplayer(machine, 1);
     }
@@ -155,14 +155,17 @@ public final class PartitionRecovery {
 
     /** Releases the buffered frames. The log and the checkpoint store must already be closed. */
     void close() {
+        rowShare.close();
         prefetcher.close();
         replay.finish();
+        rowShare.close();
         pendingFrames.forEach(ByteBuf::release);
         pendingFrames.clear();
     }
 
     private void replay(Callback<Result> recovered) {
-        if (rows != null && rows.changedBytes() >= options.checkpointRowBytes()) {
+        rowShare.setUsed(rows == null ? 0 : rows.changedBytes());
+        if (rows != null && rows.changedBytes() >= rowShare.limit()) {
             write(rows, recovered);
         } else if (replay.next() == log.nextFrame()) {
             replay.finish();

@@ -263,7 +263,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
 
     @Override
     public void prefetch(long frame, int bytes) {
-        current().loader.prefetch(frame, (int) Math.min(bytes, partition.options.readCacheBytes() / 2));
+        current().loader.prefetch(frame, (int) Math.min(bytes, partition.cache.readLimit() / 2));
     }
 
     @Override

@@ -24,8 +24,8 @@ final class RowWriter {
     private static final long MAX_WRITE_MILLIS = 60_000;
 
     /**
-     * While rows cannot be written, the partition fails once they reach both this multiple of {@link #thresholdBytes} and 64
-     * MiB.
+     * While rows cannot be written, the partition fails once they reach both 64 MiB and this multiple of the
+     * partition's maximum threshold or, together with the rows of other partitions, of the node's budget.
      */
     private static final int MAX_BACKLOG_FACTOR = 4;
 
@@ -43,7 +43,9 @@ final class RowWriter {
     private final String name;
     private final LayeredState rows;
     private final PartitionCheckpoints store;
-    private final long thresholdBytes;
+    private final NodeBudget budget;
+    private final NodeBudget.Share share;
+    private final long maxThresholdBytes;
     private final Clock clock;
     private final Consumer<Throwable> onFatalError;
     private final Backoff backoff = new Backoff(RETRY_MILLIS, RETRY_MILLIS);
@@ -54,18 +56,19 @@ final class RowWriter {
     /** The error from the last attempt, or empty if it succeeded. */
     private String lastError = "";
 
-    /** @param thresholdBytes the heap usage of changed rows that triggers a write */
     RowWriter(
             String name,
             LayeredState rows,
             PartitionCheckpoints store,
-            long thresholdBytes,
+            PartitionOptions options,
             Clock clock,
             Consumer<Throwable> onFatalError) {
         this.name = name;
         this.rows = rows;
         this.store = store;
-        this.thresholdBytes = thresholdBytes;
+        this.budget = options.budgets().changedRows();
+        this.maxThresholdBytes = options.checkpointRowBytes();
+        this.share = budget.newShare(maxThresholdBytes);
         this.clock = clock;
         this.onFatalError = onFatalError;
     }
@@ -73,8 +76,12 @@ final class RowWriter {
     /** Fails the partition if its changed rows cannot be written and use too much memory. */
     void tick() {
         long changed = rows.changedBytes();
+        share.setUsed(changed);
         boolean isStuck = writing || !lastError.isEmpty();
-        boolean exceedsLimit = changed >= MIN_UNWRITTEN_BYTES && changed / MAX_BACKLOG_FACTOR >= thresholdBytes;
+        boolean exceedsLimit = isExcessive(changed, maxThresholdBytes)
+                || (!lastError.isEmpty()
+                        && changed >= thresholdBytes()
+                        && isExcessive(budget.used(), budget.capacity()));
         boolean timedOut = writing && isBacklogHigh() && clock.millis() - writingSince >= MAX_WRITE_MILLIS;
         if ((isStuck && exceedsLimit) || timedOut) {
             onFatalError.accept(new LogException(
@@ -89,7 +96,20 @@ final class RowWriter {
      * wait indefinitely.
      */
     boolean isBacklogHigh() {
-        return lastError.isEmpty() && rows.changedBytes() / HIGH_BACKLOG_FACTOR >= thresholdBytes;
+        return lastError.isEmpty() && rows.changedBytes() / HIGH_BACKLOG_FACTOR >= thresholdBytes();
+    }
+
+    private static boolean isExcessive(long unwrittenBytes, long thresholdBytes) {
+        return unwrittenBytes >= MIN_UNWRITTEN_BYTES && unwrittenBytes / MAX_BACKLOG_FACTOR >= thresholdBytes;
+    }
+
+    /** Returns the heap usage of changed rows that triggers a write. */
+    private long thresholdBytes() {
+        return share.limit();
+    }
+
+    void close() {
+        share.close();
     }
 
     boolean isWriting() {
@@ -98,7 +118,7 @@ final class RowWriter {
 
     /** Returns whether enough rows have changed to start a write. */
     boolean isDue() {
-        return !writing && rows.changedBytes() >= thresholdBytes && !backoff.isBackingOff(clock.millis());
+        return !writing && rows.changedBytes() >= thresholdBytes() && !backoff.isBackingOff(clock.millis());
     }
 
     /**

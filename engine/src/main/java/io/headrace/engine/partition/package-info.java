@@ -26,10 +26,12 @@
  * unreadable frame fails only the commands that need it. {@code RowBackPressure} defers large changes while row writes
  * to the local disk are backlogged.
  *
- * <p><b>Memory.</b> Frames are built in 4 MiB slabs, which then serve as the tail cache. One buffer per frame would
- * waste 1 MiB on a single append or require a second copy. Each partition has some reserved slabs. Active partitions
- * borrow more from a shared {@link io.headrace.engine.partition.MemoryBudget} and return those above their fair share
- * under contention. This keeps a busy partition's data in memory until it is written to long-term storage.
+ * <p><b>Memory.</b> Frames are built in slabs, which then serve as the tail cache. One buffer per frame would waste
+ * 1 MiB on a single append or require a second copy. A node may own hundreds of partitions, so slabs start at 16 KiB,
+ * double up to 4 MiB, and are released when the partition is idle. Nothing is reserved for a partition: its caches,
+ * changed rows and log to replay each count against a {@link io.headrace.engine.partition.NodeBudget}. A busy partition
+ * can use most of a budget, which keeps its data in memory until it is written to long-term storage, and gives memory
+ * back as others become busy.
  *
  * <p><b>Checkpoints</b> are taken in stages by {@code Checkpointer}. To bound heap usage, changed rows are also written
  * to the local database during replay and while checkpoints are failing. If those writes fail too, the partition stops

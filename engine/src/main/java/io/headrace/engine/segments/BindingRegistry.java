@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand.Read;
 import io.netty.util.collection.LongObjectHashMap;
@@ -29,7 +30,7 @@ public final class BindingRegistry {
     static final int BINDING_BYTES = 256;
 
     private final LongObjectMap<Connection> connections = new LongObjectHashMap<>();
-    private final long maxBytes;
+    private final NodeBudget.Share share;
     private long nextNumber;
     private int waitingReads;
 
@@ -88,10 +89,10 @@ public final class BindingRegistry {
     /**
      * Creates an empty registry.
      *
-     * @param maxBytes the heap limit for bound writers and waiting reads
+     * @param share the heap for bound writers and waiting reads
      */
-    public BindingRegistry(long maxBytes) {
-        this.maxBytes = maxBytes;
+    public BindingRegistry(NodeBudget.Share share) {
+        this.share = share;
     }
 
     int waitingReads() {
@@ -130,22 +131,24 @@ public final class BindingRegistry {
     }
 
     private boolean isFull() {
-        return bytes + SegmentCache.SEGMENT_BYTES + BINDING_BYTES > maxBytes;
+        return SegmentCache.SEGMENT_BYTES + BINDING_BYTES > share.remaining();
     }
 
     private String heapLimitMessage() {
         return "writers and waiting reads have reached their heap limit (" + bytes / 1024
-                + " KiB in use); increase the heap size";
+                + " KiB in use by this partition); increase the heap size";
     }
 
     /** Accounts for the memory of a new binding. Must be called before the binding is added. */
     private void reserveMemory(SegmentBindings bindings) {
         bytes += BINDING_BYTES + (bindings.isInUse() ? 0 : SegmentCache.SEGMENT_BYTES);
+        share.setUsed(bytes);
     }
 
     /** Releases the memory accounted for a binding. Must be called after the binding is removed. */
     private void releaseMemory(SegmentBindings bindings) {
         bytes -= BINDING_BYTES + (bindings.isInUse() ? 0 : SegmentCache.SEGMENT_BYTES);
+        share.setUsed(bytes);
     }
 
     boolean isBound(Segment segment, UUID writerId, long connectionId) {
@@ -284,6 +287,7 @@ public final class BindingRegistry {
 
     /** Clears all bindings and fails all waiting reads. */
     public void onPartitionLost(String reason) {
+        share.setUsed(0);
         for (Connection connection : connections.values()) {
             connection.reads.forEach(read -> read.replyTo.lost(reason));
             connection.reads.clear();

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.engine.partition.NodeBudget;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.HashMap;
@@ -22,7 +23,7 @@ final class SegmentCache {
     private static final int INCLUDED_ENTRIES = 4;
 
     private final ChunkCatalog chunks;
-    private final long capacity;
+    private final NodeBudget.Share share;
     private final DirtySegmentTracker dirty;
     private final Map<String, Segment> byName = new HashMap<>();
     private final LongObjectMap<Segment> byId = new LongObjectHashMap<>();
@@ -30,11 +31,11 @@ final class SegmentCache {
     private @Nullable Segment newest;
     private long bytes;
 
-    /** @param capacity the size in bytes above which idle segments are evicted; at least one segment is always kept */
-    SegmentCache(SegmentRows rows, ChunkCatalog chunks, long capacity) {
+    /** @param share sets the size in bytes above which idle segments are evicted; at least one segment is always kept */
+    SegmentCache(SegmentRows rows, ChunkCatalog chunks, NodeBudget.Share share) {
         this.chunks = chunks;
-        this.capacity = capacity;
-        this.dirty = new DirtySegmentTracker(rows, count(capacity));
+        this.share = share;
+        this.dirty = new DirtySegmentTracker(rows, count(share.limit()));
     }
 
     private static int count(long bytes) {
@@ -43,7 +44,7 @@ final class SegmentCache {
 
     /** Returns the number of typically sized idle segments that fit in the cache. */
     int capacity() {
-        return count(capacity);
+        return count(share.limit());
     }
 
     int count() {
@@ -115,6 +116,8 @@ final class SegmentCache {
      *     must wait for that frame
      */
     void trim(int maxSegments, long committedFrame) {
+        share.setUsed(bytes);
+        long capacity = share.limit();
         for (int left = maxSegments; left > 0 && bytes > capacity && byId.size() > 1; left--) {
             Segment segment = oldest;
             if (segment == null) {

@@ -1,13 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.engine.partition.NodeBudget;
+
 /**
  * Heap limits for the segments of one partition, in bytes.
  *
  * @param idleBytes the limit above which idle segments are evicted to rows
  * @param pinnedBytes the limit for bound writers, waiting reads and the segments they pin
+ * @param idleBudget the node's budget for idle segments
+ * @param pinnedBudget the node's budget for bound writers, waiting reads and the segments they pin
  */
-public record SegmentMemoryLimits(long idleBytes, long pinnedBytes) {
+public record SegmentMemoryLimits(long idleBytes, long pinnedBytes, NodeBudget idleBudget, NodeBudget pinnedBudget) {
     /**
      * Holds about 32,768 idle segments, plus 53,000 segments with one writer each or one segment with 260,000 writers.
      */
@@ -20,10 +24,16 @@ public record SegmentMemoryLimits(long idleBytes, long pinnedBytes) {
         }
     }
 
-    /** Divides a heap evenly among partitions, using an eighth for idle segments and a quarter for pinned ones. */
-    public static SegmentMemoryLimits perPartition(long heapBytes, int partitions) {
-        return new SegmentMemoryLimits(
-                Math.max(1, heapBytes / 8 / partitions), Math.max(1, heapBytes / 4 / partitions));
+    /** Creates limits that do not depend on other partitions. */
+    public SegmentMemoryLimits(long idleBytes, long pinnedBytes) {
+        this(idleBytes, pinnedBytes, NodeBudget.UNLIMITED, NodeBudget.UNLIMITED);
+    }
+
+    /** Creates limits for partitions that share an eighth of a heap for idle segments and a quarter for pinned ones. */
+    public static SegmentMemoryLimits sharing(long heapBytes) {
+        long idle = heapBytes / 8;
+        long pinned = heapBytes / 4;
+        return new SegmentMemoryLimits(idle, pinned, new NodeBudget(idle), new NodeBudget(pinned));
     }
 
     /** Returns limits that fit the given number of typically sized idle segments. Intended for tests. */

@@ -6,6 +6,7 @@ import io.headrace.codecs.name.Slots;
 import io.headrace.engine.calls.CallStamp;
 import io.headrace.engine.dispatch.CommandTable;
 import io.headrace.engine.partition.ConfirmedTurn;
+import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.StateMachine;
 import io.headrace.engine.partition.Turn;
@@ -38,6 +39,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
 
     private final CommandTable<SegmentCommand, SegmentReply, Turn<SegmentCommand, SegmentReply>> commands =
             new CommandTable<>(SegmentCommand.class);
+    private final NodeBudget.Share cacheShare;
     private final SegmentsState state;
     private final BindingRegistry connections;
     private final SegmentLoadTracker loads;
@@ -72,8 +74,9 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             SegmentLoadListener reports,
             @Nullable TierContext tier,
             SegmentMemoryLimits memory) {
-        this.connections = new BindingRegistry(memory.pinnedBytes());
-        this.state = new SegmentsState(memory.idleBytes());
+        this.connections = new BindingRegistry(memory.pinnedBudget().newShare(memory.pinnedBytes()));
+        this.cacheShare = memory.idleBudget().newShare(memory.idleBytes());
+        this.state = new SegmentsState(cacheShare);
         this.loads = new SegmentLoadTracker(options, reports);
         this.tiering = tier == null ? null : new TieringManager(state, tier, allocator, this::executeOrDefer);
         this.reads = new SegmentReadHandler(
@@ -574,9 +577,13 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
 
     @Override
     public void lost(String reason) {
-        connections.onPartitionLost(reason);
-        if (tiering != null) {
-            tiering.onPartitionLost(reason);
+        cacheShare.close();
+        try {
+            connections.onPartitionLost(reason);
+        } finally {
+            if (tiering != null) {
+                tiering.onPartitionLost(reason);
+            }
         }
     }
 

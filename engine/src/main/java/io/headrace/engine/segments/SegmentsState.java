@@ -4,6 +4,7 @@ package io.headrace.engine.segments;
 import io.headrace.engine.calls.CallOrder;
 import io.headrace.engine.dispatch.TypeTable;
 import io.headrace.engine.log.LogException;
+import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.state.LayeredState;
 import io.headrace.engine.state.NotInMemory;
 import io.headrace.engine.state.RowRead;
@@ -59,7 +60,11 @@ public final class SegmentsState {
      * @param cacheBytes the cache size in bytes above which idle segments are evicted
      */
     public SegmentsState(long cacheBytes) {
-        this.cache = new SegmentCache(rows, chunks, cacheBytes);
+        this(NodeBudget.UNLIMITED.newShare(cacheBytes));
+    }
+
+    SegmentsState(NodeBudget.Share cacheShare) {
+        this.cache = new SegmentCache(rows, chunks, cacheShare);
         registerHandlers();
     }
 

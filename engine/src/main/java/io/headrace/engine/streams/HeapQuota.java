@@ -1,15 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
+import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.streams.api.StreamReply.Code;
 import io.headrace.engine.streams.api.StreamReply.Failed;
-import io.headrace.engine.streams.api.StreamsOptions;
+import io.headrace.engine.streams.api.StreamsBudgets;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the heap usage of a partition's state, which is held entirely in memory. At 80% of the limit, new resources
+ * Limits the heap usage of the state, which is held entirely in memory. The limit applies to all of a node's
+ * partitions together. At 80% of the limit, new resources
  * are rejected; at the limit, existing resources cannot grow. Commands that free memory are always executed, and work
  * in progress is completed.
  */
@@ -19,25 +21,47 @@ final class HeapQuota {
 
     private final StateSizeEstimator size;
     private final int partition;
+    private final NodeBudget budget;
+    private final NodeBudget.Share stateShare;
+    private final NodeBudget.Share outcomeShare;
     private final long creationLimit;
     private final long growthLimit;
     private long nextWarning;
 
-    HeapQuota(StateSizeEstimator size, StreamsOptions options) {
+    HeapQuota(StateSizeEstimator size, int partition, StreamsBudgets budgets) {
         this.size = size;
-        this.partition = options.partition();
-        this.growthLimit = options.heapBytes();
+        this.partition = partition;
+        this.budget = budgets.state();
+        this.stateShare = budget.newShare();
+        this.outcomeShare = budgets.outcomes().newShare();
+        this.growthLimit = budget.capacity();
         this.creationLimit = growthLimit / 5 * 4;
+    }
+
+    /** Makes this partition's usage visible to the node's other partitions. */
+    void report(long outcomeBytes) {
+        stateShare.setUsed(size.bytes());
+        outcomeShare.setUsed(outcomeBytes);
+    }
+
+    void close() {
+        stateShare.close();
+        outcomeShare.close();
+    }
+
+    private long usedBytes() {
+        stateShare.setUsed(size.bytes());
+        return budget.used();
     }
 
     /** Returns whether another scope, stream, reader group or table may be created. */
     boolean allowsCreation() {
-        return size.bytes() < creationLimit;
+        return usedBytes() < creationLimit;
     }
 
     /** Returns whether existing streams, reader groups and tables may grow. */
     boolean allowsGrowth() {
-        return size.bytes() < growthLimit;
+        return usedBytes() < growthLimit;
     }
 
     /**
@@ -51,7 +75,7 @@ final class HeapQuota {
     /** Creates the reply for a rejected command, and logs a warning at most once per hour. */
     Failed rejection(long now) {
         String message = "metadata heap quota exceeded: streams, reader groups, tables and transactions use "
-                + mib(size.bytes()) + " (creation limit " + mib(creationLimit) + ", growth limit " + mib(growthLimit)
+                + mib(usedBytes()) + " (creation limit " + mib(creationLimit) + ", growth limit " + mib(growthLimit)
                 + "); delete unused resources or increase the server's heap size";
         if (now >= nextWarning) {
             nextWarning = now + WARNING_INTERVAL_MILLIS;
@@ -64,13 +88,13 @@ final class HeapQuota {
         return (bytes >> 20) + " MiB";
     }
 
-    /** Returns the remaining quota in bytes. */
-    long remainingBytes() {
-        return Math.max(0, growthLimit - size.bytes());
+    /** Returns the heap available for transaction outcomes: at most a quarter of the remaining quota. */
+    long outcomeBytes() {
+        return Math.min(outcomeShare.limit(), Math.max(0, growthLimit - usedBytes()) / 4);
     }
 
     /** Returns the heap usage as a fraction of the limit. */
     double utilization() {
-        return (double) size.bytes() / growthLimit;
+        return (double) usedBytes() / growthLimit;
     }
 }

@@ -17,6 +17,7 @@ import io.headrace.engine.streams.api.StreamCallSender;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.engine.streams.api.StreamsBudgets;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.netty.buffer.ByteBuf;
 import java.util.HashSet;
@@ -75,9 +76,19 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     private final TimeQueryHandler times = new TimeQueryHandler();
     private final MirroredStreamHandler mirroring = new MirroredStreamHandler();
 
+    /** Creates a state machine that has {@link StreamsOptions#heapBytes} to itself. */
+    public StreamsMachine(
+            StreamsOptions options,
+            SegmentCallSender segments,
+            StreamCallSender streams,
+            Consumer<StreamCommand> self) {
+        this(options, StreamsBudgets.of(options.heapBytes()), segments, streams, self);
+    }
+
     /**
      * Creates a state machine with empty state.
      *
+     * @param budgets the heap shared with the node's other partitions, used instead of {@link StreamsOptions#heapBytes}
      * @param segments sends commands to {@code segments} partitions
      * @param streams sends commands to {@code streams} partitions, including this one
      * @param self submits a command to this partition without expecting a reply. May be called from any thread and must
@@ -85,13 +96,14 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
      */
     public StreamsMachine(
             StreamsOptions options,
+            StreamsBudgets budgets,
             SegmentCallSender segments,
             StreamCallSender streams,
             Consumer<StreamCommand> self) {
         this.options = options;
         this.workflows = new WorkflowRunner(segments, streams, self, options);
         this.waiters = WaiterRegistry.failing(options.waitMillis());
-        this.quota = new HeapQuota(state.size, options);
+        this.quota = new HeapQuota(state.size, options.partition(), budgets);
         this.autoScaling = new AutoScaler(options.scaling());
         this.transactions = new TransactionCoordinator(options);
         this.prepared = new PreparedTransactionManager(transactions);
@@ -358,6 +370,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     @Override
     public void tick(Turn<StreamCommand, StreamReply> turn) {
         StreamsContext c = context(turn);
+        quota.report(state.completed.bytes());
         waiters.tick(turn);
         transactions.tick(c);
         commit.tick(c);
@@ -381,6 +394,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
 
     @Override
     public void lost(String reason) {
+        quota.close();
         waiters.onPartitionLost(reason);
         transactions.onPartitionLost(reason);
     }

@@ -204,10 +204,10 @@ final class TransactionCoordinator implements Workflow {
         }
     }
 
-    /** Returns the heap allowance for outcomes: a quarter of the remaining quota, within fixed bounds. */
+    /** Returns the heap allowance for outcomes, within fixed bounds. */
     private static long completedBytes(StreamsContext c) {
         return Math.max(
-                MIN_COMPLETED_BYTES, Math.min(MAX_COMPLETED_BYTES, c.quota().remainingBytes() / 4));
+                MIN_COMPLETED_BYTES, Math.min(MAX_COMPLETED_BYTES, c.quota().outcomeBytes()));
     }
 
     void state(StreamCommand.GetTransactionState command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {

@@ -69,7 +69,7 @@ final class TransactionOutcomeCache {
     }
 
     /** Returns the estimated heap usage of all outcomes. */
-    private long bytes() {
+    long bytes() {
         return BYTES_PER_OUTCOME * all.size() + BYTES_PER_STREAM * streams.size();
     }
 

@@ -5,14 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class FrameCacheTest {
-    private final FrameCache cache =
-            new FrameCache(UnpooledByteBufAllocator.DEFAULT, 2L * FrameCache.SLAB_BYTES, MemoryBudget.NONE, 0);
+    private final FrameCache cache = new FrameCache(
+            UnpooledByteBufAllocator.DEFAULT,
+            NodeBudget.UNLIMITED.newShare(2L * FrameCache.SLAB_BYTES),
+            NodeBudget.UNLIMITED.newShare(0));
 
     @AfterEach
     void release() {
@@ -45,39 +49,50 @@ class FrameCacheTest {
     void retainsUncommittedFrames() {
         fillSlab(1);
         fillSlab(2);
-        cache.addSlab(3, 0);
+        cache.addSlab(3, FrameCache.SLAB_BYTES, 0);
         assertThat(frame(1).getLong(0)).isEqualTo(1);
         assertThat(cache.bytes()).isEqualTo(3L * FrameCache.SLAB_BYTES);
     }
 
     @Test
-    void borrowsSharedSlabsAndReturnsThemUnderContention() {
-        MemoryBudget budget = new MemoryBudget(0, 4, 2);
-        FrameCache busy = new FrameCache(UnpooledByteBufAllocator.DEFAULT, 2L * FrameCache.SLAB_BYTES, budget, 0);
-        FrameCache late = new FrameCache(UnpooledByteBufAllocator.DEFAULT, 2L * FrameCache.SLAB_BYTES, budget, 0);
-        for (int i = 1; i <= 10; i++) {
-            fillSlab(busy, i);
+    void startsSmallAndDoublesSlabs() {
+        assertThat(IntStream.rangeClosed(1, 10)
+                        .map(frame -> fillSlab(cache, frame, 1).capacity() >> 10))
+                .containsExactly(16, 32, 64, 128, 256, 512, 1024, 2048, 4096, 4096);
+    }
+
+    @Test
+    void releasesIdleMemoryExceptForOpenAndUncommittedFrames() {
+        fillSlab(2);
+        fillSlab(3);
+        cache.addRead(1, UnpooledByteBufAllocator.DEFAULT.buffer().writeLong(1));
+        for (int i = 0; i < FrameCache.IDLE_TICKS; i++) {
+            cache.tick(1, false);
         }
-        assertThat(busy.bytes()).isEqualTo(6L * FrameCache.SLAB_BYTES);
-        for (int i = 1; i <= 3; i++) {
-            fillSlab(late, i);
+        assertThat(cache.bytes()).isEqualTo(2L * FrameCache.SLAB_BYTES);
+        cache.tick(3, true);
+        assertThat(cache.bytes()).isEqualTo(FrameCache.SLAB_BYTES);
+        cache.tick(3, false);
+        assertThat(cache.bytes()).isZero();
+        assertThat(fillSlab(cache, 4, 1).capacity()).isEqualTo(FrameCache.MIN_SLAB_BYTES);
+    }
+
+    @Test
+    void keepsManyBusyPartitionsWithinTheBudget() {
+        NodeBudget budget = new NodeBudget(8L * FrameCache.SLAB_BYTES);
+        List<FrameCache> caches = new ArrayList<>();
+        for (int i = 0; i < 64; i++) {
+            FrameCache next = new FrameCache(UnpooledByteBufAllocator.DEFAULT, budget.newShare(), budget.newShare());
+            caches.add(next);
+            for (int frame = 1; frame <= 20; frame++) {
+                fillSlab(next, frame, 1);
+            }
+            assertThat(next.bytes()).isGreaterThan(budget.capacity() / caches.size() / 2);
+            caches.forEach(each -> each.tick(20, false));
+            assertThat(caches.stream().mapToLong(FrameCache::bytes).sum()).isLessThanOrEqualTo(budget.capacity());
         }
-        assertThat(late.bytes()).as("shared budget is exhausted").isEqualTo(2L * FrameCache.SLAB_BYTES);
-        busy.tick(10);
-        assertThat(busy.bytes()).as("cache shrinks to its fair share").isEqualTo(4L * FrameCache.SLAB_BYTES);
-        assertThat(busy.get(7)).isNotNull();
-        assertThat(busy.get(6)).isNull();
-        for (int i = 4; i <= 9; i++) {
-            fillSlab(late, i);
-        }
-        assertThat(late.bytes()).isEqualTo(4L * FrameCache.SLAB_BYTES);
-        busy.tick(10);
-        assertThat(busy.bytes()).as("cache keeps its fair share").isEqualTo(4L * FrameCache.SLAB_BYTES);
-        busy.release();
-        late.release();
-        assertThat(IntStream.range(0, 5).filter(i -> budget.tryAcquire(i)).count())
-                .as("all slabs are returned to the budget")
-                .isEqualTo(4);
+        caches.forEach(FrameCache::release);
+        assertThat(budget.used()).isZero();
     }
 
     private ByteBuf frame(long number) {
@@ -86,11 +101,11 @@ class FrameCacheTest {
 
     /** Adds a slab with one frame that contains its own number. All earlier frames are treated as committed. */
     private ByteBuf fillSlab(long frame) {
-        return fillSlab(cache, frame);
+        return fillSlab(cache, frame, FrameCache.SLAB_BYTES);
     }
 
-    private static ByteBuf fillSlab(FrameCache cache, long frame) {
-        cache.addSlab(frame, frame - 1);
+    private static ByteBuf fillSlab(FrameCache cache, long frame, int minBytes) {
+        cache.addSlab(frame, minBytes, frame - 1);
         ByteBuf slab = cache.slab();
         slab.writeLong(frame);
         cache.add(frame, slab.slice(0, Long.BYTES));

@@ -19,8 +19,10 @@ import org.junit.jupiter.api.Test;
 class FrameLoaderTest {
     private static final int MIB = 1 << 20;
 
-    private final FrameCache cache =
-            new FrameCache(UnpooledByteBufAllocator.DEFAULT, 2L * FrameCache.SLAB_BYTES, MemoryBudget.NONE, 64 * MIB);
+    private final FrameCache cache = new FrameCache(
+            UnpooledByteBufAllocator.DEFAULT,
+            NodeBudget.UNLIMITED.newShare(2L * FrameCache.SLAB_BYTES),
+            NodeBudget.UNLIMITED.newShare(64 * MIB));
     private final Log log = new Log();
     private final List<Throwable> fatalErrors = new ArrayList<>();
     private final List<String> notifications = new ArrayList<>();

@@ -49,8 +49,10 @@ class FrameTest {
 
     @Test
     void writesVersion1Format() {
-        FrameCache cache =
-                new FrameCache(UnpooledByteBufAllocator.DEFAULT, 2L * FrameCache.SLAB_BYTES, MemoryBudget.NONE, 0);
+        FrameCache cache = new FrameCache(
+                UnpooledByteBufAllocator.DEFAULT,
+                NodeBudget.UNLIMITED.newShare(2L * FrameCache.SLAB_BYTES),
+                NodeBudget.UNLIMITED.newShare(0));
         FrameBuilder builder = new FrameBuilder(cache, 7, 42);
         builder.append(new Text(3, "ab"), 0);
         ByteBuf body = builder.append(new Text(4, "c"), 0);
@@ -78,8 +80,10 @@ class FrameTest {
 
     @Test
     void dropsIncompleteBatchOnNewEpoch() {
-        FrameCache cache =
-                new FrameCache(UnpooledByteBufAllocator.DEFAULT, 2L * FrameCache.SLAB_BYTES, MemoryBudget.NONE, 0);
+        FrameCache cache = new FrameCache(
+                UnpooledByteBufAllocator.DEFAULT,
+                NodeBudget.UNLIMITED.newShare(2L * FrameCache.SLAB_BYTES),
+                NodeBudget.UNLIMITED.newShare(0));
         FrameBuilder builder = new FrameBuilder(cache, 1, 1);
         builder.append(new Text(3, "whole"), 0);
         builder.endBatch();

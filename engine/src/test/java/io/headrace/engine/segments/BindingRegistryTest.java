@@ -3,6 +3,7 @@ package io.headrace.engine.segments;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand.Read;
 import java.util.UUID;
@@ -12,7 +13,8 @@ import org.junit.jupiter.api.Test;
 class BindingRegistryTest {
     private static final long BOUND_SEGMENT_BYTES = SegmentCache.SEGMENT_BYTES + BindingRegistry.BINDING_BYTES;
 
-    private final BindingRegistry connections = new BindingRegistry(2 * BOUND_SEGMENT_BYTES);
+    private final BindingRegistry connections =
+            new BindingRegistry(NodeBudget.UNLIMITED.newShare(2 * BOUND_SEGMENT_BYTES));
 
     private static Segment segment(int number) {
         return new Segment(number, "s/t/" + number, false, 1000, 0);

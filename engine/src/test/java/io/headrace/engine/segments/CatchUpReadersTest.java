@@ -3,9 +3,7 @@ package io.headrace.engine.segments;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.engine.partition.MemoryBudget;
-import io.headrace.engine.segments.tier.BlockCache;
-import io.headrace.engine.segments.tier.TierContext;
+import io.headrace.engine.segments.tier.TierBudgets;
 import io.headrace.engine.segments.tier.TierLimits;
 import io.headrace.engine.segments.tier.TierOptions;
 import io.headrace.tiering.ChunkStorage;
@@ -97,7 +95,7 @@ class CatchUpReadersTest {
     void doesNotReuseBlocksReferencedByReply() {
         TierOptions large = new TierOptions(4 << 20, 20, 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = ChunkStorages.open(directory.toUri());
-                TieredPartition partition = new TieredPartition(storage, large, TierContext.blocks(0, 1))) {
+                TieredPartition partition = new TieredPartition(storage, large, TierBudgets.ofBlockCache(0))) {
             partition.open(SEGMENT);
             for (int i = 0; i < 16; i++) {
                 partition.append(SEGMENT, 1_000_000);
@@ -108,28 +106,5 @@ class CatchUpReadersTest {
                 partition.assertContents(SEGMENT, 0);
             }
         }
-    }
-
-    @Test
-    void sharesUnusedBudgetBetweenPartitions() {
-        MemoryBudget budget = TierContext.blocks(40L * BlockCache.BLOCK_BYTES, 2);
-        assertThat(budget.fairShare()).isEqualTo(20);
-        int held = 0;
-        while (budget.tryAcquire(held)) {
-            held++;
-        }
-        assertThat(held).isEqualTo(32);
-        assertThat(budget.denials())
-                .as("denials above the fair share are not counted")
-                .isZero();
-        int other = 0;
-        while (budget.tryAcquire(other)) {
-            other++;
-        }
-        assertThat(other).isEqualTo(BlockCache.GUARANTEED_BLOCKS);
-        assertThat(budget.denials()).isEqualTo(1);
-        budget.release(held);
-        assertThat(budget.tryAcquire(other)).isTrue();
-        assertThat(budget.tryAcquire(other + 1)).isFalse();
     }
 }

@@ -3,7 +3,7 @@ package io.headrace.engine.segments;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.engine.partition.MemoryBudget;
+import io.headrace.engine.partition.PartitionBudgets;
 import io.headrace.engine.partition.PartitionOptions;
 import io.headrace.engine.tables.TableCommand;
 import io.headrace.engine.tables.TableEntry;
@@ -23,7 +23,7 @@ class FullDiskTest {
     private static final ByteBuf VALUE = Unpooled.wrappedBuffer(new byte[1_000_000]);
 
     private static final PartitionOptions OPTIONS = new PartitionOptions(
-            4, 8 << 20, MemoryBudget.NONE, 2 << 20, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, 1_000_000, false);
+            4, 8 << 20, PartitionBudgets.UNLIMITED, 2 << 20, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, 1_000_000, false);
 
     private static SegmentsTestRig.ReplyCaptor put(SegmentsTestRig rig, int number) {
         SegmentsTestRig.ReplyCaptor result = new SegmentsTestRig.ReplyCaptor();

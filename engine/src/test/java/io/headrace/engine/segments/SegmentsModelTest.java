@@ -92,7 +92,7 @@ class SegmentsModelTest {
             execute(randomCommand(1_200_000 + random.nextInt(2_000_000)));
         } else {
             for (int commands = random.nextInt(4); commands >= 0; commands--) {
-                submit(randomCommand(random.nextInt(10) == 0 ? 40_000 : 100));
+                submitInGroup(randomCommand(random.nextInt(10) == 0 ? 40_000 : 100));
             }
             rig.run();
         }
@@ -104,6 +104,16 @@ class SegmentsModelTest {
     private void execute(SegmentCommand command) {
         submit(command);
         rig.run();
+    }
+
+    /** A command that does not fit in the open frame seals it, and that frame holds the state before the command. */
+    private void submitInGroup(SegmentCommand command) {
+        SegmentsModel before = model.copy();
+        long openFrame = rig.log.lastDurable() + rig.log.unsynced() + 1;
+        submit(command);
+        if (rig.log.lastDurable() + rig.log.unsynced() >= openFrame) {
+            history.put(openFrame, before);
+        }
     }
 
     private void submit(SegmentCommand command) {

@@ -95,13 +95,23 @@ class TableModelTest {
             rig.run();
         } else {
             for (int commands = random.nextInt(4); commands >= 0; commands--) {
-                submit(randomCommand());
+                submitInGroup(randomCommand());
             }
             rig.run();
         }
         assertThat(rig.lost).isNull();
         recordState();
         checkInFlight();
+    }
+
+    /** A command that does not fit in the open frame seals it, and that frame holds the state before the command. */
+    private void submitInGroup(SegmentCommand command) {
+        TableModel before = model.copy();
+        long openFrame = rig.log.lastDurable() + rig.log.unsynced() + 1;
+        submit(command);
+        if (rig.log.lastDurable() + rig.log.unsynced() >= openFrame) {
+            history.put(openFrame, before);
+        }
     }
 
     private void submit(SegmentCommand command) {

@@ -4,10 +4,10 @@ package io.headrace.engine.segments;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.partition.Loop;
-import io.headrace.engine.partition.MemoryBudget;
 import io.headrace.engine.partition.Partition;
 import io.headrace.engine.partition.PartitionListener;
 import io.headrace.engine.partition.PartitionOptions;
+import io.headrace.engine.segments.tier.TierBudgets;
 import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
 import io.headrace.engine.segments.tier.TierOptions;
@@ -53,7 +53,7 @@ final class TieredPartition implements AutoCloseable {
 
     private @Nullable ChunkStorage storage;
     private final TierOptions options;
-    private final MemoryBudget blocks;
+    private final TierBudgets blocks;
     private final boolean inLockstep;
 
     /** Virtual time in lockstep mode. Advances only while the event loop is idle. */
@@ -71,20 +71,20 @@ final class TieredPartition implements AutoCloseable {
     private boolean serving;
 
     TieredPartition(@Nullable ChunkStorage storage) {
-        this(storage, OPTIONS, TierContext.blocks(BLOCK_CACHE_BYTES, 1));
+        this(storage, OPTIONS, TierBudgets.ofBlockCache(BLOCK_CACHE_BYTES));
     }
 
-    TieredPartition(@Nullable ChunkStorage storage, TierOptions options, MemoryBudget blocks) {
+    TieredPartition(@Nullable ChunkStorage storage, TierOptions options, TierBudgets blocks) {
         this(storage, options, blocks, false);
     }
 
     /** Creates a partition whose task order is independent of storage and test speed, for tests that assert counts. */
     static TieredPartition inLockstep(@Nullable ChunkStorage storage, TierOptions options) {
-        return new TieredPartition(storage, options, TierContext.blocks(BLOCK_CACHE_BYTES, 1), true);
+        return new TieredPartition(storage, options, TierBudgets.ofBlockCache(BLOCK_CACHE_BYTES), true);
     }
 
     private TieredPartition(
-            @Nullable ChunkStorage storage, TierOptions options, MemoryBudget blocks, boolean inLockstep) {
+            @Nullable ChunkStorage storage, TierOptions options, TierBudgets blocks, boolean inLockstep) {
         this.inLockstep = inLockstep;
         this.storage = storage;
         this.options = options;

@@ -28,6 +28,7 @@ import io.headrace.engine.streams.api.StreamReply.ScaleStarted;
 import io.headrace.engine.streams.api.StreamReply.TransactionCreated;
 import io.headrace.engine.streams.api.StreamReply.TransactionStatus;
 import io.headrace.engine.streams.api.StreamReply.UpdateStreamStatus;
+import io.headrace.engine.streams.api.StreamsBudgets;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.engine.streams.api.TableConfiguration;
 import java.util.List;
@@ -91,6 +92,20 @@ class HeapQuotaTest {
                     .isInstanceOfSatisfying(
                             Failed.class, failure -> assertThat(failure.code()).isEqualTo(Code.RESOURCE_EXHAUSTED));
         }
+    }
+
+    @Test
+    void sharesQuotaWithOtherPartitionsUntilTheyClose() {
+        StateSizeEstimator size = new StateSizeEstimator();
+        size.add(new Row.ScopeRow("s", GROUP, 0, false));
+        StreamsBudgets budgets = StreamsBudgets.of(2 * size.bytes());
+        HeapQuota first = new HeapQuota(size, 0, budgets);
+        HeapQuota second = new HeapQuota(size, 1, budgets);
+        assertThat(first.allowsCreation()).isTrue();
+        second.report(0);
+        assertThat(first.allowsGrowth()).isFalse();
+        second.close();
+        assertThat(first.allowsCreation()).isTrue();
     }
 
     @Test

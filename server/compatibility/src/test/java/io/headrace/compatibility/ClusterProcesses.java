@@ -69,6 +69,10 @@ final class ClusterProcesses implements Server {
     private ServerProcess launchNode(int number) {
         List<String> arguments = new ArrayList<>(List.of(
                 "server",
+                "--segments-partitions",
+                "4",
+                "--streams-partitions",
+                "1",
                 "--cluster-manager",
                 "zookeeper",
                 "--data",

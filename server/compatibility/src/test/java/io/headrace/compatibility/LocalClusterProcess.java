@@ -28,6 +28,8 @@ final class LocalClusterProcess implements Server {
         this.command = new ArrayList<>(List.of(
                 "cluster",
                 "start",
+                "--segments-partitions",
+                "4",
                 "--data",
                 data.toString(),
                 "--controller-port",

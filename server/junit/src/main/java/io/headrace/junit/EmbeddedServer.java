@@ -48,6 +48,8 @@ public final class EmbeddedServer implements AutoCloseable {
         Path temporary = createDirectory();
         Map<String, String> all = new HashMap<>(
                 Map.of("data", temporary.toString(), "controller-port", "0", "store-port", "0", "http-port", "0"));
+        // The default follows the direct memory limit, most of which belongs to the application here.
+        all.put("cache-mib", "256");
         all.putAll(settings);
         try {
             return new EmbeddedServer(StandaloneServer.start(Settings.resolve(all, Map.of(), null)), temporary);

@@ -229,11 +229,12 @@ final class ClusterChecks {
         }
     }
 
-    private void checkPartitionCount(Setting<Integer> setting, int actual, Findings findings) {
-        if (!settings.isDefault(setting) && settings.get(setting) != actual) {
+    private void checkPartitionCount(Setting<Optional<Integer>> setting, int actual, Findings findings) {
+        int configured = settings.get(setting).orElse(actual);
+        if (configured != actual) {
             findings.problem(
                     setting.name().replace('-', ' '),
-                    "the cluster has " + actual + " partitions, but the configured value is " + settings.get(setting),
+                    "the cluster has " + actual + " partitions, but the configured value is " + configured,
                     "omit --" + setting.name() + "; the value was fixed by the first node");
         }
     }

@@ -2,6 +2,7 @@
 package io.headrace.server.doctor;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.headrace.server.Server;
 import io.headrace.server.settings.EnvVariables;
 import io.headrace.server.settings.Settings;
 import io.netty.util.internal.PlatformDependent;
@@ -28,7 +29,7 @@ final class MachineChecks {
     static void run(Settings settings, Findings findings) {
         checkJavaVersion(Runtime.version().feature(), findings);
         long directBytes = PlatformDependent.estimateMaxDirectMemory();
-        checkDirectMemory(settings.get(Settings.CACHE_MIB) * MIB, directBytes, findings);
+        checkDirectMemory(Server.cacheBytes(settings), directBytes, findings);
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             checkTotalMemory(Runtime.getRuntime().maxMemory() + directBytes, system.getTotalMemorySize(), findings);
             checkOpenFiles(system.getMaxFileDescriptorCount(), settings.get(Settings.CONNECTIONS), findings);

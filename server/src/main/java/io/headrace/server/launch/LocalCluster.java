@@ -5,9 +5,11 @@ import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.StartedComponents;
 import io.headrace.server.node.ClusterSecurity;
+import io.headrace.server.node.PartitionCounts;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
+import io.headrace.server.storage.NodeFile;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.File;
@@ -22,9 +24,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,6 +52,8 @@ final class LocalCluster {
             Settings.HAZELCAST_PORT,
             Settings.SECURITY,
             Settings.TIER2,
+            Settings.SEGMENTS_PARTITIONS,
+            Settings.STREAMS_PARTITIONS,
             Settings.RETENTION_CHECK_INTERVAL,
             Settings.WATERMARK_PERIOD,
             Settings.SCALING_SPEEDUP,
@@ -165,6 +171,10 @@ final class LocalCluster {
                 settings.get(Settings.TIER2)
                         .orElse(directory.resolve("tier2").toUri())
                         .toString(),
+                "--segments-partitions",
+                partitionCount(Settings.SEGMENTS_PARTITIONS, PartitionCounts.LOCAL_CLUSTER.segmentsPartitions()),
+                "--streams-partitions",
+                partitionCount(Settings.STREAMS_PARTITIONS, PartitionCounts.LOCAL_CLUSTER.streamsPartitions()),
                 "--retention-check-interval",
                 settings.text(Settings.RETENTION_CHECK_INTERVAL),
                 "--watermark-period",
@@ -183,6 +193,15 @@ final class LocalCluster {
                 port(settings.get(Settings.HAZELCAST_PORT), index),
                 "--bus-port",
                 freePort());
+    }
+
+    /** Returns the value to pass to a node. An empty value keeps the count of an existing cluster. */
+    private String partitionCount(Setting<Optional<Integer>> setting, int defaultCount) {
+        boolean exists = IntStream.rangeClosed(1, MEMBERS)
+                .anyMatch(node -> Files.exists(directory.resolve("node-" + node).resolve(NodeFile.NAME)));
+        return exists
+                ? settings.text(setting)
+                : settings.get(setting).orElse(defaultCount).toString();
     }
 
     /** Returns the configured port plus the node index, or a free port if the configured port is 0. */

@@ -20,7 +20,7 @@ public enum Metric {
             "Fraction of the stream metadata heap budget in use; create requests are rejected at 0.8 or" + " above",
             "partition"),
 
-    LOG_APPEND_SECONDS(Type.HISTOGRAM, "Latency from submitting a frame to the log until it is durable", "partition"),
+    LOG_APPEND_SECONDS(Type.HISTOGRAM, "Latency from submitting a frame to the log until it is durable"),
     LOG_APPENDED_BYTES(Type.COUNTER, "Frame bytes appended to the log", "partition"),
     LOG_PENDING_FRAMES(Type.GAUGE, "Frames in flight to the log", "partition"),
     LOG_PENDING_BYTES(Type.GAUGE, "Frame bytes in flight to the log", "partition"),

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -80,10 +81,8 @@ public final class ClusterMembership {
 
     /** Returns the slot tables for a new cluster with these settings. */
     public static ClusterMetadata layout(String id, Settings settings) {
-        return new ClusterMetadata(
-                id,
-                slotTable(settings.get(Settings.SEGMENTS_PARTITIONS)),
-                slotTable(settings.get(Settings.STREAMS_PARTITIONS)));
+        PartitionCounts counts = PartitionCounts.CLUSTER.overriddenBy(settings);
+        return new ClusterMetadata(id, slotTable(counts.segmentsPartitions()), slotTable(counts.streamsPartitions()));
     }
 
     private static List<Integer> slotTable(int partitions) {
@@ -97,10 +96,11 @@ public final class ClusterMembership {
         return facts;
     }
 
-    private void check(Setting<Integer> setting, int actual) {
-        if (!settings.isDefault(setting) && settings.get(setting) != actual) {
+    private void check(Setting<Optional<Integer>> setting, int actual) {
+        int configured = settings.get(setting).orElse(actual);
+        if (configured != actual) {
             throw new StartException(setting.name() + " is " + actual + " in this cluster and cannot be changed to "
-                    + settings.get(setting) + ": remove the setting");
+                    + configured + ": remove the setting");
         }
     }
 

@@ -137,7 +137,7 @@ public final class ClusterNode {
         PartitionCounts counts = new PartitionCounts(
                 self.facts().segmentsPartitions(), self.facts().streamsPartitions());
 
-        LongTermStorage tier2 = storage.openLongTermStorage(data, counts, self.facts());
+        LongTermStorage tier2 = storage.openLongTermStorage(data, self.facts());
         BookKeeperLogStore logs = started.add("logs", storage.connectLogs(), BookKeeperLogStore::close);
         RocksCheckpointStore checkpoints =
                 storage.openCheckpoints(data, tier2.claim().orElseThrow());
@@ -155,7 +155,7 @@ public final class ClusterNode {
         PartitionHost host = startHost(vertx, fenced);
         NodePartitions partitions = new NodePartitions(
                 settings,
-                new PartitionOpener(host, logs, checkpoints, PartitionMemory.options(settings, counts, false)),
+                new PartitionOpener(host, logs, checkpoints, PartitionMemory.options(settings, false)),
                 tier2,
                 all.segments,
                 all.streams);

@@ -75,19 +75,12 @@ public final class ClusterStorage {
      * the node would acquire partitions that it cannot open. It also fails if the storage belongs to another cluster or
      * is newer than the ZooKeeper data.
      */
-    LongTermStorage openLongTermStorage(Path data, PartitionCounts counts, ClusterMetadata facts)
-            throws IOException, InterruptedException {
+    LongTermStorage openLongTermStorage(Path data, ClusterMetadata facts) throws IOException, InterruptedException {
         ZooKeeperTokenIssuer issuer = started.add(
                 "storage tokens", new ZooKeeperTokenIssuer(logOptions(), facts.id()), ZooKeeperTokenIssuer::close);
         LongTermStorage tier2 = started.add(
                 "long-term storage",
-                LongTermStorage.open(
-                        settings,
-                        data,
-                        counts.segmentsPartitions(),
-                        PartitionMemory.blockCacheBytes(settings),
-                        Optional.empty(),
-                        storage -> issuer),
+                LongTermStorage.open(settings, data, Optional.empty(), storage -> issuer),
                 LongTermStorage::close);
         ClusterLabel label = tier2.clusterLabel();
         // Bind the cluster and the storage to each other only after verifying that neither is bound elsewhere.
@@ -176,7 +169,7 @@ public final class ClusterStorage {
         ChunkStorage chunks = started.add("chunks", ChunkStorages.open(checkpointAddress(tier)), ChunkStorage::close);
         return started.add(
                 "rows",
-                new RocksCheckpointStore(data.resolve("rows"), claim.guard(chunks), RocksOptions.DEFAULT),
+                new RocksCheckpointStore(data.resolve("rows"), claim.guard(chunks), RocksOptions.forThisProcess()),
                 RocksCheckpointStore::close);
     }
 }

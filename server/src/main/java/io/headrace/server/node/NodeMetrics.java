@@ -55,10 +55,9 @@ final class NodeMetrics {
 
     /** @param stats supplies the append statistics of each open log */
     void addLogs(Supplier<List<LogAppendStats>> stats) {
-        double[] bounds = LogAppendStats.boundsInSeconds();
+        metrics.add(new AppendLatencyHistogram(stats)::addTo);
         metrics.add(samples -> stats.get().forEach(log -> {
             String name = log.partition();
-            samples.add(Metric.LOG_APPEND_SECONDS, bounds, log.buckets(), log.seconds(), name);
             samples.add(Metric.LOG_APPENDED_BYTES, log.bytes(), name);
             samples.add(Metric.LOG_PENDING_FRAMES, log.pendingFrames(), name);
             samples.add(Metric.LOG_PENDING_BYTES, log.pendingBytes(), name);

@@ -6,6 +6,7 @@ import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.LoadOptions;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentLoadListener;
+import io.headrace.engine.segments.SegmentMemoryLimits;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsMachine;
 import io.headrace.engine.streams.StreamsMachine;
@@ -13,6 +14,7 @@ import io.headrace.engine.streams.api.InternalCommand.ReportLoad;
 import io.headrace.engine.streams.api.ScaleLimits;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.engine.streams.api.StreamsBudgets;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.LongTermStorage;
@@ -37,6 +39,8 @@ public final class NodePartitions {
     private final LongTermStorage tier2;
     private final PartitionRouter<SegmentCommand, SegmentReply> segments;
     private final PartitionRouter<StreamCommand, StreamReply> streams;
+    private final SegmentMemoryLimits segmentMemory = PartitionMemory.segmentMemory();
+    private final StreamsBudgets streamsHeap = PartitionMemory.streamsHeap();
 
     /**
      * Creates an instance without opening any partition.
@@ -165,7 +169,7 @@ public final class NodePartitions {
                 LoadOptions.atPace(settings.get(Settings.SCALING_SPEEDUP)),
                 loadReports(loop),
                 tier2.createTier(name, loop, self),
-                PartitionMemory.segmentMemory(segments.count()));
+                segmentMemory);
     }
 
     /**
@@ -188,8 +192,8 @@ public final class NodePartitions {
                         .withTransactionMillis(
                                 settings.get(Settings.TRANSACTION_MAX_LIFETIME).toMillis())
                         .withLeaseMillis(
-                                settings.get(Settings.TRANSACTION_LEASE).toMillis())
-                        .withHeapBytes(PartitionMemory.streamsHeapBytes(streams.count())),
+                                settings.get(Settings.TRANSACTION_LEASE).toMillis()),
+                streamsHeap,
                 // Submit in a separate turn, even if the target partition shares this event loop.
                 (command, replyTo) -> loop.execute(() -> segments.submit(command.segment(), command, replyTo)),
                 (command, replyTo) -> loop.execute(() -> streams.submit(command.scope(), command, replyTo)),

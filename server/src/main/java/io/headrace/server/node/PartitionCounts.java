@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.Properties;
 
 /**
@@ -24,6 +25,21 @@ import java.util.Properties;
 public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
     public static final String NAME = "cluster.properties";
     private static final String FORMAT_VERSION = "1";
+
+    private static final PartitionCounts STANDALONE = new PartitionCounts(4, 1);
+
+    /** The defaults for a new cluster, which give each of 100 nodes at least two partitions. */
+    static final PartitionCounts CLUSTER = new PartitionCounts(256, 16);
+
+    /** The defaults for a new cluster whose nodes all run on one machine. */
+    public static final PartitionCounts LOCAL_CLUSTER = new PartitionCounts(16, 1);
+
+    /** Returns the configured counts, using these counts as defaults. */
+    PartitionCounts overriddenBy(Settings settings) {
+        return new PartitionCounts(
+                settings.get(Settings.SEGMENTS_PARTITIONS).orElse(segmentsPartitions),
+                settings.get(Settings.STREAMS_PARTITIONS).orElse(streamsPartitions));
+    }
 
     /**
      * Reads the file, or creates it if the directory is new.
@@ -38,8 +54,7 @@ public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
         try (Reader reader = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
             properties.load(reader);
         } catch (NoSuchFileException e) {
-            PartitionCounts created = new PartitionCounts(
-                    settings.get(Settings.SEGMENTS_PARTITIONS), settings.get(Settings.STREAMS_PARTITIONS));
+            PartitionCounts created = STANDALONE.overriddenBy(settings);
             created.write(file);
             return created;
         } catch (IllegalArgumentException e) {
@@ -58,17 +73,21 @@ public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
                 readCount(file, properties, Settings.STREAMS_PARTITIONS, settings));
     }
 
-    private static int readCount(Path file, Properties properties, Setting<Integer> setting, Settings settings) {
+    private static int readCount(
+            Path file, Properties properties, Setting<Optional<Integer>> setting, Settings settings) {
         int recorded;
         try {
-            recorded = setting.parser().apply(properties.getProperty(setting.name(), ""));
+            recorded = setting.parser()
+                    .apply(properties.getProperty(setting.name(), ""))
+                    .orElseThrow(IllegalArgumentException::new);
         } catch (IllegalArgumentException e) {
             throw corruptFileError(file, setting.name(), properties);
         }
-        if (!settings.isDefault(setting) && settings.get(setting) != recorded) {
+        int configured = settings.get(setting).orElse(recorded);
+        if (configured != recorded) {
             throw new StartException(
                     setting.name() + " is " + recorded + " in " + file.getParent() + " and cannot be changed to "
-                            + settings.get(setting) + ": remove the setting, or use another data directory");
+                            + configured + ": remove the setting, or use another data directory");
         }
         return recorded;
     }

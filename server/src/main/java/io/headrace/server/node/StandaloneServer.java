@@ -91,8 +91,6 @@ public final class StandaloneServer {
                 LongTermStorage.open(
                         settings,
                         data.path(),
-                        counts.segmentsPartitions(),
-                        PartitionMemory.blockCacheBytes(settings),
                         Optional.of(journal),
                         storage -> LocalClaims.longTermIssuer(chunks, storage)),
                 LongTermStorage::close);
@@ -104,7 +102,9 @@ public final class StandaloneServer {
         Vertx vertx = started.add(
                 "event loops", createVertx(ports), v -> Await.result("shutdown", v.close(), SHUTDOWN_TIMEOUT));
         RocksCheckpointStore checkpoints = started.add(
-                "rows", new RocksCheckpointStore(rows, chunks, RocksOptions.DEFAULT), RocksCheckpointStore::close);
+                "rows",
+                new RocksCheckpointStore(rows, chunks, RocksOptions.forThisProcess()),
+                RocksCheckpointStore::close);
 
         PartitionHost host =
                 started.add("partitions", startHost(vertx), h -> Await.result("shutdown", h.close(), SHUTDOWN_TIMEOUT));
@@ -113,7 +113,7 @@ public final class StandaloneServer {
         PartitionRouter<StreamCommand, StreamReply> streams =
                 PartitionRouter.ofScopes(PartitionRouter.evenTable(counts.streamsPartitions()));
         PartitionOpener opener =
-                new PartitionOpener(host, journal.logs(), checkpoints, PartitionMemory.options(settings, counts, true));
+                new PartitionOpener(host, journal.logs(), checkpoints, PartitionMemory.options(settings, true));
         NodePartitions partitions = new NodePartitions(settings, opener, tier2, segments, streams);
         partitions.segmentsNames().forEach(partitions::open);
         partitions.streamsNames().forEach(partitions::open);

@@ -180,7 +180,8 @@ public final class ClusterRebuild {
     }
 
     private ClusterMetadata layoutFromSettings(String id, URI address) {
-        if (settings.isDefault(Settings.SEGMENTS_PARTITIONS) || settings.isDefault(Settings.STREAMS_PARTITIONS)) {
+        if (settings.get(Settings.SEGMENTS_PARTITIONS).isEmpty()
+                || settings.get(Settings.STREAMS_PARTITIONS).isEmpty()) {
             throw CommandException.failed("the file cluster-layout in long-term storage is missing or corrupt:"
                     + " pass the cluster's --segments-partitions and --streams-partitions");
         }

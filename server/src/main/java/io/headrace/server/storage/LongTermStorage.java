@@ -2,14 +2,16 @@
 package io.headrace.server.storage;
 
 import io.headrace.engine.partition.Loop;
-import io.headrace.engine.partition.MemoryBudget;
+import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.tier.TierBudgets;
 import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
 import io.headrace.engine.segments.tier.TierOptions;
 import io.headrace.engine.segments.tier.TierStatus;
 import io.headrace.server.Await;
 import io.headrace.server.FatalErrorHandler;
+import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
 import io.headrace.tiering.Callback;
@@ -70,7 +72,7 @@ public final class LongTermStorage implements AutoCloseable {
     private final @Nullable StorageClaim claim;
     private final StorageCallMetrics calls;
     private final TierOptions options;
-    private final MemoryBudget blocks;
+    private final TierBudgets budgets;
     private final BacklogLimiter limiter;
 
     /** The number of bytes that may stay in the log without counting as backlog. */
@@ -84,7 +86,7 @@ public final class LongTermStorage implements AutoCloseable {
             Function<ChunkStorage, TokenIssuer> issuer,
             StorageCallMetrics calls,
             TierOptions options,
-            MemoryBudget blocks,
+            TierBudgets budgets,
             BacklogLimiter limiter,
             long retainedBytes) {
         this.address = address;
@@ -99,7 +101,7 @@ public final class LongTermStorage implements AutoCloseable {
         }
         this.calls = calls;
         this.options = options;
-        this.blocks = blocks;
+        this.budgets = budgets;
         this.limiter = limiter;
     }
 
@@ -107,19 +109,12 @@ public final class LongTermStorage implements AutoCloseable {
      * Opens the configured storage, which defaults to a subdirectory of the data directory.
      *
      * @param data the server's data directory
-     * @param partitions the number of segments partitions
-     * @param blockBytes the size of the block cache shared by all partitions
      * @param journal the local journal; empty on a cluster node
      * @param issuer returns the issuer of the ownership claim on the opened storage
      * @throws StartException if the storage cannot be opened
      */
     public static LongTermStorage open(
-            Settings settings,
-            Path data,
-            int partitions,
-            long blockBytes,
-            Optional<LocalJournal> journal,
-            Function<ChunkStorage, TokenIssuer> issuer)
+            Settings settings, Path data, Optional<LocalJournal> journal, Function<ChunkStorage, TokenIssuer> issuer)
             throws IOException {
         Optional<URI> configured = settings.get(Settings.TIER2);
         if (configured.isEmpty()) {
@@ -135,12 +130,12 @@ public final class LongTermStorage implements AutoCloseable {
         long max = storage == null ? Long.MAX_VALUE : retained + settings.get(Settings.TIER2_LAG_MIB) * MIB;
         long flushMillis = settings.get(Settings.TIER2_DELAY).toMillis();
         boolean isReadable = storage == null || storage.traits().readableBeforeSeal();
-        int openChunks = storage == null ? 1 : openChunks(storage.traits(), partitions);
+        int openChunks = storage == null || !isReadable ? 1 : openChunks(storage.traits());
         TierOptions options = new TierOptions(
                 staysInLog,
                 isReadable ? FLUSH_BYTES : SEALED_FLUSH_BYTES,
                 isReadable ? flushMillis : SEALED_FLUSH_DELAY_FACTOR * flushMillis,
-                (staysInLog ? retained / PIECE_OVERHEAD_DIVISOR : max / 2) / partitions,
+                staysInLog ? retained / PIECE_OVERHEAD_DIVISOR : max / 2,
                 TierLimits.DEFAULT.withOpenChunks(openChunks));
         return new LongTermStorage(
                 address,
@@ -148,9 +143,22 @@ public final class LongTermStorage implements AutoCloseable {
                 issuer,
                 calls,
                 options,
-                TierContext.blocks(blockBytes, partitions),
+                budgets(Server.cacheBytes(settings), options),
                 new BacklogLimiter(max),
                 retained);
+    }
+
+    /** Flushes mostly reference cached frames, and hold additional memory only while the storage is slow. */
+    private static TierBudgets budgets(long cacheBytes, TierOptions options) {
+        NodeBudget blocks = new NodeBudget(cacheBytes / 6);
+        NodeBudget flushes = new NodeBudget(cacheBytes / 4 * 3);
+        NodeBudget copies = new NodeBudget(cacheBytes / 2);
+        return new TierBudgets(
+                blocks,
+                flushes,
+                copies,
+                new NodeBudget(options.pressureBytes()),
+                new NodeBudget(options.limits().openChunks()));
     }
 
     /** Returns whether the storage is on the same disk as the directory, in which case moving data frees no space. */
@@ -160,12 +168,12 @@ public final class LongTermStorage implements AutoCloseable {
     }
 
     /**
-     * Returns the open chunk limit per partition. Each open chunk pins its segment in memory, so a small heap lowers
+     * Returns the open chunk limit of the server. Each open chunk pins its segment in memory, so a small heap lowers
      * the limit.
      */
-    private static int openChunks(StorageTraits traits, int partitions) {
+    private static int openChunks(StorageTraits traits) {
         long max = Math.min(traits.openChunks(), Runtime.getRuntime().maxMemory() / HEAP_PER_OPEN_CHUNK);
-        return (int) Math.max(1, max / partitions);
+        return (int) Math.max(1, max);
     }
 
     /** Returns the URI of a child path within the storage. */
@@ -225,7 +233,7 @@ public final class LongTermStorage implements AutoCloseable {
     public TierContext createTier(String partition, Loop loop, Consumer<SegmentCommand> self) {
         partitions.put(partition, TierStatus.NEW);
         return new TierContext(
-                partition, storage, loop::execute, self, options, blocks, status -> partitions.put(partition, status));
+                partition, storage, loop::execute, self, options, budgets, status -> partitions.put(partition, status));
     }
 
     /** Removes the status of a partition that this node no longer owns. */

@@ -359,6 +359,12 @@ final class TestCluster implements AutoCloseable {
             arguments.add(Integer.toString(port(node, i)));
         }
         arguments.addAll(setup.nodeOptions());
+        if (!arguments.contains("--segments-partitions")) {
+            arguments.addAll(List.of("--segments-partitions", "4"));
+        }
+        if (!arguments.contains("--streams-partitions")) {
+            arguments.addAll(List.of("--streams-partitions", "1"));
+        }
         return arguments;
     }
 

@@ -59,11 +59,7 @@ final class MetricsTest {
                 samples.add(Metric.STORE_REJECTIONS, 7, "WrongHost");
             });
             metrics.add(samples -> samples.add(
-                    Metric.LOG_APPEND_SECONDS,
-                    new double[] {0.001, Double.POSITIVE_INFINITY},
-                    new long[] {4, 1},
-                    0.5,
-                    "segments-0"));
+                    Metric.LOG_APPEND_SECONDS, new double[] {0.001, Double.POSITIVE_INFINITY}, new long[] {4, 1}, 0.5));
             assertThat(metrics.text())
                     .contains(
                             "# TYPE headrace_store_connections gauge\nheadrace_store_connections 3.0\n",
@@ -71,10 +67,10 @@ final class MetricsTest {
                             "headrace_partition_serving{partition=\"segments-1\"} 0.0\n",
                             "# TYPE headrace_store_rejections_total counter\n",
                             "headrace_store_rejections_total{reply=\"WrongHost\"} 7.0\n",
-                            "headrace_log_append_seconds_bucket{partition=\"segments-0\",le=\"0.001\"} 4\n",
-                            "headrace_log_append_seconds_bucket{partition=\"segments-0\",le=\"+Inf\"} 5\n",
-                            "headrace_log_append_seconds_count{partition=\"segments-0\"} 5\n",
-                            "headrace_log_append_seconds_sum{partition=\"segments-0\"} 0.5\n",
+                            "headrace_log_append_seconds_bucket{le=\"0.001\"} 4\n",
+                            "headrace_log_append_seconds_bucket{le=\"+Inf\"} 5\n",
+                            "headrace_log_append_seconds_count 5\n",
+                            "headrace_log_append_seconds_sum 0.5\n",
                             "jvm_memory_used_bytes{area=\"heap\"",
                             "process_files_open_files");
         }

@@ -61,7 +61,8 @@ final class ClusterNodeTest {
         Path shared = directory.resolve("shared");
         try (TestEnsemble first = TestEnsemble.start(directory.resolve("first"))) {
             start(first, directory.resolve("one"), shared).stop();
-            start(first, directory.resolve("two"), shared).stop();
+            // A node without configured partition counts adopts those of the cluster.
+            start(first, directory.resolve("two"), shared, Map.of()).stop();
         }
         try (TestEnsemble second = TestEnsemble.start(directory.resolve("second"))) {
             assertThatThrownBy(() -> start(second, directory.resolve("three"), shared))
@@ -72,6 +73,15 @@ final class ClusterNodeTest {
     }
 
     private static Server<ServerAddresses> start(TestEnsemble ensemble, Path data, Path storage) {
+        return start(
+                ensemble,
+                data,
+                storage,
+                Map.of("HEADRACE_SEGMENTS_PARTITIONS", "4", "HEADRACE_STREAMS_PARTITIONS", "1"));
+    }
+
+    private static Server<ServerAddresses> start(
+            TestEnsemble ensemble, Path data, Path storage, Map<String, String> environment) {
         return ClusterNode.start(Settings.resolve(
                 Map.of(
                         "data", data.toString(),
@@ -82,7 +92,7 @@ final class ClusterNodeTest {
                         "store-port", "0",
                         "http-port", "0",
                         "bus-port", "0"),
-                Map.of(),
+                environment,
                 null));
     }
 

@@ -75,6 +75,8 @@ final class InProcessCluster implements AutoCloseable {
                 tier2.toUri().toString(),
                 "tier2-delay",
                 "100ms",
+                "streams-partitions",
+                "1",
                 "segments-partitions",
                 "2"));
         for (String listener : List.of("controller", "store", "http", "bus")) {

@@ -100,6 +100,7 @@ final class NodesTest {
                 "4s",
                 "cluster-manager",
                 "zookeeper"));
+        options.putAll(Map.of("segments-partitions", "4", "streams-partitions", "1"));
         for (String listener : LISTENERS) {
             options.put(listener + "-port", Integer.toString(TestPorts.next()));
         }
@@ -326,7 +327,7 @@ final class NodesTest {
                 .contains(
                         "headrace_node_ready 1.0\n",
                         "headrace_partition_serving{partition=\"segments-",
-                        "headrace_log_append_seconds_bucket{partition=\"segments-",
+                        "headrace_log_append_seconds_bucket{le=",
                         "headrace_bus_sent_total{kind=\"segments\"}",
                         "headrace_cluster_nodes 2.0\n",
                         "headrace_storage_backlog_bytes{partition=\"segments-",

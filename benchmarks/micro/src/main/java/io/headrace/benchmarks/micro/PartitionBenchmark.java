@@ -2,8 +2,8 @@
 package io.headrace.benchmarks.micro;
 
 import io.headrace.engine.partition.Loop;
-import io.headrace.engine.partition.MemoryBudget;
 import io.headrace.engine.partition.Partition;
+import io.headrace.engine.partition.PartitionBudgets;
 import io.headrace.engine.partition.PartitionListener;
 import io.headrace.engine.partition.PartitionOptions;
 import io.headrace.engine.partition.ReplyTo;
@@ -91,7 +91,7 @@ public class PartitionBenchmark {
         PartitionOptions withoutCheckpoints = new PartitionOptions(
                 defaults.maxFramesInFlight(),
                 defaults.tailCacheBytes(),
-                MemoryBudget.NONE,
+                PartitionBudgets.UNLIMITED,
                 defaults.readCacheBytes(),
                 Long.MAX_VALUE,
                 Long.MAX_VALUE,

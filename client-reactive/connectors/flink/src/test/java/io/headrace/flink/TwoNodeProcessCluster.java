@@ -46,8 +46,18 @@ final class TwoNodeProcessCluster implements AutoCloseable {
     }
 
     private ServerProcess launchNode(int node) {
-        List<String> arguments = new ArrayList<>(
-                List.of("server", "--cluster-manager", "zookeeper", "--node", "n" + node, "--zookeeper", zooKeeper));
+        List<String> arguments = new ArrayList<>(List.of(
+                "server",
+                "--segments-partitions",
+                "4",
+                "--streams-partitions",
+                "1",
+                "--cluster-manager",
+                "zookeeper",
+                "--node",
+                "n" + node,
+                "--zookeeper",
+                zooKeeper));
         arguments.addAll(List.of("--bookies", "1/1/1", "--session-timeout", SESSION_TIMEOUT));
         arguments.addAll(List.of("--tier2", directory.resolve("tier2").toUri().toString()));
         for (int listener = 0; listener < PORT_OPTIONS.size(); listener++) {

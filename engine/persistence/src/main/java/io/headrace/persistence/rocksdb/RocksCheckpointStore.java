@@ -37,9 +37,9 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     private final RocksSharedResources memory;
     private final Map<String, CheckpointVerifier> verifiers = new ConcurrentHashMap<>();
     private final ExecutorService readers;
-    private final ExecutorService restoreExecutor = newThreadPool("rows-restores", 2);
-    private final ExecutorService writeExecutor = newThreadPool("rows-changes", 2);
-    private final ExecutorService uploadExecutor = newThreadPool("rows-checkpoints", 2);
+    private final ExecutorService restoreExecutor;
+    private final ExecutorService writeExecutor;
+    private final ExecutorService uploadExecutor;
 
     /**
      * Loads the RocksDB native library for other users of RocksDB in this process, such as a bookie.
@@ -68,7 +68,10 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
         this.directory = directory;
         this.chunks = new CheckpointChunkStore(chunks);
         this.memory = new RocksSharedResources(options, directory);
-        this.readers = newThreadPool("rows-readers", options.readers());
+        this.readers = newThreadPool("rows-readers", options.threads());
+        this.restoreExecutor = newThreadPool("rows-restores", options.threads());
+        this.writeExecutor = newThreadPool("rows-changes", options.threads());
+        this.uploadExecutor = newThreadPool("rows-checkpoints", options.threads());
     }
 
     /** Deletes the local databases of a closed store. Failures are logged and ignored. */

@@ -28,6 +28,9 @@ final class RocksSharedResources implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RocksSharedResources.class);
     private static final long WRITE_BUFFER_BYTES = 16L << 20;
 
+    /** With the default of 1 MiB, a few rows in each of 32 databases would exhaust the memory for unflushed rows. */
+    private static final long ARENA_BLOCK_BYTES = 128L << 10;
+
     /** Target table file size. A file may exceed it slightly and still be uploaded in a single request. */
     private static final long FILE_BYTES = 16L << 20;
 
@@ -91,6 +94,9 @@ final class RocksSharedResources implements AutoCloseable {
         options.setCreateIfMissing(true)
                 .setWriteBufferManager(writeBufferManager)
                 .setWriteBufferSize(WRITE_BUFFER_BYTES)
+                .setArenaBlockSize(ARENA_BLOCK_BYTES)
+                // By default, every open starts 15 threads.
+                .setMaxFileOpeningThreads(1)
                 .setTargetFileSizeBase(FILE_BYTES)
                 .setMaxBytesForLevelBase(LEVEL_BYTES)
                 .setLevelCompactionDynamicLevelBytes(true)

@@ -13,6 +13,7 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentLoadListener;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsMachine;
+import io.headrace.engine.segments.tier.TierBudgets;
 import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
 import io.headrace.engine.segments.tier.TierOptions;
@@ -146,7 +147,7 @@ class TieredLogTest {
                         logs.loop()::execute,
                         command -> logs.loop().execute(() -> partition().submit(command, ignoreReply)),
                         new TierOptions(4 << 20, 1, 512L << 20, TierLimits.DEFAULT),
-                        TierContext.blocks(16 << 20, 1),
+                        TierBudgets.ofBlockCache(16 << 20),
                         newStatus -> status = newStatus));
         return new Partition<>(
                 logs.partition(),

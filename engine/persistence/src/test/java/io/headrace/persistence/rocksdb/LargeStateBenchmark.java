@@ -302,7 +302,7 @@ final class LargeStateBenchmark {
         return new PartitionOptions(
                 defaults.maxFramesInFlight(),
                 defaults.tailCacheBytes(),
-                defaults.sharedTailBudget(),
+                defaults.budgets(),
                 defaults.readCacheBytes(),
                 Long.MAX_VALUE,
                 Long.MAX_VALUE,

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
-import io.headrace.engine.partition.MemoryBudget;
+import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.segments.Chunk;
 import io.headrace.engine.segments.ExtentList;
 import io.netty.buffer.ByteBuf;
@@ -23,13 +23,16 @@ public final class BlockCache {
 
     public static final int BLOCK_BYTES = 256 << 10;
 
-    /** Number of blocks guaranteed to each partition, enough for one reader's read-ahead. */
+    /** Number of blocks guaranteed to a partition while it is being read, enough for one reader's read-ahead. */
     public static final int GUARANTEED_BLOCKS = 8;
 
     private static final int BLOCK_BITS = Integer.numberOfTrailingZeros(ExtentList.MAX_CHUNK_BYTES / BLOCK_BYTES);
 
-    /** Each tick releases an eighth of the blocks in excess of the partition's fair share. */
+    /** Each tick releases an eighth of the blocks in excess of the partition's limit. */
     private static final int RELEASE_DIVISOR = 8;
+
+    /** Number of ticks without a read after which {@link #GUARANTEED_BLOCKS} no longer applies. */
+    private static final int GUARANTEE_TICKS = 10;
 
     /**
      * A cached block.
@@ -40,19 +43,18 @@ public final class BlockCache {
      */
     record Block(ByteBuf bytes, int from, Chunk chunk, boolean sequential) {}
 
-    private final MemoryBudget budget;
+    private final NodeBudget.Share share;
     private final ByteBufAllocator allocator;
     private final Map<Long, Block> blocks = new LinkedHashMap<>(16, 0.75f, true);
 
     /** Number of blocks acquired from the budget, whether cached or being filled. */
     private int held;
 
-    private int lastDenialCount;
+    private long ticksSinceRead;
 
-    public BlockCache(MemoryBudget budget, ByteBufAllocator allocator) {
-        this.budget = budget;
+    public BlockCache(NodeBudget budget, ByteBufAllocator allocator) {
+        this.share = budget.newShare();
         this.allocator = allocator;
-        this.lastDenialCount = budget.denials();
     }
 
     static long key(long chunk, int block) {
@@ -71,6 +73,7 @@ public final class BlockCache {
 
     @Nullable
     Block get(long key) {
+        ticksSinceRead = 0;
         return blocks.get(key);
     }
 
@@ -80,8 +83,9 @@ public final class BlockCache {
      */
     @Nullable
     public ByteBuf acquireBlock() {
-        if (budget.tryAcquire(held)) {
-            held++;
+        ticksSinceRead = 0;
+        if (held < maxBlocks()) {
+            setHeld(held + 1);
             return allocate();
         }
         ByteBuf eldest = removeEldest();
@@ -97,8 +101,7 @@ public final class BlockCache {
             return allocator.directBuffer(BLOCK_BYTES, BLOCK_BYTES);
         } catch (OutOfMemoryError e) {
             LOG.debug("Failed to allocate a cache block", e);
-            budget.release(held);
-            held--;
+            setHeld(held - 1);
             return null;
         }
     }
@@ -112,20 +115,15 @@ public final class BlockCache {
     }
 
     public void releaseBlock(ByteBuf block) {
-        budget.release(held);
-        held--;
+        setHeld(held - 1);
         block.release();
     }
 
-    /**
-     * Releases some blocks if this partition exceeds its fair share and another was denied its share since the last
-     * tick.
-     */
+    /** Releases some blocks if this partition exceeds its limit. */
     void tick() {
-        int denialCount = budget.denials();
-        int surplus = denialCount == lastDenialCount ? 0 : held - budget.fairShare();
-        lastDenialCount = denialCount;
-        for (int left = (surplus + RELEASE_DIVISOR - 1) / RELEASE_DIVISOR; left > 0; left--) {
+        ticksSinceRead++;
+        long surplus = held - maxBlocks();
+        for (long left = (surplus + RELEASE_DIVISOR - 1) / RELEASE_DIVISOR; left > 0; left--) {
             ByteBuf eldest = removeEldest();
             if (eldest == null) {
                 return;
@@ -137,6 +135,16 @@ public final class BlockCache {
     void release() {
         blocks.values().forEach(block -> releaseBlock(block.bytes));
         blocks.clear();
+        share.close();
+    }
+
+    private long maxBlocks() {
+        return Math.max(ticksSinceRead < GUARANTEE_TICKS ? GUARANTEED_BLOCKS : 0, share.limit() / BLOCK_BYTES);
+    }
+
+    private void setHeld(int count) {
+        held = count;
+        share.setUsed((long) count * BLOCK_BYTES);
     }
 
     private @Nullable ByteBuf removeEldest() {

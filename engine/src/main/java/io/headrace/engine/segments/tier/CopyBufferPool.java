@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
+import io.headrace.engine.partition.NodeBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.ArrayList;
@@ -18,22 +19,27 @@ final class CopyBufferPool {
     /** Limits the pool size, since even a tiny copy pins a whole block. Further copies use the allocator. */
     static final int MAX_BLOCKS = 16;
 
+    /** A smaller copy does not justify a first block, since hundreds of partitions may each flush a few bytes. */
+    static final int MIN_FIRST_COPY_BYTES = 64 << 10;
+
     /** Blocks are released after the pool has been idle for this long. */
     private static final long IDLE_MILLIS = 5_000;
 
     private final ByteBufAllocator allocator;
+    private final NodeBudget.Share share;
     private final List<ByteBuf> blocks = new ArrayList<>();
     private @Nullable ByteBuf currentBlock;
     private boolean used;
     private long idleSince;
 
-    CopyBufferPool(ByteBufAllocator allocator) {
+    CopyBufferPool(ByteBufAllocator allocator, NodeBudget budget) {
+        this.share = budget.newShare((long) MAX_BLOCKS * BLOCK_BYTES);
         this.allocator = allocator;
     }
 
     /** Returns an empty buffer of {@code size} bytes, which the caller must release. */
     ByteBuf buffer(int size) {
-        if (size > BLOCK_BYTES) {
+        if (size > BLOCK_BYTES || (blocks.isEmpty() && size < MIN_FIRST_COPY_BYTES)) {
             return allocator.directBuffer(size, size);
         }
         used = true;
@@ -57,11 +63,12 @@ final class CopyBufferPool {
                 return block.clear();
             }
         }
-        if (blocks.size() == MAX_BLOCKS) {
+        if (share.remaining() < BLOCK_BYTES) {
             return null;
         }
         ByteBuf fresh = allocator.directBuffer(BLOCK_BYTES, BLOCK_BYTES);
         blocks.add(fresh);
+        share.setUsed(bytes());
         return fresh;
     }
 
@@ -79,6 +86,7 @@ final class CopyBufferPool {
     void release() {
         blocks.forEach(ByteBuf::release);
         blocks.clear();
+        share.setUsed(0);
         currentBlock = null;
     }
 

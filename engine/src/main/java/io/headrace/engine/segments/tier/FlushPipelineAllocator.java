@@ -1,8 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
+import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.segments.Segment;
 import io.headrace.engine.segments.tier.FlushPipeline.Timestamp;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,14 +13,9 @@ import org.jspecify.annotations.Nullable;
  * available.
  */
 final class FlushPipelineAllocator {
-    private final int capacity;
-
-    /**
-     * Pipeline limit for segments receiving appends while untracked segments exist. The remainder is reserved for the
-     * untracked segments.
-     */
-    private final int sharedCapacity;
-
+    private final TierLimits limits;
+    private final NodeBudget.Share openChunks;
+    private final IntSupplier idleSegments;
     private int count;
 
     /**
@@ -30,24 +27,33 @@ final class FlushPipelineAllocator {
     private boolean scanning;
 
     /** @param idleSegments the number of idle segments that may stay in memory */
-    FlushPipelineAllocator(TierLimits limits, int idleSegments) {
-        this.capacity = Math.max(limits.inFlight() + limits.openChunks(), idleSegments / 2);
-        this.sharedCapacity = Math.max(limits.openChunks(), capacity / 2);
+    FlushPipelineAllocator(TierLimits limits, NodeBudget.Share openChunks, IntSupplier idleSegments) {
+        this.limits = limits;
+        this.openChunks = openChunks;
+        this.idleSegments = idleSegments;
     }
 
-    /** Returns the maximum number of pipelines. */
+    /** Returns the maximum number of pipelines, which depends on the node's other partitions. */
     int capacity() {
-        return capacity;
+        return (int) Math.max(limits.inFlight() + openChunks.limit(), idleSegments.getAsInt() / 2);
+    }
+
+    /**
+     * Returns the pipeline limit for segments receiving appends while untracked segments exist. The remainder is
+     * reserved for the untracked segments.
+     */
+    private long sharedCapacity() {
+        return Math.max(openChunks.limit(), capacity() / 2);
     }
 
     /** Returns whether the pipeline limit has been reached. */
     boolean isFull() {
-        return count >= capacity;
+        return count >= capacity();
     }
 
     /** Returns whether there are untracked segments and too little free capacity to scan for them. */
     boolean isSaturated() {
-        return hasUntracked && count > sharedCapacity;
+        return hasUntracked && count > sharedCapacity();
     }
 
     /**
@@ -58,7 +64,7 @@ final class FlushPipelineAllocator {
      */
     @Nullable
     FlushPipeline tryAllocate(Segment segment, boolean triggeredByAppend, Timestamp now) {
-        if (count >= (triggeredByAppend && (hasUntracked || scanning) ? sharedCapacity : capacity)) {
+        if (count >= (triggeredByAppend && (hasUntracked || scanning) ? sharedCapacity() : capacity())) {
             hasUntracked = true;
             return null;
         }
@@ -81,7 +87,7 @@ final class FlushPipelineAllocator {
      * {@link StorageWriter#onSegmentScanned} and then call {@link #finishScan}.
      */
     boolean tryStartScan() {
-        if (scanning || !hasUntracked || count > sharedCapacity) {
+        if (scanning || !hasUntracked || count > sharedCapacity()) {
             return false;
         }
         scanning = true;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
+import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
 import io.headrace.engine.segments.ExtentList;
@@ -68,6 +69,7 @@ final class OpenChunkManager {
 
     private final SegmentsState state;
     private final TierLimits limits;
+    private final NodeBudget.Share share;
     private final ChunkStorageAdapter access;
     private final RecentExtentCache recent;
     private final Consumer<Segment> sealListener;
@@ -89,12 +91,14 @@ final class OpenChunkManager {
     OpenChunkManager(
             SegmentsState state,
             TierLimits limits,
+            NodeBudget.Share share,
             ChunkStorageAdapter access,
             RecentExtentCache recent,
             Consumer<Segment> sealListener,
             WriteListener listener) {
         this.state = state;
         this.limits = limits;
+        this.share = share;
         this.access = access;
         this.recent = recent;
         this.sealListener = sealListener;
@@ -108,12 +112,12 @@ final class OpenChunkManager {
 
     /** Returns whether the open chunk limit has been reached. */
     boolean isAtLimit() {
-        return openPipelines.size() >= limits.openChunks();
+        return openPipelines.size() >= share.limit();
     }
 
     /** Returns whether the open chunk limit is exceeded, so that chunks must be sealed before another is opened. */
     boolean isOverLimit() {
-        return openPipelines.size() > limits.openChunks();
+        return openPipelines.size() > share.limit();
     }
 
     /**
@@ -153,6 +157,7 @@ final class OpenChunkManager {
                     } else {
                         pipeline.chunk = new OpenChunk(number, writer, turn.now());
                         openPipelines.add(pipeline);
+                        share.setUsed(openPipelines.size());
                         numbers.add(number);
                     }
                     listener.onOpened(pipeline, turn);
@@ -281,6 +286,7 @@ final class OpenChunkManager {
      */
     @Nullable
     FlushPipeline nextToSeal(long now) {
+        share.setUsed(openPipelines.size());
         if (openPipelines.isEmpty() || sealsInFlight >= MAX_CONCURRENT_SEALS) {
             return null;
         }
@@ -338,6 +344,7 @@ final class OpenChunkManager {
 
     /** Closes all writers without sealing their chunks. */
     void onPartitionLost() {
+        share.close();
         openPipelines.forEach(pipeline -> {
             if (pipeline.chunk != null) {
                 pipeline.chunk.writer.close();

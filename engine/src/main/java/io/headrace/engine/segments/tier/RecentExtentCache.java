@@ -10,6 +10,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.function.IntSupplier;
 
 /**
  * Caches the log locations of recently flushed data while its frames are still in memory, so that slightly lagging
@@ -32,14 +33,14 @@ public final class RecentExtentCache {
     }
 
     private final Set<Segment> segments = new LinkedHashSet<>();
-    private final int capacity;
+    private final IntSupplier capacity;
 
     /**
      * Creates an empty cache.
      *
      * @param capacity the maximum number of segments to track, since each is pinned in memory
      */
-    public RecentExtentCache(int capacity) {
+    public RecentExtentCache(IntSupplier capacity) {
         this.capacity = capacity;
     }
 
@@ -88,7 +89,7 @@ public final class RecentExtentCache {
     }
 
     private void evictEldest() {
-        if (segments.size() > capacity) {
+        while (segments.size() > capacity.getAsInt()) {
             remove(segments.iterator().next());
         }
     }

@@ -2,6 +2,7 @@
 package io.headrace.engine.segments.tier;
 
 import io.headrace.codecs.flow.Backoff;
+import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.ExtentList;
 import io.headrace.engine.segments.Segment;
@@ -38,6 +39,8 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
     private final SegmentsState state;
     private final TierOptions options;
     private final TierLimits limits;
+    private final NodeBudget.Share flushShare;
+    private final NodeBudget.Share backlogShare;
     private final FlushPipelineAllocator pipelines;
     private final ChunkStorageAdapter access;
     private final ByteBufAllocator allocator;
@@ -69,21 +72,24 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
     /** @param sealListener called with the segment whenever one of its chunks is sealed */
     StorageWriter(
             SegmentsState state,
-            TierOptions options,
+            TierContext tier,
+            NodeBudget.Share openChunks,
             FlushPipelineAllocator pipelines,
             ChunkStorageAdapter access,
             ByteBufAllocator allocator,
             RecentExtentCache recent,
             Consumer<Segment> sealListener) {
         this.state = state;
-        this.options = options;
+        this.options = tier.options();
         this.limits = options.limits();
+        this.flushShare = tier.budgets().flushes().newShare(limits.bytesInFlight());
+        this.backlogShare = tier.budgets().backlog().newShare(options.pressureBytes());
         this.pipelines = pipelines;
         this.access = access;
         this.allocator = allocator;
-        this.copyPool = new CopyBufferPool(allocator);
+        this.copyPool = new CopyBufferPool(allocator, tier.budgets().copies());
         this.gatherer = new BufferGatherer(allocator, copyPool::buffer);
-        this.chunks = new OpenChunkManager(state, limits, access, recent, sealListener, this);
+        this.chunks = new OpenChunkManager(state, limits, openChunks, access, recent, sealListener, this);
         this.queue = new FlushQueue(options);
     }
 
@@ -198,6 +204,8 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
     }
 
     void onPartitionLost() {
+        flushShare.close();
+        backlogShare.close();
         reloader.clear(this::discardBatch);
         ready.forEach(this::discardBatch);
         ready.clear();
@@ -210,7 +218,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
         int limit = backoff.isFailing() ? 1 : limits.inFlight();
         int started = 0;
         Timestamp now = timestamp(turn.now());
-        while (inFlight < limit && bytesInFlight < limits.bytesInFlight() && !backoff.isBackingOff(turn.now())) {
+        while (inFlight < limit && bytesInFlight < flushShare.limit() && !backoff.isBackingOff(turn.now())) {
             if (ready.isEmpty() && !hasCapacity()) {
                 // No memory is left to extend these batches, so write them as they are.
                 reloader.removeWithPartialBatch().forEach(this::markReady);
@@ -242,6 +250,8 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
         }
         uncommitted.forEach(queue::expedite);
         uncommitted.clear();
+        flushShare.setUsed(gatheredBytes + bytesInFlight);
+        backlogShare.setUsed(backlogBytes());
     }
 
     /**
@@ -249,13 +259,16 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
      * be waiting for a pipeline.
      */
     private boolean isBacklogHigh() {
-        long waiting = options.retainInLog() ? state.pieceOverheadBytes() : state.backlogBytes();
-        return waiting >= options.pressureBytes() || pipelines.isSaturated();
+        return backlogBytes() >= backlogShare.limit() || pipelines.isSaturated();
+    }
+
+    private long backlogBytes() {
+        return options.retainInLog() ? state.pieceOverheadBytes() : state.backlogBytes();
     }
 
     /** Returns whether the memory limit allows gathering more data. */
     private boolean hasCapacity() {
-        return gatheredBytes + bytesInFlight < limits.bytesInFlight();
+        return gatheredBytes + bytesInFlight < flushShare.limit();
     }
 
     /**
@@ -327,7 +340,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
         }
         FlushBatch batch = takeOrCreateBatch(pipeline, extents.offset(first));
         int begin = batch.to() < segment.length() ? extents.indexOf(batch.to()) : extents.count();
-        long limit = Math.min(limits.batchBytes(), chunks.remainingCapacity(pipeline));
+        long limit = Math.min(Math.min(limits.batchBytes(), flushShare.limit()), chunks.remainingCapacity(pipeline));
         int end = batch.add(segment, extents, begin, limit, gatherer, turn);
         long missing = frameToReload(extents, end, turn);
         if (batch.size() > 0) {

@@ -2,6 +2,7 @@
 package io.headrace.engine.segments.tier;
 
 import io.headrace.codecs.flow.Backoff;
+import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.ChunkCatalog;
@@ -60,14 +61,17 @@ public final class TieringManager {
         this.tier = tier;
         this.completions = new StorageCompletionQueue(tier.submitter());
         this.access = new ChunkStorageAdapter(tier, state.chunks(), completions);
-        this.pipelines = new FlushPipelineAllocator(tier.options().limits(), state.cacheCapacity());
-        this.recent = new RecentExtentCache(pipelines.capacity());
+        NodeBudget.Share openChunks =
+                tier.budgets().openChunks().newShare(tier.options().limits().openChunks());
+        this.pipelines = new FlushPipelineAllocator(tier.options().limits(), openChunks, state::cacheCapacity);
+        this.recent = new RecentExtentCache(pipelines::capacity);
         this.writer =
-                new StorageWriter(state, tier.options(), pipelines, access, allocator, recent, this::onChunkSealed);
+                new StorageWriter(state, tier, openChunks, pipelines, access, allocator, recent, this::onChunkSealed);
         this.joiner = new ChunkJoiner(state, tier.options().limits(), access, writer);
         this.garbageCollector = new ChunkGarbageCollector(state.chunks(), access, writer);
         this.verifier = new ChunkVerifier(state, access, allocator);
-        this.fetcher = new ChunkFetcher(state.chunks(), access, new BlockCache(tier.blocks(), allocator), executor);
+        this.fetcher = new ChunkFetcher(
+                state.chunks(), access, new BlockCache(tier.budgets().blocks(), allocator), executor);
     }
 
     private void onChunkSealed(Segment segment) {

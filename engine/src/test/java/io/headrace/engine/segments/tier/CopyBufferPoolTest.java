@@ -3,6 +3,7 @@ package io.headrace.engine.segments.tier;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.engine.partition.NodeBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.util.ArrayList;
@@ -14,7 +15,7 @@ class CopyBufferPoolTest {
     private static final int BLOCK = CopyBufferPool.BLOCK_BYTES;
 
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
-    private final CopyBufferPool memory = new CopyBufferPool(allocator);
+    private final CopyBufferPool memory = new CopyBufferPool(allocator, NodeBudget.UNLIMITED);
 
     @AfterEach
     void assertNoLeaks() {
@@ -62,6 +63,24 @@ class CopyBufferPoolTest {
     }
 
     @Test
+    void allocatesNoBlockForSmallCopies() {
+        memory.buffer(100).release();
+        assertThat(memory.bytes()).isZero();
+    }
+
+    @Test
+    void bypassesPoolWhileOtherPartitionsHoldTheBudget() {
+        NodeBudget budget = new NodeBudget(BLOCK);
+        CopyBufferPool first = new CopyBufferPool(allocator, budget);
+        CopyBufferPool second = new CopyBufferPool(allocator, budget);
+        first.buffer(BLOCK).release();
+        second.buffer(BLOCK).release();
+        assertThat(second.bytes()).isZero();
+        first.release();
+        assertThat(budget.used()).isZero();
+    }
+
+    @Test
     void bypassesPoolForOversizedBuffer() {
         ByteBuf large = memory.buffer(BLOCK + 1);
         assertThat(large.writableBytes()).isEqualTo(BLOCK + 1);
@@ -72,7 +91,7 @@ class CopyBufferPoolTest {
     @Test
     void releasesBlocksAfterIdleTimeout() {
         memory.tick(0);
-        ByteBuf held = memory.buffer(7).writeByte(1);
+        ByteBuf held = memory.buffer(CopyBufferPool.MIN_FIRST_COPY_BYTES).writeByte(1);
         memory.tick(10_000);
         memory.tick(14_999);
         assertThat(memory.bytes()).isEqualTo(BLOCK);
@@ -80,7 +99,7 @@ class CopyBufferPoolTest {
         assertThat(memory.bytes()).isZero();
         assertThat(held.getByte(0)).isEqualTo((byte) 1);
         held.release();
-        memory.buffer(7).release();
+        memory.buffer(CopyBufferPool.MIN_FIRST_COPY_BYTES).release();
         assertThat(memory.bytes()).isEqualTo(BLOCK);
     }
 }

@@ -29,7 +29,7 @@ class RecentExtentCacheTest {
     @Test
     void dropsEvictedExtentsWhileFirstFrameStaysInMemory() {
         Segment segment = new Segment(1, "s/t/0.#epoch.0", false, 0, 0);
-        RecentExtentCache recent = new RecentExtentCache(10);
+        RecentExtentCache recent = new RecentExtentCache(() -> 10);
         int inMemory = 100;
         for (int frame = 1; frame <= 10_000; frame++) {
             ExtentList flushed = new ExtentList();

@@ -3,7 +3,7 @@ package io.headrace.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.engine.partition.MemoryBudget;
+import io.headrace.engine.partition.PartitionBudgets;
 import io.headrace.engine.partition.PartitionOptions;
 import io.headrace.engine.partition.ReplyTo;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -41,7 +41,15 @@ class ConfirmedReplyTest {
                     throw simulation.violation(message);
                 }),
                 new PartitionOptions(
-                        1, 8L << 20, MemoryBudget.NONE, 2L << 20, 1 << 20, 50_000, 1 << 20, 600_000, soleOwner));
+                        1,
+                        8L << 20,
+                        PartitionBudgets.UNLIMITED,
+                        2L << 20,
+                        1 << 20,
+                        50_000,
+                        1 << 20,
+                        600_000,
+                        soleOwner));
         // Slow down ticks to suppress the state machine's background records.
         partition.setTickFactor(1_000);
         var owner = partition.start();

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.testkit.sim;
 
+import io.headrace.engine.partition.NodeBudget;
+import io.headrace.engine.partition.PartitionBudgets;
 import io.headrace.engine.partition.PartitionOptions;
 import io.headrace.engine.partition.StateMachine;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -44,7 +46,11 @@ final class PartitionSimulation<C, R> {
         PartitionOptions options = new PartitionOptions(
                 1 + random.nextInt(6),
                 8L << 20,
-                PartitionOptions.sharedTailBudget(8L << 20, 1),
+                new PartitionBudgets(
+                        new NodeBudget(6L << 20),
+                        new NodeBudget(1L << 20),
+                        new NodeBudget(8L << 20),
+                        NodeBudget.UNLIMITED),
                 2L << 20,
                 2_000_000,
                 1 + random.nextInt(1 + random.nextInt(200)),

@@ -2,12 +2,12 @@
 package io.headrace.testkit.sim;
 
 import io.headrace.engine.partition.Loop;
-import io.headrace.engine.partition.MemoryBudget;
 import io.headrace.engine.segments.LoadOptions;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentLoadListener;
 import io.headrace.engine.segments.SegmentMemoryLimits;
 import io.headrace.engine.segments.SegmentsMachine;
+import io.headrace.engine.segments.tier.TierBudgets;
 import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
 import io.headrace.engine.segments.tier.TierOptions;
@@ -24,7 +24,7 @@ final class SimulatedTier {
 
     final SimulatedChunkStorage storage;
     private final TierOptions options;
-    private final MemoryBudget blocks = TierContext.blocks(0, 1);
+    private final TierBudgets blocks = TierBudgets.ofBlockCache(0);
     private SegmentsMachine newest = untiered();
     private TierStatus status = TierStatus.NEW;
 

@@ -4,7 +4,7 @@ package io.headrace.testkit.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.log.LogException;
-import io.headrace.engine.partition.MemoryBudget;
+import io.headrace.engine.partition.PartitionBudgets;
 import io.headrace.engine.partition.PartitionOptions;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
@@ -406,7 +406,7 @@ class TieringTest {
         owner.crash();
         checkpoints.faults(new Faults(300, 0, 0, 0.5, 0, 0, 0, 0, 0, 1, 0, 0.1));
         PartitionOptions eagerRowWrites =
-                new PartitionOptions(4, 8L << 20, MemoryBudget.NONE, 2L << 20, 1 << 20, 50, 1, 60_000, false);
+                new PartitionOptions(4, 8L << 20, PartitionBudgets.UNLIMITED, 2L << 20, 1 << 20, 50, 1, 60_000, false);
         var recovering = new SimulatedPartition<SegmentCommand, SegmentReply>(
                 simulation, "p0", logs, checkpoints, (loop, self) -> tier.machine(loop, self), eagerRowWrites);
         Set<LogException.Kind> kinds = EnumSet.noneOf(LogException.Kind.class);

@@ -102,6 +102,18 @@ public record Setting<T>(
         });
     }
 
+    /** Creates a number whose default depends on the context, and is therefore given in the description. */
+    static Setting<Optional<Integer>> optionalNumber(String name, int min, int max, String description) {
+        Setting<Integer> number = number(name, "N", min, max, min, description);
+        return new Setting<>(
+                name,
+                number.label,
+                "",
+                number.allowed + ", or empty",
+                description,
+                text -> text.isEmpty() ? Optional.empty() : Optional.of(number.parser.apply(text)));
+    }
+
     /** Units accepted by {@link #duration}, smallest first. */
     private enum Unit {
         MS(1),

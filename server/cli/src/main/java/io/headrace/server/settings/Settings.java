@@ -189,33 +189,29 @@ public final class Settings {
             "Origins allowed to make cross-origin browser requests (CORS). Same-origin requests and"
                     + " non-browser clients are always allowed.");
 
-    public static final Setting<Integer> SEGMENTS_PARTITIONS = Setting.number(
+    public static final Setting<Optional<Integer>> SEGMENTS_PARTITIONS = Setting.optionalNumber(
             "segments-partitions",
-            "N",
             1,
             1024,
-            4,
-            "Number of partitions that store segments. Cannot be changed after the server or cluster"
-                    + " first starts.");
+            "Number of partitions that store segments. Cannot be changed after the first start. Defaults to 256"
+                    + " for a cluster, 16 for a local cluster and 4 for a standalone server.");
 
-    public static final Setting<Integer> STREAMS_PARTITIONS = Setting.number(
+    public static final Setting<Optional<Integer>> STREAMS_PARTITIONS = Setting.optionalNumber(
             "streams-partitions",
-            "N",
             1,
             64,
-            1,
-            "Number of partitions that store scopes and streams. Cannot be changed after the server or"
-                    + " cluster first starts.");
+            "Number of partitions that store scopes and streams. Cannot be changed after the first start."
+                    + " Defaults to 16 for a cluster, and 1 for a local cluster or a standalone server.");
 
-    public static final Setting<Integer> CACHE_MIB = Setting.number(
+    public static final int MIN_CACHE_MIB = 16;
+
+    public static final Setting<Optional<Integer>> CACHE_MIB = Setting.optionalNumber(
             "cache-mib",
-            "N",
-            16,
+            MIN_CACHE_MIB,
             1 << 20,
-            256,
-            "Size of the cache for recently written and reloaded data, in MiB, shared by all"
-                    + " partitions. The cache uses direct memory, so a larger value may require raising"
-                    + " -XX:MaxDirectMemorySize in HEADRACE_JAVA_OPTS.");
+            "Size of the cache for recently written and reloaded data, in MiB, shared by the server's"
+                    + " partitions. Defaults to a quarter of the direct memory limit, which is 1 GiB unless"
+                    + " HEADRACE_JAVA_OPTS sets -XX:MaxDirectMemorySize.");
 
     public static final Setting<Integer> JOURNAL_MIB = Setting.number(
             "journal-mib",

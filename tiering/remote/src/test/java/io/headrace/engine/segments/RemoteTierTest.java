@@ -3,7 +3,7 @@ package io.headrace.engine.segments;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.engine.segments.tier.TierContext;
+import io.headrace.engine.segments.tier.TierBudgets;
 import io.headrace.engine.segments.tier.TierLimits;
 import io.headrace.engine.segments.tier.TierOptions;
 import io.headrace.engine.segments.tier.TierStatus;
@@ -60,7 +60,7 @@ class RemoteTierTest {
             try (ChunkStorage storage =
                             ChunkStorages.open(URI.create("hdfs://" + cluster.address() + "/headrace?conf=" + conf));
                     TieredPartition partition = new TieredPartition(
-                            storage, options, TierContext.blocks(TieredPartition.BLOCK_CACHE_BYTES, 1))) {
+                            storage, options, TierBudgets.ofBlockCache(TieredPartition.BLOCK_CACHE_BYTES))) {
                 for (int i = 0; i < 20; i++) {
                     partition.open("a/b/" + i);
                     partition.append("a/b/" + i, 100);
