@@ -104,7 +104,7 @@ final class CheckpointPolicy {
         bytes = Math.max(bytes, options.checkpointBytes());
     }
 
-    /** Returns whether the byte, frame or time threshold, or this partition's part of the replay budget, has been reached. */
+    /** Returns whether the byte, frame or time threshold, or the replay budget, has been reached. */
     boolean isDue() {
         return bytes >= options.checkpointBytes()
                 || replayBytes >= replayShare.limit()
