@@ -32,8 +32,15 @@ final class StreamCreation implements Workflow {
 
     void create(StreamCommand.CreateStream command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         ScopeData scope = c.state().scope(command.scope());
+        ScalingPolicy scaling = command.configuration().scaling();
         if (!Names.isStreamName(command.stream().stream())) {
             c.reply(replyTo, CreateStreamStatus.INVALID_STREAM_NAME);
+        } else if (Names.isReaderGroupStream(command.stream().stream())
+                && !(scaling.isFixed() && scaling.minSegments() == 1)) {
+            c.fail(
+                    replyTo,
+                    StreamReply.Code.INVALID_ARGUMENT,
+                    "reader group stream " + command.stream() + " must have one fixed segment, got " + scaling);
         } else if (scope == null || scope.row.removing()) {
             c.reply(replyTo, CreateStreamStatus.SCOPE_NOT_FOUND);
         } else if (!scope.streams.containsKey(command.stream().stream())

@@ -1,11 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.debug;
 
+import io.headrace.security.Operation;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.SocketAddress;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -29,7 +30,7 @@ public final class DebugRoutes {
     }
 
     /** Adds the routes. */
-    public static void mount(Router router, Vertx vertx, String version) {
+    public static void mount(ApiRouter router, Vertx vertx, String version) {
         DebugRoutes routes = new DebugRoutes(vertx);
         routes.serve(
                 router,
@@ -40,8 +41,8 @@ public final class DebugRoutes {
         routes.serve(router, "heap", "text/plain; charset=utf-8", JvmDiagnostics::heap);
     }
 
-    private void serve(Router router, String name, String type, Supplier<String> text) {
-        router.get("/debug/" + name).handler(context -> {
+    private void serve(ApiRouter router, String name, String type, Supplier<String> text) {
+        router.get("/debug/" + name, Operation.ADMINISTER).handler(context -> {
             if (!isLocal(context.request())) {
                 HttpResponses.problem(
                         context.request(), 403, "debug endpoints are available only to local, non-browser clients");

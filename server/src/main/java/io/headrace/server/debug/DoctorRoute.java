@@ -1,14 +1,15 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.debug;
 
+import io.headrace.security.Operation;
 import io.headrace.server.doctor.Doctor;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.cluster.ReportedProblem;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.Optional;
@@ -36,8 +37,9 @@ public final class DoctorRoute {
     }
 
     /** Adds the route; for {@code problems} see {@link Doctor#examineRunningServer}. */
-    public static void mount(Router router, Vertx vertx, Settings settings, Supplier<List<ReportedProblem>> problems) {
-        router.get("/v1/doctor").handler(new DoctorRoute(vertx, settings, problems)::handle);
+    public static void mount(
+            ApiRouter router, Vertx vertx, Settings settings, Supplier<List<ReportedProblem>> problems) {
+        router.get("/v1/doctor", Operation.ADMINISTER).handler(new DoctorRoute(vertx, settings, problems)::handle);
     }
 
     private void handle(RoutingContext context) {

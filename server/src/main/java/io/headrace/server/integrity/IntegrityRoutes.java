@@ -4,7 +4,9 @@ package io.headrace.server.integrity;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
-import io.headrace.security.Resource;
+import io.headrace.security.Action;
+import io.headrace.security.Operation;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.JsonBody;
@@ -14,7 +16,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.Set;
@@ -40,20 +41,21 @@ public final class IntegrityRoutes {
     }
 
     /** Registers the routes. Call after mounting the gateway routes, which read request bodies. */
-    public void mount(Router router) {
-        router.get("/v1/integrity")
+    public void mount(ApiRouter router) {
+        router.get("/v1/integrity", Operation.ADMINISTER)
                 .handler(request -> respond(
                         request,
                         Future.succeededFuture(new JsonObject()
                                 .put("segments", new JsonArray(chunks.partitions()))
                                 .put("streams", new JsonArray(streamsPartitions)))));
-        router.get("/v1/integrity/:partition/damage")
+        router.get("/v1/integrity/:partition/damage", Operation.ADMINISTER)
                 .handler(request -> respond(
                         request,
                         chunks.listDamage(request.pathParam("partition")).map(IntegrityRoutes::toJson)));
-        router.post("/v1/integrity/:partition/chunks").handler(this::verifyChunks);
-        router.post("/v1/integrity/:partition/checkpoints").handler(this::verifyCheckpoints);
-        router.post("/v1/integrity/skip").handler(this::skip);
+        router.post("/v1/integrity/:partition/chunks", Operation.ADMINISTER).handler(this::verifyChunks);
+        router.post("/v1/integrity/:partition/checkpoints", Operation.ADMINISTER)
+                .handler(this::verifyCheckpoints);
+        router.post("/v1/integrity/skip", Operation.SKIP_DAMAGE).handler(this::skip);
     }
 
     private void verifyChunks(RoutingContext request) {
@@ -111,12 +113,12 @@ public final class IntegrityRoutes {
         JsonBody body = JsonBody.parse(request.body().asString()).allowOnly(Set.of("segment", "from", "to"));
         SegmentCommand.SkipDamage command = new SegmentCommand.SkipDamage(
                 body.text("segment"), body.number("from", 0, Long.MAX_VALUE), body.number("to", 0, Long.MAX_VALUE));
-        Resource stream = SegmentName.parse(command.segment())
-                .map(name -> Resource.resolveStream(name.scope(), name.stream()))
-                .orElse(Resource.ROOT);
+        Action action = SegmentName.parse(command.segment())
+                .map(name -> Operation.SKIP_DAMAGE.on(name.scope(), name.stream()))
+                .orElse(Operation.SKIP_DAMAGE.on("", command.segment()));
         respond(
                 request,
-                HttpAuthHandler.auditChange(request, "skipDamage", stream, chunks.skip(command))
+                HttpAuthHandler.auditChange(request, action, chunks.skip(command))
                         .map(new JsonObject()));
     }
 

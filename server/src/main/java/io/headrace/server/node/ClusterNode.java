@@ -292,7 +292,7 @@ public final class ClusterNode {
             throws InterruptedException {
         boolean isGateway = roles.contains(Role.GATEWAY);
         if (!isGateway && controllerPort == 0 && security.audit().isEmpty()) {
-            return (router, login) -> {};
+            return router -> {};
         }
         HeadraceClient client = listeners.createInternalClient(
                 controllerPort == 0
@@ -303,12 +303,12 @@ public final class ClusterNode {
             listeners.monitorReaderGroups(all.streams, client, metrics.metrics());
         }
         if (!isGateway) {
-            return (router, login) -> {};
+            return router -> {};
         }
         gatewayClient = Optional.of(client);
         Listeners.Routes routes = listeners.gatewayRoutes(vertx, client, all.streams);
-        return (router, login) -> {
-            routes.mount(router, login);
+        return router -> {
+            routes.mount(router);
             integrity.mount(router);
             NodeRelay.mount(router, vertx, node, all.state::httpOf, security);
             DoctorRoute.mount(router, vertx, settings, List::of);

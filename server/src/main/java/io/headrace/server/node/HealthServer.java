@@ -2,9 +2,11 @@
 package io.headrace.server.node;
 
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.security.Operation;
 import io.headrace.server.cli.Version;
 import io.headrace.server.debug.DebugRoutes;
 import io.headrace.server.metrics.Metrics;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.data.DataApi;
 import io.headrace.verticles.gateway.data.DataOptions;
@@ -18,7 +20,6 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -109,25 +110,25 @@ final class HealthServer {
             Vertx vertx,
             HttpServerOptions options,
             int maxConnections,
-            Router router,
+            ApiRouter router,
             Supplier<Report> report,
             Supplier<String> metrics) {
         ConnectionLimiter limit = new ConnectionLimiter("HTTP", maxConnections);
         UnsentBytesLimiter unsent = new UnsentBytesLimiter(new ByteBudget(MAX_UNSENT_BYTES));
-        router.get("/health").handler(context -> {
+        router.get("/health", Operation.MONITOR).handler(context -> {
             Report current = report.get();
             HttpResponses.json(context.request(), current.healthy() ? 200 : 503, current.details());
         });
-        router.get("/health/ready").handler(context -> {
+        router.get("/health/ready", Operation.CONNECT).handler(context -> {
             boolean ready = report.get().healthy();
             HttpResponses.json(
                     context.request(),
                     ready ? 200 : 503,
                     new JsonObject().put("status", ready ? "ready" : "not ready"));
         });
-        router.get("/health/live")
+        router.get("/health/live", Operation.CONNECT)
                 .handler(context -> HttpResponses.json(context.request(), 200, new JsonObject().put("status", "live")));
-        router.get("/metrics").handler(context -> vertx.executeBlocking(metrics::get)
+        router.get("/metrics", Operation.MONITOR).handler(context -> vertx.executeBlocking(metrics::get)
                 .onSuccess(text -> {
                     context.response().putHeader(HttpHeaders.CONTENT_TYPE, Metrics.CONTENT_TYPE);
                     var unused = HttpResponses.end(context.request(), text);

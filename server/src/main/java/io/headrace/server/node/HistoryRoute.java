@@ -1,12 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import io.headrace.security.Operation;
 import io.headrace.server.metrics.MetricHistory;
 import io.headrace.server.metrics.Metrics;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.concurrent.TimeUnit;
 
@@ -18,10 +19,10 @@ final class HistoryRoute {
     private HistoryRoute() {}
 
     /** Registers the route and starts sampling. */
-    static void mount(Router router, Vertx vertx, Metrics metrics) {
+    static void mount(ApiRouter router, Vertx vertx, Metrics metrics) {
         MetricHistory history = new MetricHistory(metrics);
         sample(vertx, history);
-        router.get("/metrics/history").handler(context -> handle(vertx, context, history));
+        router.get("/metrics/history", Operation.MONITOR).handler(context -> handle(vertx, context, history));
     }
 
     private static void sample(Vertx vertx, MetricHistory history) {

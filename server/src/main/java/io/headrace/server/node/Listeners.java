@@ -22,8 +22,8 @@ import io.headrace.verticles.control.ControlOptions;
 import io.headrace.verticles.control.ControlVerticle;
 import io.headrace.verticles.control.EndpointDirectory;
 import io.headrace.verticles.gateway.AdminApi;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.ConsoleRoutes;
-import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.LogoutStore;
 import io.headrace.verticles.gateway.ResponseDeadline;
 import io.headrace.verticles.gateway.TableLogoutStore;
@@ -154,12 +154,7 @@ public final class Listeners {
 
     /** Additional HTTP routes to serve alongside {@code /health}. */
     interface Routes {
-        /**
-         * Registers the routes.
-         *
-         * @param login the authentication handler, which runs before these routes
-         */
-        void mount(Router router, HttpAuthHandler login);
+        void mount(ApiRouter router);
     }
 
     /**
@@ -196,9 +191,9 @@ public final class Listeners {
      * the client.
      */
     Routes gatewayRoutes(Vertx vertx, HeadraceClient client, PartitionRouter<StreamCommand, StreamReply> streams) {
-        return (router, login) -> {
-            DataApi.mount(router, vertx, client, dataOptions(), login);
-            AdminApi.mount(router, vertx, streams, login);
+        return router -> {
+            DataApi.mount(router, vertx, client, dataOptions());
+            AdminApi.mount(router, vertx, streams);
             ConsoleRoutes.mount(router);
         };
     }
@@ -219,11 +214,12 @@ public final class Listeners {
         HttpServer server = listen(Settings.HTTP_PORT, () -> {
             Promise<HttpServer> listening = Promise.promise();
             vertx.getOrCreateContext().runOnContext(ignored -> {
-                Router router = Router.router(vertx);
-                router.route().handler(counters::count);
-                HostHeaderValidator.mount(router, settings, config);
-                ResponseDeadline.mount(router, () -> report.get().problem());
-                extraRoutes.mount(router, HttpAuthHandler.mount(router, vertx, security.access(), logouts));
+                Router filters = Router.router(vertx);
+                filters.route().handler(counters::count);
+                HostHeaderValidator.mount(filters, settings, config);
+                ResponseDeadline.mount(filters, () -> report.get().problem());
+                ApiRouter router = new ApiRouter(filters, vertx, security.access(), logouts);
+                extraRoutes.mount(router);
                 HistoryRoute.mount(router, vertx, metrics);
                 HealthServer.listen(
                                 vertx,

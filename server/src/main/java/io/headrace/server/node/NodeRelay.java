@@ -2,6 +2,8 @@
 package io.headrace.server.node;
 
 import io.headrace.client.Credentials;
+import io.headrace.security.Operation;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
@@ -14,10 +16,9 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.PemTrustOptions;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * others.
  */
 final class NodeRelay {
-    private static final List<String> PATHS = List.of("/health", "/metrics/history", "/v1/doctor");
+    private static final Map<String, Operation> PATHS = Map.of(
+            "/health", Operation.MONITOR, "/metrics/history", Operation.MONITOR, "/v1/doctor", Operation.ADMINISTER);
     private static final int TIMEOUT_MILLIS = 5_000;
     private static final String NODE = "node";
 
@@ -58,13 +60,13 @@ final class NodeRelay {
      * @param httpOf returns a node's HTTP address, or null if the node is not live
      */
     static void mount(
-            Router router,
+            ApiRouter router,
             Vertx vertx,
             String nodeId,
             Function<String, @Nullable Endpoint> httpOf,
             ServerSecurity security) {
         NodeRelay relay = new NodeRelay(vertx, nodeId, httpOf, security);
-        PATHS.forEach(path -> router.get(path).handler(relay::handle));
+        PATHS.forEach((path, operation) -> router.get(path, operation).handler(relay::handle));
     }
 
     private void handle(RoutingContext context) {

@@ -156,8 +156,8 @@ public final class StandaloneServer {
                 listenerConfig.localControllerUri(controllerPort, security.tls().isEnabled()));
         listeners.monitorReaderGroups(streams, client, metrics.metrics());
         Listeners.Routes gateway = listeners.gatewayRoutes(vertx, client, streams);
-        int httpPort = listeners.startHttp(vertx, health::report, metrics.metrics(), (router, login) -> {
-            gateway.mount(router, login);
+        int httpPort = listeners.startHttp(vertx, health::report, metrics.metrics(), router -> {
+            gateway.mount(router);
             integrity.mount(router);
             DoctorRoute.mount(router, vertx, settings, health::reportedProblems);
         });

@@ -1,14 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
-import io.headrace.security.Resource;
+import io.headrace.security.Operation;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.JsonBody;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 
@@ -30,8 +30,8 @@ final class WeightRoute {
     }
 
     /** Registers the route. Call after mounting the gateway routes, which read request bodies. */
-    static void mount(Router router, Vertx vertx, String zooKeeper) {
-        router.put("/v1/nodes/:node").handler(new WeightRoute(vertx, zooKeeper)::handle);
+    static void mount(ApiRouter router, Vertx vertx, String zooKeeper) {
+        router.put("/v1/nodes/:node", Operation.WEIGH_NODE).handler(new WeightRoute(vertx, zooKeeper)::handle);
     }
 
     private void handle(RoutingContext context) {
@@ -45,7 +45,7 @@ final class WeightRoute {
             }
             return true;
         });
-        HttpAuthHandler.auditChange(context, "weighNode", Resource.ROOT, done)
+        HttpAuthHandler.auditChange(context, done)
                 .onSuccess(ignored -> context.response().setStatusCode(204).end())
                 .onFailure(context::fail);
     }

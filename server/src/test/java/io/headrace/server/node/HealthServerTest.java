@@ -3,6 +3,8 @@ package io.headrace.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.security.AccessService;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.data.DataOptions;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
@@ -50,7 +52,7 @@ final class HealthServerTest {
                         vertx,
                         HealthServer.options("127.0.0.1", 0, DataOptions.DEFAULT),
                         3,
-                        router,
+                        new ApiRouter(router, vertx, AccessService.OPEN),
                         () -> new HealthServer.Report(true, new JsonObject()),
                         () -> "")
                 .await(60, TimeUnit.SECONDS);

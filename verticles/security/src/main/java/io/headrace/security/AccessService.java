@@ -37,11 +37,6 @@ public interface AccessService {
         public Level levelOf(Resource resource) {
             return Level.READ_UPDATE;
         }
-
-        @Override
-        public Level segmentAccessLevel(String scope, String stream, Level requiredReaderLevel) {
-            return Level.READ_UPDATE;
-        }
     };
 
     /** Disables authentication and authorization. */

@@ -18,7 +18,7 @@ public record Permission(Resource resource, Level level) {
     }
 
     /** Returns whether the principal currently has this permission. */
-    public boolean isGrantedTo(Principal principal) {
+    boolean isGrantedTo(Principal principal) {
         return principal.levelOf(resource).allows(level);
     }
 

@@ -1,8 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
-import io.headrace.codecs.name.Names;
-
 /** An authenticated identity. Permissions are looked up on every check, so changes take effect immediately. */
 public interface Principal {
     /** The principal ID of cluster processes. */
@@ -28,34 +26,5 @@ public interface Principal {
      */
     default String loginVersion() {
         return "";
-    }
-
-    /**
-     * Returns this principal's current access level on the segments of a stream, table or internal stream. Readers
-     * record their positions in the group's state stream, so permission to read with a group implies write access to
-     * that stream. The Pravega client's readers also open a writer on the mark streams that they read.
-     *
-     * @param stream the stream name as it appears in segment names
-     * @param requiredReaderLevel see {@link AccessService#requiredReaderLevel}
-     * @return the level, or {@link Level#NONE} if either name is empty or contains a separator
-     */
-    default Level segmentAccessLevel(String scope, String stream, Level requiredReaderLevel) {
-        if (!isSimpleName(scope) || !isSimpleName(stream)) {
-            return Level.NONE;
-        }
-        boolean isGroupStream = Names.isReaderGroupStream(stream);
-        if (isGroupStream || Names.isMarkStream(stream)) {
-            Level required = isGroupStream ? requiredReaderLevel : Level.READ;
-            return levelOf(Resource.resolveStream(scope, stream)).allows(required) ? Level.READ_UPDATE : Level.NONE;
-        }
-        return levelOf(Resource.ofSegments(scope, stream));
-    }
-
-    /**
-     * Tokens match segments by name prefix, so an empty name or a separator could match another resource. The stream
-     * naming rules would be too strict here, because the schema registry uses its own table names.
-     */
-    private static boolean isSimpleName(String text) {
-        return !text.isEmpty() && text.indexOf('/') < 0 && text.indexOf(':') < 0;
     }
 }

@@ -45,14 +45,14 @@ public record Resource(String name) {
      * stream for a mark stream, and otherwise the stream itself.
      */
     public static Resource resolveStream(String scope, String stream) {
-        if (Names.isReaderGroupStream(stream)) {
-            return readerGroup(
-                    scope, stream.substring(Names.readerGroupStream("").length()));
-        }
-        if (Names.isMarkStream(stream)) {
-            return stream(scope, stream.substring(Names.markStream("").length()));
-        }
-        return stream(scope, stream);
+        // The state stream of a group also has a mark stream.
+        String parent = Names.isMarkStream(stream)
+                ? stream.substring(Names.markStream("").length())
+                : stream;
+        return Names.isReaderGroupStream(parent)
+                ? readerGroup(
+                        scope, parent.substring(Names.readerGroupStream("").length()))
+                : stream(scope, parent);
     }
 
     /**

@@ -8,6 +8,7 @@ import com.nimbusds.jose.crypto.MACSigner;
 import com.nimbusds.jose.crypto.MACVerifier;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
+import io.headrace.codecs.name.Names;
 import java.text.ParseException;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,6 +29,13 @@ final class StoreTokenManager {
     private static final String AUDIENCE = "segmentstore";
     private static final String BEARER_CLAIM = "by";
     private static final String LOGIN_VERSION_CLAIM = "login";
+
+    /**
+     * Limits the token's mark streams to reading. Their own claims say {@code READ_UPDATE}, because segment stores up to
+     * 0.2.0 require that level from readers, and receive these tokens during a rolling upgrade.
+     */
+    private static final String READ_ONLY_MARKS_CLAIM = "readOnlyMarks";
+
     private static final String NODE = "node";
     private static final String CONTROLLER = "controller";
     private static final long NODE_TOKEN_TTL_MILLIS = 60_000;
@@ -84,7 +92,11 @@ final class StoreTokenManager {
             if (currentLevel(principal, segmentPrefix(resource.name()), level)
                     .get()
                     .allows(level)) {
-                claims.claim(resource.name(), level.name());
+                if (level == Level.READ && isMarkStream(segmentPrefix(resource.name()))) {
+                    claims.claim(resource.name(), Level.READ_UPDATE.name()).claim(READ_ONLY_MARKS_CLAIM, true);
+                } else {
+                    claims.claim(resource.name(), level.name());
+                }
             }
         });
         return sign(claims.build());
@@ -183,6 +195,9 @@ final class StoreTokenManager {
             Level level = parseLevel(value);
             if (level != null) {
                 String segments = segmentPrefix(name);
+                if (isMarkStream(segments) && claims.getClaim(READ_ONLY_MARKS_CLAIM) != null) {
+                    level = Level.READ;
+                }
                 entries.add(new StoreToken.Entry(segments, level, currentLevel(bearer, segments, level)));
             }
         });
@@ -201,7 +216,12 @@ final class StoreTokenManager {
         }
         String scope = segments.substring(0, slash);
         String stream = segments.substring(slash + 1);
-        return () -> bearer.segmentAccessLevel(scope, stream, requiredReaderLevel);
+        return () -> Authorizer.segmentLevel(bearer, scope, stream, requiredReaderLevel);
+    }
+
+    private static boolean isMarkStream(String segments) {
+        String stream = segments.substring(segments.indexOf('/') + 1);
+        return Names.isMarkStream(stream) && !stream.endsWith(Names.tableStream(""));
     }
 
     private static @Nullable Level parseLevel(Object claim) {

@@ -11,14 +11,16 @@ import io.headrace.codecs.control.ScopesResponse;
 import io.headrace.codecs.control.StreamConfig;
 import io.headrace.codecs.control.StreamInfo;
 import io.headrace.codecs.name.Names;
+import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.AccessService;
+import io.headrace.security.Action;
 import io.headrace.security.AuditEvent;
 import io.headrace.security.AuditEvent.Origin;
+import io.headrace.security.Authorizer;
 import io.headrace.security.LoginFailedException;
-import io.headrace.security.Permission;
 import io.headrace.security.Principal;
 import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.host.PartitionRouter;
@@ -51,7 +53,6 @@ import io.vertx.grpc.server.GrpcServerResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -86,7 +87,7 @@ public final class ControlVerticle extends VerticleBase {
     private final AccessService access;
     private final QuotaManager quotas;
     private final ListenerTls tls;
-    private final RequiredPermissions permissions;
+    private final Authorizer authorizer;
     private final DelegationTokenIssuer tokenIssuer;
     private final ControlConnectionManager connections;
     private final ControlCounters counters = new ControlCounters();
@@ -112,8 +113,8 @@ public final class ControlVerticle extends VerticleBase {
         this.access = access;
         this.quotas = new QuotaManager(access);
         this.tls = tls;
-        this.permissions = new RequiredPermissions(access.requiredReaderLevel());
-        this.tokenIssuer = new DelegationTokenIssuer(access);
+        this.authorizer = new Authorizer(access, denial -> log.warn("{}", denial));
+        this.tokenIssuer = new DelegationTokenIssuer(authorizer);
         this.connections = new ControlConnectionManager(options);
     }
 
@@ -171,8 +172,12 @@ public final class ControlVerticle extends VerticleBase {
                 .toList();
     }
 
+    private void submit(StreamCommand command, ReplyTo<StreamReply> replyTo) {
+        streams.submit(command.scope(), command, replyTo);
+    }
+
     private void register(GrpcServer grpc) {
-        Procedure.Target target = (command, replyTo) -> streams.submit(command.scope(), command, replyTo);
+        Procedure.Target target = this::submit;
         List<Procedure<?, ?>> procedures = partitionProcedures(target);
         procedures.addAll(SegmentProcedures.all(target, this::controllers, directory, tokenIssuer));
         procedures.add(Procedure.local(
@@ -227,8 +232,11 @@ public final class ControlVerticle extends VerticleBase {
     }
 
     private <Q extends Message, A extends Message> void register(GrpcServer grpc, Procedure<Q, A> procedure) {
-        if (!RequiredPermissions.allowsAnonymous(procedure.name())) {
-            var unused = permissions.forProcedure(procedure.name());
+        // Fail at startup if the procedure cannot be authorized or audited.
+        if (ProcedureActions.of(procedure.name(), procedure.request())
+                .operation()
+                .isAudited()) {
+            var unused = ProcedureOutcomes.wasApplied(procedure.request(), procedure.response());
         }
         ServiceMethod<Q, A> method = ServiceMethod.server(
                 SERVICE,
@@ -249,6 +257,7 @@ public final class ControlVerticle extends VerticleBase {
             Procedure<Q, A> procedure, Q request, GrpcServerRequest<Q, A> call) {
         GrpcResponder<A> responder = new GrpcResponder<>(
                 procedure.name(),
+                ProcedureActions.of(procedure.name(), request),
                 counters,
                 new Origin(
                         Origin.CONTROLLER,
@@ -258,7 +267,7 @@ public final class ControlVerticle extends VerticleBase {
                 call.response());
         call.errorHandler(reset -> responder.cancel());
         counters.recordCall();
-        if (RequiredPermissions.allowsAnonymous(procedure.name())) {
+        if (responder.action.operation().isPublic()) {
             execute(procedure, request, AccessService.ANONYMOUS, responder);
             return;
         }
@@ -285,24 +294,41 @@ public final class ControlVerticle extends VerticleBase {
         }
         access.audit().add(AuditEvent.login(responder.origin, caller));
         String quotaError = quotas.admit(responder.connection, caller.id());
-        Optional<Permission> missing =
-                permissions.forProcedure(procedure.name()).findMissing(request, caller);
+
         if (!quotaError.isEmpty()) {
             log.warn("Rejected call from {}: {}", responder.origin.address(), quotaError);
             responder.fail(GrpcStatus.RESOURCE_EXHAUSTED, quotaError);
-        } else if (missing.isEmpty()) {
-            executeWithinQuota(procedure, request, caller, responder);
-        } else {
-            Permission required = missing.get();
-            log.warn(
-                    "Permission denied for {} calling {}: requires {}, has {}",
-                    caller.id(),
-                    procedure.name(),
-                    required,
-                    caller.levelOf(required.resource()));
-            access.audit().add(AuditEvent.denied(responder.origin, caller, procedure.name(), required));
+        } else if (authorize(caller, responder.action, responder)) {
+            authorizeCurrentStreams(caller, responder, () -> executeWithinQuota(procedure, request, caller, responder));
+        }
+    }
+
+    /** Returns whether the action is allowed. If not, fails the call. */
+    private boolean authorize(Principal caller, Action action, GrpcResponder<?> responder) {
+        boolean isAllowed = authorizer.authorize(responder.origin, caller, responder.procedure, action);
+        if (!isAllowed) {
             responder.fail(GrpcStatus.PERMISSION_DENIED, FORBIDDEN);
         }
+        return isAllowed;
+    }
+
+    /** Looks up the streams of a reader group if the call could end their subscriptions. */
+    private void authorizeCurrentStreams(Principal caller, GrpcResponder<?> responder, Runnable onAllowed) {
+        Action action = responder.action;
+        if (access == AccessService.OPEN || !ProcedureActions.affectsCurrentStreams(action)) {
+            onAllowed.run();
+            return;
+        }
+        GroupProcedures.lookUpStreams(
+                this::submit,
+                action.scope(),
+                action.name(),
+                responder,
+                current -> responder.context.runOnContext(v -> {
+                    if (authorize(caller, action.withStreams(current), responder)) {
+                        onAllowed.run();
+                    }
+                }));
     }
 
     private void onLoginFailed(Procedure<?, ?> procedure, @Nullable Throwable cause, GrpcResponder<?> responder) {
@@ -353,15 +379,13 @@ public final class ControlVerticle extends VerticleBase {
 
     private <Q extends Message, A extends Message> void execute(
             Procedure<Q, A> procedure, Q request, Principal caller, GrpcResponder<A> responder) {
-        if (AuditedProcedures.isAudited(procedure.name())) {
-            AuditEvent change = AuditEvent.changed(
-                    responder.origin, caller, procedure.name(), AuditedProcedures.resourceOf(request));
+        if (responder.action.operation().isAudited()) {
             responder.audit = message -> {
-                if (AuditedProcedures.wasApplied(request, message)) {
-                    access.audit().add(change);
+                if (ProcedureOutcomes.wasApplied(request, message)) {
+                    authorizer.recordChange(responder.origin, caller, responder.action);
                 }
             };
-            responder.onUnknownOutcome = () -> access.audit().add(change.inDoubt());
+            responder.onUnknownOutcome = () -> authorizer.recordInDoubt(responder.origin, caller, responder.action);
         }
         responder.postProcessor = message -> tokenIssuer.withToken(message, request, caller);
         try {
@@ -377,6 +401,7 @@ public final class ControlVerticle extends VerticleBase {
     /** Dispatches the result to the call's context and sends it through the connection's response queue. */
     private static final class GrpcResponder<A extends Message> implements CallResponder<A>, Runnable {
         private final String procedure;
+        private final Action action;
         private final ControlCounters counters;
         private final Origin origin;
         private final Context context;
@@ -400,12 +425,14 @@ public final class ControlVerticle extends VerticleBase {
 
         GrpcResponder(
                 String procedure,
+                Action action,
                 ControlCounters counters,
                 Origin origin,
                 Context context,
                 Channel connection,
                 GrpcServerResponse<?, A> response) {
             this.procedure = procedure;
+            this.action = action;
             this.counters = counters;
             this.origin = origin;
             this.context = context;

@@ -10,22 +10,18 @@ import io.headrace.codecs.control.KeyValueTableInfo;
 import io.headrace.codecs.control.StreamCutRange;
 import io.headrace.codecs.control.StreamInfo;
 import io.headrace.codecs.control.StreamInfo.AccessOperation;
-import io.headrace.codecs.name.Names;
 import io.headrace.security.AccessService;
+import io.headrace.security.Authorizer;
 import io.headrace.security.Level;
 import io.headrace.security.Principal;
-import io.headrace.security.Resource;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Issues the delegation tokens that segment stores require. */
 final class DelegationTokenIssuer {
-    private final AccessService access;
+    private final Authorizer authorizer;
 
-    DelegationTokenIssuer(AccessService access) {
-        this.access = access;
+    DelegationTokenIssuer(Authorizer authorizer) {
+        this.authorizer = authorizer;
     }
 
     /**
@@ -35,23 +31,16 @@ final class DelegationTokenIssuer {
      * seconds.
      */
     void issueToken(StreamInfo request, Principal caller, CallResponder<DelegationToken> responder) {
-        String token = access.issueStoreToken(caller, levels(request, caller));
+        String token = token(request, caller);
         responder.succeed(
                 () -> DelegationToken.newBuilder().setDelegationToken(token).build());
     }
 
-    private Map<Resource, Level> levels(StreamInfo info, Principal caller) {
+    private String token(StreamInfo info, Principal caller) {
         AccessOperation operation = info.getAccessOperation();
         Level requested =
                 operation == AccessOperation.READ || operation == AccessOperation.NONE ? Level.READ : Level.READ_UPDATE;
-        Map<Resource, Level> levels = new HashMap<>();
-        for (String stream : List.of(info.getStream(), Names.tableStream(info.getStream()))) {
-            Level granted = caller.segmentAccessLevel(info.getScope(), stream, access.requiredReaderLevel());
-            if (granted != Level.NONE) {
-                levels.put(Resource.stream(info.getScope(), stream), granted.allows(requested) ? requested : granted);
-            }
-        }
-        return levels;
+        return authorizer.issueStoreToken(caller, info.getScope(), info.getStream(), requested);
     }
 
     /** Adds a token to any response that has a token field, because older clients do not request tokens separately. */
@@ -59,10 +48,10 @@ final class DelegationTokenIssuer {
     <A extends Message> A withToken(A response, Message request, Principal caller) {
         FieldDescriptor field = response.getDescriptorForType().findFieldByName("delegationToken");
         StreamInfo stream = field == null ? null : streamOf(request);
-        if (field == null || stream == null || access == AccessService.OPEN) {
+        if (field == null || stream == null || caller == AccessService.UNRESTRICTED) {
             return response;
         }
-        String token = access.issueStoreToken(caller, levels(stream, caller));
+        String token = token(stream, caller);
         return (A) response.toBuilder().setField(field, token).build();
     }
 

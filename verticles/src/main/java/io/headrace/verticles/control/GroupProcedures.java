@@ -13,9 +13,12 @@ import io.headrace.codecs.control.SubscriberStreamCut;
 import io.headrace.codecs.control.SubscribersResponse;
 import io.headrace.codecs.control.UpdateReaderGroupResponse;
 import io.headrace.codecs.control.UpdateSubscriberStatus;
+import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.security.Resource;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Procedures for reader groups and subscribers. */
 final class GroupProcedures {
@@ -103,6 +106,40 @@ final class GroupProcedures {
                         (request, status) -> UpdateSubscriberStatus.newBuilder()
                                 .setStatus(UpdateSubscriberStatus.Status.valueOf(status.name()))
                                 .build()));
+    }
+
+    /** Passes the streams of a group to {@code onFound}, on any thread. A group that does not exist has none. */
+    static void lookUpStreams(
+            Procedure.Target target,
+            String scope,
+            String group,
+            CallResponder<?> responder,
+            Consumer<List<Resource>> onFound) {
+        ReplyTo<StreamReply> onGroup = Procedure.replyTo(StreamReply.ReaderGroup.class, responder, reply -> {
+            var configuration = reply.configuration();
+            onFound.accept(
+                    configuration == null
+                            ? List.of()
+                            : configuration.startCuts().keySet().stream()
+                                    .map(stream -> Resource.ofSegments(stream.scope(), stream.stream()))
+                                    .toList());
+        });
+        target.submit(new StreamCommand.GetReaderGroup(scope, group), new ReplyTo<>() {
+            @Override
+            public void reply(StreamReply reply) {
+                // Each procedure reports a missing scope in its own way.
+                if (reply instanceof StreamReply.Failed failed && failed.code() == StreamReply.Code.NOT_FOUND) {
+                    onFound.accept(List.of());
+                } else {
+                    onGroup.reply(reply);
+                }
+            }
+
+            @Override
+            public void lost(String reason) {
+                onGroup.lost(reason);
+            }
+        });
     }
 
     static CreateReaderGroupResponse toCreateResponse(

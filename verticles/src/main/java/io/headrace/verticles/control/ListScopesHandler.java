@@ -5,11 +5,10 @@ import io.headrace.codecs.control.ScopesRequest;
 import io.headrace.codecs.control.ScopesResponse;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
-import io.headrace.security.Level;
+import io.headrace.security.Authorizer;
 import io.headrace.security.Principal;
 import io.headrace.security.Resource;
 import io.headrace.verticles.host.PartitionRouter;
-import java.util.List;
 
 /**
  * Lists the scopes of all {@code streams} partitions in sequence. Continuation tokens have the form
@@ -58,15 +57,14 @@ final class ListScopesHandler implements Procedure.Body<ScopesRequest, ScopesRes
                         list(partition + 1, "", caller, responder);
                         return;
                     }
-                    List<String> visible = Procedure.filter(page, scope -> caller.levelOf(Resource.scope(scope))
-                                    .allows(Level.READ))
-                            .names();
-                    if (visible.isEmpty()) {
+                    StreamReply.NamePage visible =
+                            Procedure.filter(page, token, scope -> Authorizer.isVisible(caller, Resource.scope(scope)));
+                    if (visible.names().isEmpty()) {
                         list(partition, page.token(), caller, responder);
                     } else {
                         responder.succeed(() -> ScopesResponse.newBuilder()
-                                .addAllScopes(visible)
-                                .setContinuationToken(ToProto.token(partition + "/" + page.token()))
+                                .addAllScopes(visible.names())
+                                .setContinuationToken(ToProto.token(partition + "/" + visible.token()))
                                 .build());
                     }
                 }));

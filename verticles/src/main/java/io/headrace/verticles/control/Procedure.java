@@ -5,10 +5,11 @@ import com.google.protobuf.Message;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
-import io.headrace.security.Level;
+import io.headrace.security.Authorizer;
 import io.headrace.security.Principal;
 import io.headrace.security.Resource;
 import io.vertx.grpc.common.GrpcStatus;
+import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -70,7 +71,7 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
      *
      * @param toCommand creates the command for the page after a continuation token
      * @param token extracts the continuation token from the request
-     * @param resource maps a name to its resource
+     * @param resources maps a name to the resources that it reveals
      */
     static <Q extends Message, A extends Message> Procedure<Q, A> listing(
             Target target,
@@ -79,7 +80,7 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
             A response,
             Function<Q, String> token,
             BiFunction<Q, String, StreamCommand> toCommand,
-            BiFunction<Q, String, Resource> resource,
+            BiFunction<Q, String, List<Resource>> resources,
             BiFunction<Q, StreamReply.NamePage, A> toResponse) {
         return new Procedure<>(name, request, response, new Body<>() {
             @Override
@@ -91,8 +92,8 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
                 target.submit(
                         toCommand.apply(message, pageToken), replyTo(StreamReply.NamePage.class, responder, page -> {
                             StreamReply.NamePage visible =
-                                    filter(page, item -> caller.levelOf(resource.apply(message, item))
-                                            .allows(Level.READ));
+                                    filter(page, token.apply(message), item -> resources.apply(message, item).stream()
+                                            .allMatch(resource -> Authorizer.isVisible(caller, resource)));
                             if (visible.names().isEmpty() && !page.names().isEmpty()) {
                                 list(message, page.token(), caller, responder);
                             } else {
@@ -103,10 +104,14 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
         });
     }
 
-    /** Returns a copy of the page with only the matching names. */
-    static StreamReply.NamePage filter(StreamReply.NamePage page, Predicate<String> isVisible) {
+    /**
+     * Returns a copy of the page with only the visible names. A continuation token is a name, so it is replaced by the
+     * last visible one, or by {@code requestToken} if there is none.
+     */
+    static StreamReply.NamePage filter(StreamReply.NamePage page, String requestToken, Predicate<String> isVisible) {
+        List<String> names = page.names().stream().filter(isVisible).toList();
         return new StreamReply.NamePage(
-                page.status(), page.names().stream().filter(isVisible).toList(), page.token());
+                page.status(), names, names.isEmpty() ? requestToken : names.get(names.size() - 1));
     }
 
     /** Passes a reply of the expected type to {@code onReply}, and otherwise responds with an error status. */

@@ -68,7 +68,7 @@ final class ScopeProcedures {
                         request -> FromProto.token(request.getContinuationToken()),
                         (request, token) -> new StreamCommand.ListStreams(
                                 request.getScope().getScope(), token, StreamCommand.MAX_PAGE_SIZE),
-                        (request, stream) -> Resource.stream(request.getScope().getScope(), stream),
+                        (request, stream) -> revealedBy(request.getScope().getScope(), stream),
                         (request, page) -> toStreamsResponse(request.getScope().getScope(), page)),
                 listing(
                         target,
@@ -78,8 +78,13 @@ final class ScopeProcedures {
                         request -> FromProto.token(request.getContinuationToken()),
                         (request, token) -> new StreamCommand.ListStreamsForTag(
                                 request.getScope().getScope(), request.getTag(), token, StreamCommand.MAX_PAGE_SIZE),
-                        (request, stream) -> Resource.stream(request.getScope().getScope(), stream),
+                        (request, stream) -> revealedBy(request.getScope().getScope(), stream),
                         (request, page) -> toStreamsResponse(request.getScope().getScope(), page)));
+    }
+
+    /** Pravega lists a stream by its own name, but the name of an internal stream also reveals its group or parent. */
+    private static List<Resource> revealedBy(String scope, String stream) {
+        return List.of(Resource.stream(scope, stream), Resource.resolveStream(scope, stream));
     }
 
     private static DeleteScopeStatus toDeleteStatus(StreamReply.DeleteScopeStatus status) {

@@ -58,7 +58,8 @@ final class TableProcedures {
                         request -> FromProto.token(request.getContinuationToken()),
                         (request, token) -> new StreamCommand.ListTables(
                                 request.getScope().getScope(), token, StreamCommand.MAX_PAGE_SIZE),
-                        (request, name) -> Resource.table(request.getScope().getScope(), name),
+                        (request, name) ->
+                                List.of(Resource.table(request.getScope().getScope(), name)),
                         TableProcedures::toListResponse),
                 command(
                         target,

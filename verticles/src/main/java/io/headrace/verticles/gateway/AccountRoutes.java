@@ -3,9 +3,10 @@ package io.headrace.verticles.gateway;
 
 import io.headrace.security.AccessService;
 import io.headrace.security.AccountFile;
+import io.headrace.security.Action;
 import io.headrace.security.Level;
 import io.headrace.security.LoginFailedException;
-import io.headrace.security.Resource;
+import io.headrace.security.Operation;
 import io.headrace.verticles.gateway.AdminApi.ApiResponse;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -13,7 +14,6 @@ import io.vertx.core.Promise;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -33,13 +33,18 @@ final class AccountRoutes {
     private static final String RESOURCE = "resource";
     private static final String LEVEL = "level";
 
-    void mount(AdminApi api, Router router) {
-        api.route(router, HttpMethod.GET, ACCOUNTS, AccountRoutes::list);
-        api.route(router, HttpMethod.POST, ACCOUNTS, AccountRoutes::add);
-        api.route(router, HttpMethod.DELETE, ACCOUNT, AccountRoutes::remove);
-        api.route(router, HttpMethod.PUT, ACCOUNT + "/password", AccountRoutes::changePassword);
-        api.route(router, HttpMethod.PUT, PERMISSIONS, AccountRoutes::grant);
-        api.route(router, HttpMethod.DELETE, PERMISSIONS, AccountRoutes::revoke);
+    void mount(AdminApi api, ApiRouter router) {
+        api.route(router, HttpMethod.GET, ACCOUNTS, Operation.LIST_USERS, AccountRoutes::list);
+        api.route(router, HttpMethod.POST, ACCOUNTS, Operation.ADD_USER, AccountRoutes::add);
+        api.route(router, HttpMethod.DELETE, ACCOUNT, Operation.REMOVE_USER, AccountRoutes::remove);
+        api.route(
+                router,
+                HttpMethod.PUT,
+                ACCOUNT + "/password",
+                Operation.CHANGE_PASSWORD,
+                AccountRoutes::changePassword);
+        api.route(router, HttpMethod.PUT, PERMISSIONS, Operation.CHANGE_PERMISSIONS, AccountRoutes::grant);
+        api.route(router, HttpMethod.DELETE, PERMISSIONS, Operation.CHANGE_PERMISSIONS, AccountRoutes::revoke);
     }
 
     private static Future<ApiResponse> list(RoutingContext context) {
@@ -56,20 +61,20 @@ final class AccountRoutes {
         JsonBody body = AdminApi.body(context).allowOnly(Set.of(USER, PASSWORD));
         String user = body.text(USER);
         String password = body.text(PASSWORD);
-        return change(context, "addUser", user, accounts -> accounts.add(user, password))
+        return change(context, user, accounts -> accounts.add(user, password))
                 .map(done ->
                         ApiResponse.created(new JsonObject().put(USER, user).put("permissions", new JsonArray())));
     }
 
     private static Future<ApiResponse> remove(RoutingContext context) {
         String user = user(context);
-        return change(context, "removeUser", user, accounts -> accounts.remove(user));
+        return change(context, user, accounts -> accounts.remove(user));
     }
 
     private static Future<ApiResponse> changePassword(RoutingContext context) {
         String user = user(context);
         String password = AdminApi.body(context).allowOnly(Set.of(PASSWORD)).text(PASSWORD);
-        return change(context, "changePassword", user, accounts -> accounts.changePassword(user, password));
+        return change(context, user, accounts -> accounts.changePassword(user, password));
     }
 
     private static Future<ApiResponse> grant(RoutingContext context) {
@@ -77,21 +82,20 @@ final class AccountRoutes {
         JsonBody body = AdminApi.body(context).allowOnly(Set.of(RESOURCE, LEVEL));
         String resource = body.text(RESOURCE);
         Level level = body.enumValue(LEVEL, Level.class);
-        return change(context, "changePermissions", user, accounts -> accounts.grant(user, resource, level));
+        return change(context, user, accounts -> accounts.grant(user, resource, level));
     }
 
     private static Future<ApiResponse> revoke(RoutingContext context) {
         String user = user(context);
         String resource = AdminApi.parameter(context, RESOURCE);
-        return change(context, "changePermissions", user, accounts -> accounts.revoke(user, resource));
+        return change(context, user, accounts -> accounts.revoke(user, resource));
     }
 
     private static String user(RoutingContext context) {
         return context.pathParam(USER);
     }
 
-    private static Future<ApiResponse> change(
-            RoutingContext context, String operation, String user, AccountFile.Change change) {
+    private static Future<ApiResponse> change(RoutingContext context, String user, AccountFile.Change change) {
         Context loop = context.vertx().getOrCreateContext();
         Promise<ApiResponse> done = Promise.promise();
         var unused = HttpAuthHandler.access(context)
@@ -103,7 +107,8 @@ final class AccountRoutes {
                         done.fail(toProblem(failure));
                     }
                 }));
-        return HttpAuthHandler.auditChange(context, operation, Resource.account(user), done.future());
+        Action action = HttpAuthHandler.actionOf(context).operation().on("", user);
+        return HttpAuthHandler.auditChange(context, action, done.future());
     }
 
     private static ProblemException toProblem(Throwable cause) {

@@ -4,22 +4,16 @@ package io.headrace.verticles.gateway;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.security.Operation;
 import io.headrace.verticles.host.PartitionRouter;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Route;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import io.vertx.ext.web.handler.BodyHandler;
 import java.util.Collection;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,42 +35,22 @@ public final class AdminApi {
     }
 
     /** Registers the routes under {@code /v1}. */
-    public static void mount(
-            Router router, Vertx vertx, PartitionRouter<StreamCommand, StreamReply> streams, HttpAuthHandler login) {
-        new AdminApi(new GatewayCommandSender(vertx, streams)).mount(router, login);
+    public static void mount(ApiRouter router, Vertx vertx, PartitionRouter<StreamCommand, StreamReply> streams) {
+        new AdminApi(new GatewayCommandSender(vertx, streams)).mount(router);
     }
 
-    private void mount(Router router, HttpAuthHandler login) {
-        router.route("/v1/*").failureHandler(AdminApi::handleFailure);
-        router.route("/v1/*").handler(AdminApi::checkContentType);
-        router.route("/v1/*").handler(BodyHandler.create(false).setBodyLimit(MAX_BODY_BYTES));
+    private void mount(ApiRouter router) {
+        router.failureHandler("/v1/*", AdminApi::handleFailure);
+        router.filter("/v1/*", AdminApi::checkContentType);
+        router.filter("/v1/*", BodyHandler.create(false).setBodyLimit(MAX_BODY_BYTES));
         NamePaginator lists = new NamePaginator(partitions, StreamCommand.MAX_PAGE_SIZE);
         new ScopeRoutes(partitions, lists).mount(this, router);
         new StreamRoutes(partitions, lists).mount(this, router);
         new SearchRoutes(partitions).mount(this, router);
         new TransactionRoutes(partitions).mount(this, router);
-        new LoginRoutes(login).mount(this, router);
+        new LoginRoutes(router.auth()).mount(this, router);
         new AccountRoutes().mount(this, router);
-        rejectUnsupportedMethods(router);
-    }
-
-    /** Responds with 405 to unsupported methods on all paths registered so far, including those of other classes. */
-    private static void rejectUnsupportedMethods(Router router) {
-        SortedMap<String, SortedSet<String>> methods = new TreeMap<>();
-        for (Route route : router.getRoutes()) {
-            Set<HttpMethod> supported = route.methods();
-            String path = route.getPath();
-            if (supported != null && path != null && path.startsWith("/v1/")) {
-                supported.forEach(method ->
-                        methods.computeIfAbsent(path, p -> new TreeSet<>()).add(method.name()));
-            }
-        }
-        methods.forEach((path, supported) -> router.route(path).handler(context -> {
-            String allowed = String.join(", ", supported);
-            context.response().putHeader("Allow", allowed);
-            throw new ProblemException(
-                    405, "method " + context.request().method() + " is not allowed on this path; use " + allowed);
-        }));
+        router.rejectUnsupportedMethods("/v1/");
     }
 
     /**
@@ -116,8 +90,13 @@ public final class AdminApi {
     }
 
     /** Registers a route with an asynchronous handler. */
-    void route(Router router, HttpMethod method, String path, Function<RoutingContext, Future<ApiResponse>> handler) {
-        router.route(method, path).handler(context -> handler.apply(context)
+    void route(
+            ApiRouter router,
+            HttpMethod method,
+            String path,
+            Operation operation,
+            Function<RoutingContext, Future<ApiResponse>> handler) {
+        router.route(method, path, operation).handler(context -> handler.apply(context)
                 .onSuccess(response -> respond(context, response))
                 .onFailure(context::fail));
     }

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
-import io.vertx.ext.web.Router;
+import io.headrace.security.Operation;
 import java.util.List;
 import java.util.Map;
 
@@ -27,15 +27,15 @@ public final class ConsoleRoutes {
     private ConsoleRoutes() {}
 
     /** Registers routes for the page and its assets, which are kept in memory. */
-    public static void mount(Router router) {
+    public static void mount(ApiRouter router) {
         serve(router, "/", "index.html");
         FILES.forEach(name -> serve(router, "/console/" + name, name));
     }
 
-    private static void serve(Router router, String path, String name) {
+    private static void serve(ApiRouter router, String path, String name) {
         String text = StaticFiles.readText("console/" + name);
         String type = TYPES.get(name.substring(name.indexOf('.') + 1));
-        router.get(path).handler(context -> {
+        router.get(path, Operation.CONNECT).handler(context -> {
             context.response()
                     .putHeader("Content-Type", type)
                     .putHeader("Content-Security-Policy", CONTENT_SECURITY_POLICY)

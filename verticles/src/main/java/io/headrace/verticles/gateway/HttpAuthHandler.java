@@ -4,13 +4,13 @@ package io.headrace.verticles.gateway;
 import io.headrace.client.ClosedException;
 import io.headrace.client.UnavailableException;
 import io.headrace.security.AccessService;
+import io.headrace.security.Action;
 import io.headrace.security.AuditEvent;
 import io.headrace.security.AuditEvent.Origin;
-import io.headrace.security.Level;
+import io.headrace.security.Authorizer;
 import io.headrace.security.LoginFailedException;
-import io.headrace.security.Permission;
+import io.headrace.security.Operation;
 import io.headrace.security.Principal;
-import io.headrace.security.Resource;
 import io.headrace.verticles.net.ClientCertificateUser;
 import io.headrace.verticles.net.LogLimiter;
 import io.headrace.verticles.quota.QuotaManager;
@@ -21,6 +21,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -38,9 +39,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Authenticates and authorizes HTTP requests before any other route handles them. API clients send credentials with
- * each request. The console logs in once to create a session; the browser then sends the session cookie with all
- * requests, including event streams and WebSockets.
+ * Authenticates HTTP requests and submits the actions of their {@link ApiRouter} routes to the {@link Authorizer}.
+ * API clients send credentials with each request. The console logs in once to create a session; the browser then sends
+ * the session cookie with all requests, including event streams and WebSockets.
  *
  * <p>Long-lived requests are terminated when their permission is revoked. Confined to the gateway's event loop.
  */
@@ -52,11 +53,13 @@ public final class HttpAuthHandler {
     private static final String FORBIDDEN = "permission denied";
     private static final String PRINCIPAL = HttpAuthHandler.class.getName();
     private static final String LOGIN = HttpAuthHandler.class.getName() + ".login";
+    private static final String ACTION = HttpAuthHandler.class.getName() + ".action";
 
     /** A long-lived operation that must end when its permission is revoked. */
-    private record PermissionWatch(Principal principal, Permission permission, Runnable onRevoked) {}
+    private record PermissionWatch(Principal principal, Action action, Runnable onRevoked) {}
 
     private final AccessService access;
+    private final Authorizer authorizer;
     private final QuotaManager quotas;
     private final BrowserSessionManager sessions;
     private final Set<PermissionWatch> watches = new HashSet<>();
@@ -65,16 +68,12 @@ public final class HttpAuthHandler {
     private HttpAuthHandler(AccessService access, BrowserSessionManager sessions) {
         this.sessions = sessions;
         this.access = access;
+        this.authorizer = new Authorizer(access, denial -> log.warn("{}", denial));
         this.quotas = new QuotaManager(access);
     }
 
-    /** Registers a handler without a {@link LogoutStore}, for a router that serves no browser sessions. */
-    public static HttpAuthHandler mount(Router router, Vertx vertx, AccessService access) {
-        return mount(router, vertx, access, LogoutStore.UNAVAILABLE);
-    }
-
     /** Registers the handler. Must be called before other routes are added, on the HTTP server's event loop. */
-    public static HttpAuthHandler mount(Router router, Vertx vertx, AccessService access, LogoutStore logouts) {
+    static HttpAuthHandler mount(Router router, Vertx vertx, AccessService access, LogoutStore logouts) {
         HttpAuthHandler auth = new HttpAuthHandler(access, new BrowserSessionManager(vertx, access, logouts));
         if (access != AccessService.OPEN) {
             router.route().handler(auth::handle);
@@ -84,7 +83,37 @@ public final class HttpAuthHandler {
         return auth;
     }
 
-    /** Returns the principal of a request. */
+    boolean isEnabled() {
+        return access != AccessService.OPEN;
+    }
+
+    /** Notes the action of the first route that matches a request. Runs before authentication. */
+    static void onRouteMatched(RoutingContext context, Action action) {
+        context.data().putIfAbsent(ACTION, action);
+        context.next();
+    }
+
+    /** Runs before the handlers of a route. Authorizes its action if an overlapping route matched first. */
+    static void onRouteEntered(RoutingContext context, Action action) {
+        if (!action.equals(context.get(ACTION))) {
+            require(context, action);
+            context.put(ACTION, action);
+        }
+        context.next();
+    }
+
+    /** Returns the action of the request's route. */
+    public static Action actionOf(RoutingContext context) {
+        Action action = context.get(ACTION);
+        if (action != null) {
+            return action;
+        }
+        // Browsers send CORS preflight requests without credentials.
+        return (context.request().method().equals(HttpMethod.OPTIONS) ? Operation.CONNECT : Operation.ADMINISTER)
+                .onServer();
+    }
+
+    /** Returns the principal of a request. With security enabled, public routes have {@link AccessService#ANONYMOUS}. */
     public static Principal principalOf(RoutingContext context) {
         Principal principal = context.get(PRINCIPAL);
         return principal == null ? AccessService.UNRESTRICTED : principal;
@@ -97,63 +126,66 @@ public final class HttpAuthHandler {
     }
 
     /**
-     * Checks a permission that depends on the request body or target rather than on the path. Must be called on the
+     * Authorizes an action that depends on the request body or stored state rather than on the path. Must be called on the
      * gateway's event loop.
      *
      * @throws ProblemException if the caller lacks the permission
      */
-    public static void require(RoutingContext context, Permission required) {
+    public static void require(RoutingContext context, Action action) {
         HttpAuthHandler auth = context.get(LOGIN);
         if (auth != null) {
-            auth.require(originOf(context), principalOf(context), operation(context), required);
+            auth.require(originOf(context), principalOf(context), requestName(context), action);
         }
     }
 
     /**
-     * Checks a permission. Denials are logged and audited.
+     * Authorizes an action. Denials are logged and audited.
      *
      * @throws ProblemException if the principal lacks the permission
      */
-    public void require(Origin origin, Principal principal, String operation, Permission required) {
-        if (!required.isGrantedTo(principal)) {
-            recordDenial(origin, principal, operation, required);
+    public void require(Origin origin, Principal principal, String request, Action action) {
+        if (!authorizer.authorize(origin, principal, request, action)) {
             throw new ProblemException(403, FORBIDDEN);
         }
     }
 
-    /** See {@link AccessService#requiredReaderLevel}. */
-    public Level requiredReaderLevel() {
-        return access.requiredReaderLevel();
+    /** See {@link Authorizer#isAllowed(Principal, Action)}. */
+    boolean isAllowed(Principal principal, Action action) {
+        return authorizer.isAllowed(principal, action);
     }
 
-    private static String operation(RoutingContext context) {
+    private static String requestName(RoutingContext context) {
         return context.request().method() + " " + context.normalizedPath();
     }
 
     /**
-     * Audits a change once it succeeds or its outcome is in doubt, even if the client has disconnected.
+     * Audits the route's action once it succeeds or its outcome is in doubt, even if the client has disconnected.
      *
-     * @param procedure the name of the equivalent controller procedure
      * @return the given future
      */
-    public static <T> Future<T> auditChange(
-            RoutingContext context, String procedure, Resource resource, Future<T> change) {
-        return auditChange(context, procedure, resource, change, result -> true);
+    public static <T> Future<T> auditChange(RoutingContext context, Future<T> change) {
+        return auditChange(context, actionOf(context), change);
+    }
+
+    /** Audits an action whose target is named in the request body. */
+    public static <T> Future<T> auditChange(RoutingContext context, Action action, Future<T> change) {
+        return auditChange(context, action, change, result -> true);
     }
 
     /** Audits a request that may succeed without changing anything, as determined by {@code hasChanged}. */
     public static <T> Future<T> auditChange(
-            RoutingContext context, String procedure, Resource resource, Future<T> change, Predicate<T> hasChanged) {
+            RoutingContext context, Action action, Future<T> change, Predicate<T> hasChanged) {
         HttpAuthHandler auth = context.get(LOGIN);
         if (auth == null) {
             return change;
         }
-        AuditEvent event = AuditEvent.changed(originOf(context), principalOf(context), procedure, resource);
+        Origin origin = originOf(context);
+        Principal principal = principalOf(context);
         return change.onComplete(done -> {
             if (done.succeeded() && hasChanged.test(done.result())) {
-                auth.access.audit().add(event);
+                auth.authorizer.recordChange(origin, principal, action);
             } else if (done.failed() && isOutcomeUnknown(done.cause())) {
-                auth.access.audit().add(event.inDoubt());
+                auth.authorizer.recordInDoubt(origin, principal, action);
             }
         });
     }
@@ -171,16 +203,15 @@ public final class HttpAuthHandler {
 
     private void handle(RoutingContext context) {
         HttpServerRequest request = context.request();
-        HttpAccessRule rule = HttpAccessRule.of(request.method(), context.normalizedPath());
-        context.put(LOGIN, this);
-        if (rule.isPublic()) {
+        context.put(LOGIN, this).put(PRINCIPAL, AccessService.ANONYMOUS);
+        if (actionOf(context).operation().isPublic()) {
             context.next();
             return;
         }
         CompletableFuture<Principal> authentication =
                 authenticateRequest(request).toCompletableFuture();
         if (authentication.isDone()) {
-            authorize(context, rule, authentication);
+            authorize(context, authentication);
             return;
         }
         request.pause();
@@ -188,7 +219,7 @@ public final class HttpAuthHandler {
         var unused = authentication.whenComplete((principal, failure) -> loop.runOnContext(nothing -> {
             request.resume();
             if (!isResponseEnded(context)) {
-                authorize(context, rule, authentication);
+                authorize(context, authentication);
             }
         }));
     }
@@ -267,7 +298,7 @@ public final class HttpAuthHandler {
         return sessions.end(context.request());
     }
 
-    private void authorize(RoutingContext context, HttpAccessRule rule, CompletableFuture<Principal> authentication) {
+    private void authorize(RoutingContext context, CompletableFuture<Principal> authentication) {
         Principal principal;
         try {
             principal = authentication.join();
@@ -282,17 +313,16 @@ public final class HttpAuthHandler {
             HttpResponses.problem(context.request(), 429, quotaError);
             return;
         }
-        Permission required = rule.permission();
-        if (required.isGrantedTo(principal)) {
+        Action action = actionOf(context);
+        if (authorizer.authorize(originOf(context), principal, requestName(context), action)) {
             context.put(PRINCIPAL, principal);
             Runnable cancelWatch = watch(
-                    principal, required, () -> context.request().connection().close());
+                    principal, action, () -> context.request().connection().close());
             context.addEndHandler(done -> cancelWatch.run());
             continueWhenPermitted(
                     context,
                     QuotaManager.awaitInbound(connection).compose(granted -> QuotaManager.awaitOutbound(connection)));
         } else {
-            recordDenial(originOf(context), principal, operation(context), required);
             HttpResponses.problem(context.request(), 403, FORBIDDEN);
         }
     }
@@ -309,16 +339,6 @@ public final class HttpAuthHandler {
                 context.next();
             }
         });
-    }
-
-    private void recordDenial(Origin origin, Principal principal, String operation, Permission required) {
-        log.warn(
-                "Authorization failed for {} on {}: requires {}, has {}",
-                principal.id(),
-                operation,
-                required,
-                principal.levelOf(required.resource()));
-        access.audit().add(AuditEvent.denied(origin, principal, operation, required));
     }
 
     private void reject(RoutingContext context, @Nullable Throwable cause) {
@@ -351,23 +371,23 @@ public final class HttpAuthHandler {
     }
 
     /**
-     * Runs {@code onRevoked} when the permission is revoked.
+     * Runs {@code onRevoked} when the principal may no longer perform the action.
      *
      * @return a callback that cancels the watch; run it when the operation ends normally
      */
-    public Runnable watch(Principal principal, Permission permission, Runnable onRevoked) {
-        // Level NONE cannot be revoked. WebSocket upgrades require only NONE and never end, so their watch would leak.
-        if (access == AccessService.OPEN || permission.level() == Level.NONE) {
+    public Runnable watch(Principal principal, Action action, Runnable onRevoked) {
+        // WebSocket upgrades require no permission and never end, so their watch would leak.
+        if (access == AccessService.OPEN || !action.operation().requiresPermission()) {
             return () -> {};
         }
-        PermissionWatch entry = new PermissionWatch(principal, permission, onRevoked);
+        PermissionWatch entry = new PermissionWatch(principal, action, onRevoked);
         watches.add(entry);
         return () -> watches.remove(entry);
     }
 
     private void checkRevocations() {
         for (PermissionWatch entry : List.copyOf(watches)) {
-            if (!entry.permission().isGrantedTo(entry.principal())) {
+            if (!isAllowed(entry.principal(), entry.action())) {
                 watches.remove(entry);
                 entry.onRevoked().run();
             }

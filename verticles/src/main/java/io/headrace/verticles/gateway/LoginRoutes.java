@@ -2,15 +2,12 @@
 package io.headrace.verticles.gateway;
 
 import io.headrace.security.AccessService;
-import io.headrace.security.Level;
-import io.headrace.security.Permission;
+import io.headrace.security.Operation;
 import io.headrace.security.Principal;
-import io.headrace.security.Resource;
 import io.headrace.verticles.gateway.AdminApi.ApiResponse;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 
@@ -24,21 +21,21 @@ final class LoginRoutes {
         this.auth = auth;
     }
 
-    void mount(AdminApi api, Router router) {
-        api.route(router, HttpMethod.GET, LOGIN, context -> auth.identify(context)
+    void mount(AdminApi api, ApiRouter router) {
+        api.route(router, HttpMethod.GET, LOGIN, Operation.CONNECT, context -> auth.identify(context)
                 .map(principal -> describePrincipal(context, principal)));
-        api.route(router, HttpMethod.POST, LOGIN, this::logIn);
-        api.route(router, HttpMethod.DELETE, LOGIN, this::logOut);
+        api.route(router, HttpMethod.POST, LOGIN, Operation.CONNECT, this::logIn);
+        api.route(router, HttpMethod.DELETE, LOGIN, Operation.CONNECT, this::logOut);
     }
 
-    private static ApiResponse describePrincipal(RoutingContext context, Principal principal) {
-        Level level = principal.levelOf(Resource.ROOT);
+    private ApiResponse describePrincipal(RoutingContext context, Principal principal) {
+
         return ApiResponse.ok(new JsonObject()
                 .put("principal", principal.id())
                 .put("isAsked", HttpAuthHandler.access(context) != AccessService.OPEN)
-                .put("seesServer", level.allows(Level.READ))
-                .put("administers", level.allows(Level.READ_UPDATE))
-                .put("changesAccounts", Permission.update(Resource.ACCOUNTS).isGrantedTo(principal)));
+                .put("seesServer", auth.isAllowed(principal, Operation.MONITOR.onServer()))
+                .put("administers", auth.isAllowed(principal, Operation.ADMINISTER.onServer()))
+                .put("changesAccounts", auth.isAllowed(principal, Operation.CHANGE_PERMISSIONS.onServer())));
     }
 
     private Future<ApiResponse> logIn(RoutingContext context) {

@@ -5,7 +5,7 @@ import io.headrace.codecs.name.Names;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.AccessService;
-import io.headrace.security.Level;
+import io.headrace.security.Authorizer;
 import io.headrace.security.Principal;
 import io.headrace.security.Resource;
 import io.vertx.core.Future;
@@ -45,7 +45,7 @@ final class NamePaginator {
     }
 
     private boolean canRead(Resource resource) {
-        return principal.levelOf(resource).allows(Level.READ);
+        return Authorizer.isVisible(principal, resource);
     }
 
     /**

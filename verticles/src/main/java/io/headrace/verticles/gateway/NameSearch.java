@@ -4,7 +4,7 @@ package io.headrace.verticles.gateway;
 import io.headrace.codecs.name.Names;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
-import io.headrace.security.Level;
+import io.headrace.security.Authorizer;
 import io.headrace.security.Principal;
 import io.headrace.security.Resource;
 import io.vertx.core.Future;
@@ -155,7 +155,7 @@ final class NameSearch {
         String full = (scope + "/" + name).toLowerCase(Locale.ROOT);
         if (kinds.contains(kind)
                 && words.stream().allMatch(full::contains)
-                && principal.levelOf(resource).allows(Level.READ)) {
+                && Authorizer.isVisible(principal, resource)) {
             matches.add(new JsonObject()
                     .put("kind", kind.text())
                     .put("scope", scope)

@@ -4,12 +4,11 @@ package io.headrace.verticles.gateway;
 import io.headrace.codecs.name.Names;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
-import io.headrace.security.Resource;
+import io.headrace.security.Operation;
 import io.headrace.verticles.gateway.AdminApi.ApiResponse;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 
@@ -25,13 +24,13 @@ final class ScopeRoutes {
         this.paginator = paginator;
     }
 
-    void mount(AdminApi api, Router router) {
-        api.route(router, HttpMethod.GET, "/v1/scopes", this::list);
-        api.route(router, HttpMethod.POST, "/v1/scopes", this::create);
-        api.route(router, HttpMethod.GET, "/v1/scopes/:scope", this::get);
-        api.route(router, HttpMethod.DELETE, "/v1/scopes/:scope", this::delete);
-        api.route(router, HttpMethod.GET, "/v1/scopes/:scope/readergroups", this::listGroups);
-        api.route(router, HttpMethod.GET, "/v1/scopes/:scope/kvtables", this::listTables);
+    void mount(AdminApi api, ApiRouter router) {
+        api.route(router, HttpMethod.GET, "/v1/scopes", Operation.LIST_SCOPES, this::list);
+        api.route(router, HttpMethod.POST, "/v1/scopes", Operation.CREATE_SCOPE, this::create);
+        api.route(router, HttpMethod.GET, "/v1/scopes/:scope", Operation.READ_SCOPE, this::get);
+        api.route(router, HttpMethod.DELETE, "/v1/scopes/:scope", Operation.DELETE_SCOPE, this::delete);
+        api.route(router, HttpMethod.GET, "/v1/scopes/:scope/readergroups", Operation.READ_SCOPE, this::listGroups);
+        api.route(router, HttpMethod.GET, "/v1/scopes/:scope/kvtables", Operation.READ_SCOPE, this::listTables);
     }
 
     private Future<ApiResponse> list(RoutingContext context) {
@@ -67,7 +66,7 @@ final class ScopeRoutes {
                                 "invalid scope name \"" + scope + "\": " + Names.describeRule(Names.MAX_NAME));
                     case FAILURE -> throw new ProblemException(500, "failed to create scope " + scope);
                 });
-        return HttpAuthHandler.auditChange(context, "createScope", Resource.scope(scope), done);
+        return HttpAuthHandler.auditChange(context, Operation.CREATE_SCOPE.on(scope), done);
     }
 
     private Future<ApiResponse> get(RoutingContext context) {
@@ -93,7 +92,7 @@ final class ScopeRoutes {
                         throw new ProblemException(412, "scope " + scope + " is not empty; delete its contents first");
                     case FAILURE -> throw new ProblemException(500, "failed to delete scope " + scope);
                 });
-        return HttpAuthHandler.auditChange(context, "deleteScope", Resource.scope(scope), done);
+        return HttpAuthHandler.auditChange(context, done);
     }
 
     static ProblemException notFound(String scope) {

@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.headrace.security.Operation;
 import io.headrace.verticles.gateway.AdminApi.ApiResponse;
 import io.headrace.verticles.gateway.NameSearch.Kind;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Arrays;
 import java.util.List;
@@ -21,8 +21,8 @@ final class SearchRoutes {
         this.partitions = partitions;
     }
 
-    void mount(AdminApi api, Router router) {
-        api.route(router, HttpMethod.GET, "/v1/search", this::search);
+    void mount(AdminApi api, ApiRouter router) {
+        api.route(router, HttpMethod.GET, "/v1/search", Operation.USE_API, this::search);
     }
 
     private Future<ApiResponse> search(RoutingContext context) {

@@ -7,13 +7,13 @@ import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.UpdateStreamStatus;
-import io.headrace.security.Resource;
+import io.headrace.security.Action;
+import io.headrace.security.Operation;
 import io.headrace.verticles.gateway.AdminApi.ApiResponse;
 import io.headrace.verticles.gateway.NamePaginator.Page;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,15 +42,20 @@ final class StreamRoutes {
         this.paginator = paginator;
     }
 
-    void mount(AdminApi api, Router router) {
-        api.route(router, HttpMethod.GET, STREAMS, this::list);
-        api.route(router, HttpMethod.POST, STREAMS, this::create);
-        api.route(router, HttpMethod.GET, STREAM, context -> get(AdminApi.stream(context)));
-        api.route(router, HttpMethod.PUT, STREAM, this::update);
-        api.route(router, HttpMethod.DELETE, STREAM, this::delete);
-        api.route(router, HttpMethod.PUT, STREAM + "/state", this::seal);
-        api.route(router, HttpMethod.GET, STREAM + "/scaling", context -> scaling(AdminApi.stream(context)));
-        api.route(router, HttpMethod.GET, STREAM + "/scaling-events", this::scalingEvents);
+    void mount(AdminApi api, ApiRouter router) {
+        api.route(router, HttpMethod.GET, STREAMS, Operation.READ_SCOPE, this::list);
+        api.route(router, HttpMethod.POST, STREAMS, Operation.CREATE_STREAM, this::create);
+        api.route(router, HttpMethod.GET, STREAM, Operation.READ_STREAM, context -> get(AdminApi.stream(context)));
+        api.route(router, HttpMethod.PUT, STREAM, Operation.UPDATE_STREAM, this::update);
+        api.route(router, HttpMethod.DELETE, STREAM, Operation.DELETE_STREAM, this::delete);
+        api.route(router, HttpMethod.PUT, STREAM + "/state", Operation.SEAL_STREAM, this::seal);
+        api.route(
+                router,
+                HttpMethod.GET,
+                STREAM + "/scaling",
+                Operation.READ_STREAM,
+                context -> scaling(AdminApi.stream(context)));
+        api.route(router, HttpMethod.GET, STREAM + "/scaling-events", Operation.READ_STREAM, this::scalingEvents);
     }
 
     private Future<ApiResponse> list(RoutingContext context) {
@@ -122,6 +127,8 @@ final class StreamRoutes {
     private Future<ApiResponse> create(RoutingContext context) {
         JsonBody body = AdminApi.body(context).allowOnly(StreamJson.FIELDS);
         StreamName stream = new StreamName(AdminApi.scope(context), body.text("streamName"));
+        Action action = Action.createStream(stream.scope(), stream.stream());
+        HttpAuthHandler.require(context, action);
         StreamConfiguration configuration = StreamJson.read(body);
         Future<ApiResponse> done = partitions
                 .checkQuota(context, stream)
@@ -136,7 +143,7 @@ final class StreamRoutes {
                                 + Names.describeRule(Names.MAX_USER_NAME));
                     case FAILURE -> throw new ProblemException(500, "failed to create stream " + stream);
                 });
-        return auditChange(context, "createStream", stream, done);
+        return HttpAuthHandler.auditChange(context, action, done);
     }
 
     private Future<ApiResponse> get(StreamName stream) {
@@ -171,7 +178,7 @@ final class StreamRoutes {
                                 new StreamReply.Configuration(stream, configuration, current.identity())));
                     });
         });
-        return auditChange(context, "updateStream", stream, done);
+        return HttpAuthHandler.auditChange(context, done);
     }
 
     private Future<ApiResponse> seal(RoutingContext context) {
@@ -186,7 +193,7 @@ final class StreamRoutes {
                     checkStatus(status, stream);
                     return ApiResponse.ok(new JsonObject().put(STATE, SEALED));
                 });
-        return auditChange(context, "sealStream", stream, done);
+        return HttpAuthHandler.auditChange(context, done);
     }
 
     private Future<ApiResponse> delete(RoutingContext context) {
@@ -200,13 +207,7 @@ final class StreamRoutes {
                         throw new ProblemException(412, "stream " + stream + " is not sealed; seal it first");
                     case FAILURE -> throw new ProblemException(500, "failed to delete stream " + stream);
                 });
-        return auditChange(context, "deleteStream", stream, done);
-    }
-
-    private static Future<ApiResponse> auditChange(
-            RoutingContext context, String procedure, StreamName stream, Future<ApiResponse> change) {
-        return HttpAuthHandler.auditChange(
-                context, procedure, Resource.stream(stream.scope(), stream.stream()), change);
+        return HttpAuthHandler.auditChange(context, done);
     }
 
     private Future<ApiResponse> scaling(StreamName stream) {

@@ -6,13 +6,12 @@ import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.OpenTransaction;
-import io.headrace.security.Resource;
+import io.headrace.security.Operation;
 import io.headrace.verticles.gateway.AdminApi.ApiResponse;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Instant;
 import java.util.Locale;
@@ -28,9 +27,10 @@ final class TransactionRoutes {
         this.partitions = partitions;
     }
 
-    void mount(AdminApi api, Router router) {
-        api.route(router, HttpMethod.GET, TRANSACTIONS, context -> list(AdminApi.stream(context)));
-        api.route(router, HttpMethod.DELETE, TRANSACTIONS + "/:transaction", this::abort);
+    void mount(AdminApi api, ApiRouter router) {
+        api.route(
+                router, HttpMethod.GET, TRANSACTIONS, Operation.READ_STREAM, context -> list(AdminApi.stream(context)));
+        api.route(router, HttpMethod.DELETE, TRANSACTIONS + "/:transaction", Operation.ABORT_TRANSACTION, this::abort);
     }
 
     private Future<ApiResponse> list(StreamName stream) {
@@ -90,7 +90,6 @@ final class TransactionRoutes {
                         throw new ProblemException(
                                 409, "transaction " + id + " has already completed or is being committed");
                 });
-        return HttpAuthHandler.auditChange(
-                context, "abortTransaction", Resource.stream(stream.scope(), stream.stream()), done);
+        return HttpAuthHandler.auditChange(context, done);
     }
 }

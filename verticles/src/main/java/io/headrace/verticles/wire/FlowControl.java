@@ -128,7 +128,7 @@ final class FlowControl {
             return true;
         }
         if (permit == null) {
-            permit = StoreAuthorizer.isRead(type)
+            permit = WireAccessFilter.isRead(type)
                     ? current.acquireOutbound(() -> {})
                     : current.acquireInbound(bytes, () -> {});
         }

@@ -8,9 +8,9 @@ import io.headrace.codecs.wire.SegmentRequest.ReadSegment;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.ReplyCapacity;
 import io.headrace.engine.segments.SegmentReply;
-import io.headrace.security.Level;
+import io.headrace.security.Authorizer;
+import io.headrace.security.Operation;
 import io.headrace.security.StoreToken;
-import io.headrace.security.StoreToken.Verdict;
 import io.headrace.verticles.wire.WireReplyQueue.QueuedReply;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +83,7 @@ final class PendingRead extends QueuedReply implements ReplyTo<SegmentReply>, Re
         connection.flow().unsent().release(reserved); // the outbox reserves these bytes again
         SegmentReply result = reply;
         if (result instanceof SegmentReply.Data data
-                && token.check(segment, Level.READ, System.currentTimeMillis()) != Verdict.ALLOWED) {
+                && !Authorizer.isAllowed(token, Operation.READ_STREAM, segment, System.currentTimeMillis())) {
             data.data().release();
             connection.send(new AuthTokenCheckFailed(requestId, AuthTokenCheckFailed.EXPIRED));
         } else if (result instanceof SegmentReply.Data data) {

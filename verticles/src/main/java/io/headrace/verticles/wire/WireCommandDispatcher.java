@@ -59,8 +59,9 @@ final class WireCommandDispatcher {
 
     /** Registers a request handler that runs only if the request's token authorizes it. */
     <C extends Request> void registerRequest(Class<C> type, Handler<? super C> handler) {
+        var unused = WireAccessFilter.operationOfType(type);
         register(type, (connection, request) -> {
-            if (connection.authorizer().authorize(request)) {
+            if (connection.accessFilter().authorize(request)) {
                 int nameLength = request.segment().length();
                 if (nameLength > AppendStream.MAX_SEGMENT_NAME) {
                     throw new WireFormatException("segment name must be at most " + AppendStream.MAX_SEGMENT_NAME

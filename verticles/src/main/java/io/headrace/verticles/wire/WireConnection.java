@@ -59,7 +59,7 @@ final class WireConnection {
     private final Handler<Void> deliver = v -> deliverReplies();
 
     private final WireReceiveBuffer received = new WireReceiveBuffer();
-    private final StoreAuthorizer authorizer;
+    private final WireAccessFilter accessFilter;
     private final CommandBatcher batcher;
     private final DeferredRequestQueue deferred;
     private final WireWriterManager writers;
@@ -80,7 +80,7 @@ final class WireConnection {
         this.context = context;
         this.socket = socket;
         this.id = node.nextConnectionId();
-        this.authorizer = new StoreAuthorizer(this, node);
+        this.accessFilter = new WireAccessFilter(this, node);
         this.batcher = new CommandBatcher(node.partitions());
         this.flow = new FlowControl(node, context, socket, this::parse);
         this.deferred = new DeferredRequestQueue(node, flow);
@@ -110,8 +110,8 @@ final class WireConnection {
         return frameBytes;
     }
 
-    StoreAuthorizer authorizer() {
-        return authorizer;
+    WireAccessFilter accessFilter() {
+        return accessFilter;
     }
 
     WireWriterManager writers() {
@@ -232,7 +232,7 @@ final class WireConnection {
                     "too many pending reads (limit: " + node.options().waitingReads() + ")");
         }
         int partition = partitionOf(read.segment());
-        PendingRead pending = new PendingRead(this, read, authorizer.token(read));
+        PendingRead pending = new PendingRead(this, read, accessFilter.token(read));
         deferred.submitOrDefer(pending, partition, frameBytes, () -> submitRead(partition, read, maxLength, pending));
     }
 
@@ -343,7 +343,7 @@ final class WireConnection {
         if (state != State.OPEN) {
             return;
         }
-        authorizer.checkWriters(writers.all(), now);
+        accessFilter.checkWriters(writers.all(), now);
         String timeout = flow.partialFrame().checkTimeout(now);
         if (timeout != null) {
             fail(timeout);

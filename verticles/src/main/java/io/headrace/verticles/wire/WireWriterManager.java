@@ -87,7 +87,7 @@ final class WireWriterManager {
                 connection,
                 setup,
                 connection.partitionOf(setup.segment()),
-                connection.authorizer().token(setup));
+                connection.accessFilter().token(setup));
         deferred.resume(setup.writerId()); // submits any earlier setup for this writer
         writers.put(setup.writerId(), writer);
         deferred.submitOrDefer(
@@ -97,6 +97,21 @@ final class WireWriterManager {
     private void bind(WireWriterSession writer, AppendCommand.SetupAppend setup) {
         UUID id = setup.writerId();
         String segment = setup.segment();
+        if (!writer.mayAppend()) {
+            // Registering the writer would displace an authorized one with the same ID.
+            connection.submitNow(
+                    writer.partition(),
+                    new SegmentCommand.GetAttribute(segment, id),
+                    new PendingRequest(
+                            connection,
+                            setup.requestId(),
+                            segment,
+                            -1,
+                            0,
+                            reply -> new AppendSetup(
+                                    setup.requestId(), segment, id, ((SegmentReply.Attribute) reply).value())));
+            return;
+        }
         Function<SegmentReply, AppendSetup> ready = reply ->
                 new AppendSetup(setup.requestId(), segment, id, ((SegmentReply.AppendReady) reply).lastEventNumber());
         connection.submitNow(
@@ -174,6 +189,11 @@ final class WireWriterManager {
         WireWriterSession writer = writers.get(append.writerId());
         if (writer == null) {
             throw new IllegalStateException("unknown writer " + append.writerId());
+        }
+        if (!writer.mayAppend()) {
+            buffers.release();
+            connection.accessFilter().denyAppend(writer, append.requestId());
+            return;
         }
         // If a deferred setup ran after this append, the next append would be accepted and this one would be missing.
         deferred.resume(append.writerId());

@@ -11,9 +11,9 @@ import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
 import io.headrace.codecs.wire.FailureReply.SegmentIsSealed;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentReply;
-import io.headrace.security.Level;
+import io.headrace.security.Authorizer;
+import io.headrace.security.Operation;
 import io.headrace.security.StoreToken;
-import io.headrace.security.StoreToken.Verdict;
 import io.headrace.verticles.wire.WireReplyQueue.QueuedReply;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +32,7 @@ final class WireWriterSession {
     private final WireConnection connection;
     private final SetupAppend setup;
     private final StoreToken token;
+    private final Operation operation;
     private final UUID id;
     private final String segment;
     private final int partition;
@@ -55,11 +56,19 @@ final class WireWriterSession {
         this.segment = setup.segment();
         this.partition = partition;
         this.token = token;
+        this.operation = Authorizer.isAllowed(token, Operation.WRITE_STREAM, segment, System.currentTimeMillis())
+                ? Operation.WRITE_STREAM
+                : WireAccessFilter.operationOf(setup);
     }
 
-    /** Returns whether the writer's token still authorizes appends. */
+    /** Returns false for the idle writer that a watermark reader sets up with only read access. */
+    boolean mayAppend() {
+        return operation == Operation.WRITE_STREAM;
+    }
+
+    /** Returns whether the writer's token still grants the access that it was set up with. */
     boolean isAuthorized(long nowMillis) {
-        return token.check(segment, Level.READ_UPDATE, nowMillis) == Verdict.ALLOWED;
+        return Authorizer.isAllowed(token, operation, segment, nowMillis);
     }
 
     /** Closes the connection because the writer's token is no longer valid. The client then requests a new token. */

@@ -7,7 +7,7 @@
  * buffers before the partition has replied ({@code WireReceiveBuffer}, {@code WireWriterSession}).
  *
  * <p>{@code WireConnection} parses frames and sends replies, {@code WireCommandDispatcher} dispatches commands by type,
- * {@code StoreAuthorizer} checks tokens, and {@code FlowControl} pauses and resumes the socket. All memory held on behalf of a
+ * {@code WireAccessFilter} checks tokens, and {@code FlowControl} pauses and resumes the socket. All memory held on behalf of a
  * peer is counted per connection and per node, and peers are throttled rather than disconnected:
  *
  * <ul>

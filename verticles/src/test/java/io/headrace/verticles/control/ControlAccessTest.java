@@ -141,6 +141,47 @@ final class ControlAccessTest {
                 .contains("s", "t");
     }
 
+    @Test
+    void revealsNoHiddenNamesInListings() {
+        status(ADMIN, "createScope", ScopeInfo.newBuilder().setScope("s").build());
+        List.of("a", "secret", "_RGsecret").forEach(stream -> createStream("s", stream));
+        access.add("anna", "prn::/scope:s,READ", "prn::/scope:s/stream:a,READ", "prn::/scope:s/stream:_*,READ");
+
+        StreamsInScopeResponse first = streams("anna", "s");
+        StreamsInScopeResponse last = callOk(
+                "anna",
+                "listStreamsInScope",
+                StreamsInScopeRequest.newBuilder()
+                        .setScope(ScopeInfo.newBuilder().setScope("s"))
+                        .setContinuationToken(first.getContinuationToken())
+                        .build(),
+                StreamsInScopeResponse.getDefaultInstance());
+
+        assertThat(first.getStreamsList()).extracting(StreamInfo::getStream).containsExactly("_MARKa", "a");
+        assertThat(first.getContinuationToken()).isEqualTo(ToProto.token("a"));
+        assertThat(last.getStreamsList()).isEmpty();
+        assertThat(last.getContinuationToken()).isEqualTo(ToProto.token("a"));
+    }
+
+    @Test
+    void deniesDroppingUnreadableStreamFromGroup() {
+        status(ADMIN, "createScope", ScopeInfo.newBuilder().setScope("s").build());
+        createStream("s", "t");
+        ReaderGroupConfiguration empty = ReaderGroupConfiguration.newBuilder()
+                .setScope("s")
+                .setReaderGroupName("g")
+                .build();
+        status(
+                ADMIN,
+                "createReaderGroup",
+                empty.toBuilder()
+                        .addStartingStreamCuts(ControlFixtures.cut(info("s", "t"), Map.of()))
+                        .build());
+        access.add("anna", "prn::/scope:s,READ", "prn::/scope:s/reader-group:*,READ");
+
+        assertThat(status("anna", "updateReaderGroup", empty)).isEqualTo(GrpcStatus.PERMISSION_DENIED);
+    }
+
     private void createStream(String scope, String stream) {
         assertThat(callOk(
                                 ADMIN,
@@ -176,7 +217,7 @@ final class ControlAccessTest {
         assertThat(check(token("reader", info("s", "_RGg")), "s/_RGg/0.#epoch.0", Level.READ_UPDATE))
                 .isEqualTo(Verdict.ALLOWED);
         assertThat(check(token("reader", info("s", "_MARKt")), "s/_MARKt/0.#epoch.0", Level.READ_UPDATE))
-                .isEqualTo(Verdict.ALLOWED);
+                .isEqualTo(Verdict.DENIED);
         String tableToken = token("writer", info("s", "k"));
         assertThat(check(tableToken, "s/k_kvtable/0.#epoch.0", Level.READ_UPDATE))
                 .isEqualTo(Verdict.ALLOWED);
@@ -221,7 +262,10 @@ final class ControlAccessTest {
                 "createScope",
                 ScopeInfo.newBuilder().setScope("s").build(),
                 CreateScopeStatus.getDefaultInstance());
-        access.add("anna", "prn::/scope:s,READ");
+        access.add("anna", "prn::/scope:s,READ", "prn::/scope:s/reader-group:g,READ");
+        assertThat(create("anna", "_RGbilling")).isEqualTo(GrpcStatus.PERMISSION_DENIED);
+        assertThat(status("anna", "createStream", ControlFixtures.fixed(info("s", "_RGg"), 50)))
+                .isEqualTo(GrpcStatus.INVALID_ARGUMENT);
         assertThat(create("anna", "_RGg")).isEqualTo(GrpcStatus.OK);
         assertThat(create("anna", "g")).isEqualTo(GrpcStatus.PERMISSION_DENIED);
     }
@@ -233,7 +277,7 @@ final class ControlAccessTest {
                 "createScope",
                 ScopeInfo.newBuilder().setScope("s").build(),
                 CreateScopeStatus.getDefaultInstance());
-        access.add("anna", "prn::/scope:s,READ_UPDATE");
+        access.add("anna", "prn::/scope:s,READ_UPDATE", "prn::/scope:s/reader-group:g,READ");
         access.setQuotas("anna: streams=1\n");
         assertThat(create("anna", "a")).isEqualTo(GrpcStatus.OK);
         assertThat(create("anna", "_RGg")).as("reader group stream").isEqualTo(GrpcStatus.OK);

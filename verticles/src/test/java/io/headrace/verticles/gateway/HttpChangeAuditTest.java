@@ -3,7 +3,7 @@ package io.headrace.verticles.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.security.Resource;
+import io.headrace.security.Operation;
 import io.headrace.verticles.access.TestAccess;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -42,12 +42,13 @@ final class HttpChangeAuditTest {
         Promise<HttpServer> listening = Promise.promise();
         vertx.runOnContext(nothing -> {
             Router router = Router.router(vertx);
-            HttpAuthHandler.mount(router, vertx, access.control);
-            router.delete("/v1/scopes/s").handler(context -> {
-                var unused = HttpAuthHandler.auditChange(context, "deleteScope", Resource.scope("s"), change.future());
-                context.addEndHandler(ended -> disconnected.countDown());
-                started.countDown();
-            });
+            new ApiRouter(router, vertx, access.control)
+                    .delete("/v1/scopes/:scope", Operation.DELETE_SCOPE)
+                    .handler(context -> {
+                        var unused = HttpAuthHandler.auditChange(context, change.future());
+                        context.addEndHandler(ended -> disconnected.countDown());
+                        started.countDown();
+                    });
             vertx.createHttpServer()
                     .requestHandler(router)
                     .listen(0, "127.0.0.1")

@@ -79,7 +79,7 @@ final class ResponseDeadlineTest {
         vertx.getOrCreateContext().runOnContext(nothing -> {
             Router router = Router.router(vertx);
             new ResponseDeadline(Duration.ofMillis(100), Duration.ofMillis(200), () -> problem).mount(router);
-            HttpAuthHandler login = HttpAuthHandler.mount(router, vertx, access);
+            ApiRouter api = new ApiRouter(router, vertx, access);
             router.route("/v1/never").handler(pending::add);
             router.get("/v1/stream").handler(context -> {
                 context.response().setChunked(true).write("begins ");
@@ -87,7 +87,7 @@ final class ResponseDeadlineTest {
             });
             router.get("/v1/busy").handler(context -> context.fail(new ProblemException(503, "busy")));
             router.get("/v1/wrong").handler(context -> context.fail(new ProblemException(400, "wrong")));
-            AdminApi.mount(router, vertx, PartitionRouter.ofScopes(new int[Slots.COUNT]), login);
+            AdminApi.mount(api, vertx, PartitionRouter.ofScopes(new int[Slots.COUNT]));
             vertx.createHttpServer()
                     .requestHandler(router)
                     .listen(0, "127.0.0.1")

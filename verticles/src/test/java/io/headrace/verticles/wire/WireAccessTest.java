@@ -104,7 +104,7 @@ final class WireAccessTest {
         assertThat(requests("").stream().map(Object::getClass))
                 .containsExactlyInAnyOrderElementsOf(
                         concreteTypes(Request.class).toList());
-        assertThat(StoreAuthorizer.REQUIRED_ACCESS.keySet())
+        assertThat(WireAccessFilter.OPERATIONS.keySet())
                 .containsExactlyInAnyOrderElementsOf(requests("").stream()
                         .<Class<? extends Request>>map(Request::getClass)
                         .toList());
@@ -133,7 +133,7 @@ final class WireAccessTest {
     void deniesUpdatesWithReadOnlyToken() {
         access.add("anna", "prn::/scope:s/stream:t,READ");
         for (Request request : requests(access.token("anna", "s", "t", Level.READ))) {
-            if (StoreAuthorizer.REQUIRED_ACCESS.get(request.getClass()) != StoreAuthorizer.RequiredAccess.READ) {
+            if (!request.getClass().getSimpleName().matches("(Read|Get).*")) {
                 client.send(request);
                 assertThat(client.read(AuthTokenCheckFailed.class).errorCode())
                         .as("%s", request)
@@ -151,6 +151,26 @@ final class WireAccessTest {
                         "READ_UPDATE",
                         "READ",
                         ""));
+    }
+
+    @Test
+    void letsReaderSetUpWatermarkWriterButChangeNothing() {
+        String marks = "s/_MARKt/0.#epoch.0";
+        store.create(marks);
+        access.add("anna", "prn::/scope:s/stream:t,READ");
+        String token = access.token("anna", "s", "_MARKt", Level.READ);
+        UUID id = new UUID(1, 2);
+
+        client.assertReply(new SetupAppend(1, id, marks, token), new AppendSetup(1, marks, id, Long.MIN_VALUE));
+        for (Request change : List.of(
+                new SegmentRequest.SealSegment(2, marks, token),
+                new SegmentRequest.TruncateSegment(2, marks, 0, token),
+                new SegmentRequest.UpdateSegmentAttribute(2, marks, id, 1, 2, token))) {
+            client.assertReply(change, new AuthTokenCheckFailed(2, AuthTokenCheckFailed.CHECK_FAILED));
+        }
+        client.append(id, 1, 1, EVENT, 1).read(AuthTokenCheckFailed.class);
+        client.assertClosed();
+        assertThat(access.auditEvents).extracting(AuditEvent::operation).contains("SealSegment", "Append");
     }
 
     /** Revocation also applies to pending reads, which can wait a long time on an idle stream. */

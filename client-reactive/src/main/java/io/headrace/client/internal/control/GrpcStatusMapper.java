@@ -32,7 +32,8 @@ final class GrpcStatusMapper {
         return switch (error.status()) {
             case NOT_FOUND -> new NotFoundException(message);
             case ALREADY_EXISTS, FAILED_PRECONDITION -> new ConflictException(message);
-            case INVALID_ARGUMENT, OUT_OF_RANGE, PERMISSION_DENIED, UNAUTHENTICATED -> new RejectedException(message);
+            case INVALID_ARGUMENT, OUT_OF_RANGE -> new RejectedException(message);
+            case PERMISSION_DENIED, UNAUTHENTICATED -> new RejectedException(message, new SecurityException(message));
             case UNIMPLEMENTED -> new RejectedException(message, new UnsupportedOperationException(method));
             default -> new UnavailableException(message);
         };

@@ -142,7 +142,8 @@ public final class StoreConnectionPool {
                     damage.message(), segment, damage.from(), damage.to(), damage.resumeOffset());
         }
         if (reply instanceof AuthTokenCheckFailed && !isTransient(reply)) {
-            return new RejectedException("authorization failed for " + segment + "; ask an administrator for access");
+            String denial = "authorization failed for " + segment + "; ask an administrator for access";
+            return new RejectedException(denial, new SecurityException(denial));
         }
         String message = "segment store returned " + reply + " for " + segment;
         if (isTransient(reply)) {

@@ -10,7 +10,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.security.AccessService;
-import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.data.DataApi;
 import io.headrace.verticles.gateway.data.DataOptions;
 import io.headrace.verticles.net.Endpoint;
@@ -70,7 +70,7 @@ final class GatewayMemoryLimitTest extends GatewayTest {
         Promise<HttpServer> listening = Promise.promise();
         vertx.runOnContext(nothing -> {
             Router router = Router.router(vertx);
-            DataApi.mount(router, vertx, client, options, HttpAuthHandler.mount(router, vertx, AccessService.OPEN));
+            DataApi.mount(new ApiRouter(router, vertx, AccessService.OPEN), vertx, client, options);
             vertx.createHttpServer(new HttpServerOptions()
                             .setHttp2ClearTextEnabled(false)
                             .setSendBufferSize(BUFFER_BYTES)

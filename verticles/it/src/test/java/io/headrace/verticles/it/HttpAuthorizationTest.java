@@ -417,7 +417,7 @@ final class HttpAuthorizationTest {
                 "/v1/health/%2e%2e/accounts",
                 "/console/%2e%2e/metrics",
                 "//v1/accounts",
-                "/v1/login/",
+                "/v1/login/../accounts",
                 "/v1/health/%64etails",
                 "/v1/scopes/s/",
                 "/v1/scopes//s",

@@ -1,22 +1,23 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.security.Operation;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.StaticFiles;
-import io.vertx.ext.web.Router;
 
 /** Serves the API specifications {@code /v1/openapi.json} and {@code /v1/asyncapi.json}. */
 final class ApiSpecRoutes {
     private ApiSpecRoutes() {}
 
-    static void mount(Router router) {
+    static void mount(ApiRouter router) {
         serve(router, "openapi.json");
         serve(router, "asyncapi.json");
     }
 
-    private static void serve(Router router, String name) {
+    private static void serve(ApiRouter router, String name) {
         String text = StaticFiles.readText(name);
-        router.get("/v1/" + name).handler(context -> {
+        router.get("/v1/" + name, Operation.USE_API).handler(context -> {
             context.response().putHeader("Content-Type", "application/json");
             var unused = HttpResponses.end(context.request(), text);
         });

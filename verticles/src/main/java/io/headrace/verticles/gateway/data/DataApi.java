@@ -3,7 +3,9 @@ package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.HeadraceClient;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.security.Operation;
 import io.headrace.security.Principal;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.format.SocketFormat;
@@ -13,7 +15,6 @@ import io.netty.channel.Channel;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.ServerWebSocket;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.HashSet;
 import java.util.List;
@@ -67,15 +68,13 @@ public final class DataApi {
      * is added.
      *
      * @param client a client connected to this cluster
-     * @param auth authenticates and authorizes requests
      * @return the mounted API
      */
-    public static DataApi mount(
-            Router router, Vertx vertx, HeadraceClient client, DataOptions options, HttpAuthHandler auth) {
-        DataApi api = new DataApi(vertx.getOrCreateContext(), client, options, auth);
-        router.route("/v1/*").handler(new OriginValidator(options.origins())::check);
-        router.route("/v1/*").handler(RequestPathValidator::check);
-        router.get(SOCKET).handler(api::upgrade);
+    public static DataApi mount(ApiRouter router, Vertx vertx, HeadraceClient client, DataOptions options) {
+        DataApi api = new DataApi(vertx.getOrCreateContext(), client, options, router.auth());
+        router.filter("/v1/*", new OriginValidator(options.origins())::check);
+        router.filter("/v1/*", RequestPathValidator::check);
+        router.get(SOCKET, Operation.USE_API).handler(api::upgrade);
         RequestBodyReader bodyReader = new RequestBodyReader(api.budget, options.maxMessageBytes());
         new EventRoutes(client, api.publisher, api.largeEvents, bodyReader, options).mount(router);
         new SegmentRoutes(client, api.context).mount(router);
@@ -137,7 +136,7 @@ public final class DataApi {
     }
 
     /** Creates the subscription handler for a connection. */
-    SocketSubscriptionHandler newSubscriptionHandler(SocketPeer peer, SocketAuthorizer access) {
+    SocketSubscriptionHandler newSubscriptionHandler(SocketPeer peer, SocketAccessFilter access) {
         return new SocketSubscriptionHandler(
                 peer, access, context, client, largeEvents, memberships, options.maxSubscriptions());
     }

@@ -4,8 +4,8 @@ package io.headrace.verticles.gateway.data;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReplayOptions;
 import io.headrace.client.StreamName;
-import io.headrace.security.Permission;
-import io.headrace.security.Resource;
+import io.headrace.security.Operation;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.JsonBody;
@@ -14,7 +14,6 @@ import io.reactivex.rxjava3.core.Completable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 
@@ -42,9 +41,10 @@ final class DeadLetterRoutes {
         this.bodyReader = bodyReader;
     }
 
-    void mount(Router router) {
-        router.get(DEAD_LETTERS).handler(context -> EventRoutes.handle(context, this::list));
-        router.post(DEAD_LETTERS + "/replay").handler(context -> EventRoutes.handle(context, this::replay));
+    void mount(ApiRouter router) {
+        router.get(DEAD_LETTERS, Operation.READ_STREAM).handler(context -> EventRoutes.handle(context, this::list));
+        router.post(DEAD_LETTERS + "/replay", Operation.REPLAY_DEAD_LETTERS)
+                .handler(context -> EventRoutes.handle(context, this::replay));
     }
 
     private void list(RoutingContext context) {
@@ -86,7 +86,7 @@ final class DeadLetterRoutes {
 
     /** The gateway writes with its own credentials, and any writer of the dead-letter stream can forge an origin. */
     private static void requireWriteAccess(RoutingContext context, StreamName stream) {
-        HttpAuthHandler.require(context, Permission.update(Resource.resolveStream(stream.scope(), stream.name())));
+        HttpAuthHandler.require(context, Operation.WRITE_STREAM.on(stream.scope(), stream.name()));
     }
 
     private Future<JsonObject> replay(RoutingContext context, StreamName stream, ReplayOptions options) {
@@ -102,7 +102,6 @@ final class DeadLetterRoutes {
                         .put("replayed", result.replayed())
                         .put("skipped", result.skipped())
                         .put("isComplete", result.isComplete()));
-        return HttpAuthHandler.auditChange(
-                context, "replayDeadLetters", Resource.stream(stream.scope(), stream.name()), done);
+        return HttpAuthHandler.auditChange(context, done);
     }
 }

@@ -8,6 +8,8 @@ import io.headrace.client.ReadFrom;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.security.Operation;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.QueryParameters;
@@ -19,7 +21,6 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.function.Consumer;
 
@@ -49,9 +50,9 @@ final class EventRoutes {
         this.options = options;
     }
 
-    void mount(Router router) {
-        router.post(EVENTS).handler(context -> handle(context, this::publish));
-        router.get(EVENTS).handler(context -> handle(context, this::read));
+    void mount(ApiRouter router) {
+        router.post(EVENTS, Operation.WRITE_STREAM).handler(context -> handle(context, this::publish));
+        router.get(EVENTS, Operation.READ_STREAM).handler(context -> handle(context, this::read));
     }
 
     static void handle(RoutingContext context, Consumer<RoutingContext> handler) {

@@ -5,8 +5,10 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.StreamName;
-import io.headrace.security.Permission;
+import io.headrace.security.Action;
+import io.headrace.security.Operation;
 import io.headrace.security.Resource;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.JsonBody;
@@ -15,11 +17,11 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * HTTP routes that create, describe, reset and delete reader groups, and remove their readers. They use the client
@@ -41,20 +43,21 @@ final class GroupRoutes {
         this.loop = loop;
     }
 
-    void mount(Router router) {
-        router.post(GROUPS)
+    void mount(ApiRouter router) {
+        // The body names the group, so the handler authorizes its creation.
+        router.post(GROUPS, Operation.READ_SCOPE)
                 .handler(context -> handle(
                         context,
                         request -> bodyReader.read(request, body -> create(request, JsonBody.parse(body.toString())))));
-        router.get(GROUP).handler(context -> handle(context, this::get));
-        router.delete(GROUP).handler(context -> handle(context, this::delete));
-        router.get(GROUP + "/lag").handler(context -> handle(context, this::lag));
-        router.post(GROUP + "/remove-reader")
+        router.get(GROUP, Operation.DESCRIBE_GROUP).handler(context -> handle(context, this::get));
+        router.delete(GROUP, Operation.DELETE_GROUP).handler(context -> handle(context, this::delete));
+        router.get(GROUP + "/lag", Operation.READ_GROUP_LAG).handler(context -> handle(context, this::lag));
+        router.post(GROUP + "/remove-reader", Operation.REMOVE_READER)
                 .handler(context -> handle(
                         context,
                         request -> bodyReader.read(
                                 request, body -> removeReader(request, JsonBody.parse(body.toString())))));
-        router.post(GROUP + "/reset")
+        router.post(GROUP + "/reset", Operation.UPDATE_GROUP)
                 .handler(context -> handle(
                         context,
                         request -> bodyReader.read(request, body -> reset(request, JsonBody.parse(body.toString())))));
@@ -66,13 +69,17 @@ final class GroupRoutes {
         String scope = context.pathParam("scope");
         String name = body.text(NAME);
         StreamName[] streams = body.texts(STREAMS).stream().map(StreamName::of).toArray(StreamName[]::new);
-        body.texts(STREAMS).forEach(stream -> requireReadAccess(context, stream));
+        Action action = Operation.CREATE_GROUP
+                .on(scope, name)
+                .withStreams(Stream.of(streams)
+                        .map(stream -> Resource.ofSegments(stream.scope(), stream.name()))
+                        .toList());
+        HttpAuthHandler.require(context, action);
         ReaderGroupConfiguration settings =
                 ReaderGroupConfiguration.of(streams).withRetention(ReaderGroupConfiguration.Retention.BY_CHECKPOINT);
         Future<Boolean> done =
                 RxFutureAdapter.toFuture(loop, client.readerGroups(scope).create(name, settings));
-        return HttpAuthHandler.auditChange(
-                        context, "createReaderGroup", Resource.readerGroup(scope, name), done, isNew -> isNew)
+        return HttpAuthHandler.auditChange(context, action, done, isNew -> isNew)
                 .onSuccess(isNew -> HttpResponses.json(
                         context.request(),
                         isNew ? 201 : 200,
@@ -82,19 +89,16 @@ final class GroupRoutes {
                                 .put(STREAMS, new JsonArray(List.copyOf(body.texts(STREAMS))))));
     }
 
-    /**
-     * Requires read access to the stream: the gateway queries with its own credentials, and group details reveal stream
-     * sizes.
-     */
-    private static void requireReadAccess(RoutingContext context, String stream) {
+    /** Authorizes the route's action for one of the group's streams, which the path does not name. */
+    private static void authorizeStream(RoutingContext context, String stream) {
         StreamName name = StreamName.of(stream);
-        HttpAuthHandler.require(context, Permission.read(Resource.resolveStream(name.scope(), name.name())));
+        HttpAuthHandler.require(context, HttpAuthHandler.actionOf(context).withStream(name.scope(), name.name()));
     }
 
     private Future<?> lag(RoutingContext context) {
         return RxFutureAdapter.toFuture(loop, GroupReport.of(client, group(context)))
                 .map(json -> {
-                    json.getJsonArray("streams").forEach(stream -> requireReadAccess(context, (String) stream));
+                    json.getJsonArray("streams").forEach(stream -> authorizeStream(context, (String) stream));
                     return json;
                 })
                 .onSuccess(json -> HttpResponses.json(context.request(), 200, json));
@@ -112,25 +116,24 @@ final class GroupRoutes {
         boolean isPreview = body.flag("preview");
         return RxFutureAdapter.toFuture(loop, GroupReset.plan(client, scope, name, body.text("to")))
                 .compose(plan -> {
-                    plan.streams().forEach(stream -> requireReadAccess(context, stream));
+                    plan.streams().forEach(stream -> authorizeStream(context, stream));
                     if (isPreview) {
                         return Future.succeededFuture(json(plan));
                     }
                     Future<JsonObject> done =
                             RxFutureAdapter.toFuture(loop, plan.execute().toSingle(() -> json(plan)));
-                    return HttpAuthHandler.auditChange(
-                            context, "updateReaderGroup", Resource.readerGroup(scope, name), done);
+                    return HttpAuthHandler.auditChange(context, done);
                 })
                 .onSuccess(json -> HttpResponses.json(context.request(), 200, json));
     }
 
-    /** Removes a reader of any client. Requires the same permissions as a reset. */
+    /** Removes a reader of any client. */
     private Future<JsonObject> removeReader(RoutingContext context, JsonBody body) {
         String reader = body.allowOnly(Set.of("reader")).text("reader");
         ReaderGroup group = group(context);
         return RxFutureAdapter.toFuture(loop, group.configuration())
                 .compose(settings -> {
-                    settings.streams().keySet().forEach(stream -> requireReadAccess(context, stream));
+                    settings.streams().keySet().forEach(stream -> authorizeStream(context, stream));
                     return RxFutureAdapter.toFuture(loop, group.readers());
                 })
                 .compose(readers -> {
@@ -142,8 +145,7 @@ final class GroupRoutes {
                     }
                     Future<JsonObject> done = RxFutureAdapter.toFuture(
                             loop, group.readerOffline(reader).toSingleDefault(new JsonObject().put("reader", reader)));
-                    return HttpAuthHandler.auditChange(
-                            context, "removeReader", Resource.readerGroup(group.scope(), group.name()), done);
+                    return HttpAuthHandler.auditChange(context, done);
                 })
                 .onSuccess(json -> HttpResponses.json(context.request(), 200, json));
     }
@@ -183,6 +185,13 @@ final class GroupRoutes {
     }
 
     private Future<?> delete(RoutingContext context) {
+        return RxFutureAdapter.toFuture(loop, group(context).configuration()).compose(settings -> {
+            settings.streams().keySet().forEach(stream -> authorizeStream(context, stream));
+            return deleteAuthorized(context);
+        });
+    }
+
+    private Future<?> deleteAuthorized(RoutingContext context) {
         String scope = context.pathParam("scope");
         String group = context.pathParam("group");
         Future<Boolean> done = RxFutureAdapter.toFuture(
@@ -193,7 +202,7 @@ final class GroupRoutes {
                     }
                     return deleted;
                 });
-        return HttpAuthHandler.auditChange(context, "deleteReaderGroup", Resource.readerGroup(scope, group), done)
+        return HttpAuthHandler.auditChange(context, done)
                 .map(deleted -> context.response().setStatusCode(204).end());
     }
 }

@@ -30,6 +30,11 @@ final class HttpErrorMapper {
         return cause;
     }
 
+    private static boolean isAccessDenied(Throwable failure) {
+        Throwable cause = failure.getCause();
+        return cause != null && (cause instanceof SecurityException || isAccessDenied(cause));
+    }
+
     private static int status(HeadraceException failure) {
         if (failure instanceof NotFoundException) {
             return 404;
@@ -40,7 +45,7 @@ final class HttpErrorMapper {
         } else if (failure instanceof TruncatedException) {
             return 410;
         } else if (failure instanceof RejectedException) {
-            return 400;
+            return isAccessDenied(failure) ? 403 : 400;
         } else if (failure instanceof ProcessingException) {
             return 422;
         } else if (failure instanceof OverloadedException

@@ -7,6 +7,8 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.security.Operation;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.QueryParameters;
@@ -14,7 +16,6 @@ import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Comparator;
 import java.util.List;
@@ -44,9 +45,10 @@ final class SegmentRoutes {
         this.loop = loop;
     }
 
-    void mount(Router router) {
-        router.get(SEGMENTS).handler(context -> handle(context, this::segments));
-        router.get(WRITES).handler(context -> handle(context, stream -> writes(context, stream)));
+    void mount(ApiRouter router) {
+        router.get(SEGMENTS, Operation.READ_STREAM).handler(context -> handle(context, this::segments));
+        router.get(WRITES, Operation.READ_STREAM)
+                .handler(context -> handle(context, stream -> writes(context, stream)));
     }
 
     private Single<JsonObject> segments(StreamName stream) {

@@ -70,7 +70,7 @@ final class SocketSession implements SocketPeer {
     private final Vertx vertx;
     private final SocketFormat format;
     private final DataOptions options;
-    private final SocketAuthorizer access;
+    private final SocketAccessFilter access;
     private final SocketSubscriptionHandler subscriptionHandler;
     private final SocketPublishHandler publishHandler;
 
@@ -126,7 +126,7 @@ final class SocketSession implements SocketPeer {
         this.vertx = api.vertx();
         this.format = SocketFormat.of(socket.subProtocol());
         this.options = api.options();
-        this.access = new SocketAuthorizer(
+        this.access = new SocketAccessFilter(
                 api.auth(),
                 principal,
                 new Origin(Origin.HTTP, String.valueOf(socket.remoteAddress().hostAddress())),

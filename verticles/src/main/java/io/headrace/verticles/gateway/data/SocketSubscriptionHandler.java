@@ -34,7 +34,7 @@ final class SocketSubscriptionHandler {
     private final LargeEventFetcher largeEvents;
     private final SocketMembershipManager memberships;
     private final int maxSubscriptions;
-    private final SocketAuthorizer access;
+    private final SocketAccessFilter access;
 
     // Keyed by peer-assigned ID.
     private final Map<String, EventFlow<SocketFrame>> subscriptions = new HashMap<>();
@@ -47,7 +47,7 @@ final class SocketSubscriptionHandler {
 
     SocketSubscriptionHandler(
             SocketPeer peer,
-            SocketAuthorizer access,
+            SocketAccessFilter access,
             Context context,
             HeadraceClient client,
             LargeEventFetcher largeEvents,

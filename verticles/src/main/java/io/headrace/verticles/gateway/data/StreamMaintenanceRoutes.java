@@ -7,7 +7,8 @@ import io.headrace.client.ReadFrom;
 import io.headrace.client.SegmentRange;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
-import io.headrace.security.Resource;
+import io.headrace.security.Operation;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.JsonBody;
@@ -18,7 +19,6 @@ import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -41,9 +41,10 @@ final class StreamMaintenanceRoutes {
         this.bodyReader = bodyReader;
     }
 
-    void mount(Router router) {
-        router.post(STREAM + "/truncate").handler(context -> handle(context, this::truncate));
-        router.post(STREAM + "/scale").handler(context -> handle(context, this::scale));
+    void mount(ApiRouter router) {
+        router.post(STREAM + "/truncate", Operation.TRUNCATE_STREAM)
+                .handler(context -> handle(context, this::truncate));
+        router.post(STREAM + "/scale", Operation.SCALE_STREAM).handler(context -> handle(context, this::scale));
     }
 
     private void handle(RoutingContext context, BiFunction<RoutingContext, JsonBody, Future<JsonObject>> change) {
@@ -80,9 +81,7 @@ final class StreamMaintenanceRoutes {
                                     .put("cut", ReadPositionFormat.format(cut)))
                     .flatMap(done::toSingleDefault);
         });
-        return isPreview
-                ? RxFutureAdapter.toFuture(loop, response)
-                : auditChange(context, "truncateStream", stream, response);
+        return isPreview ? RxFutureAdapter.toFuture(loop, response) : auditChange(context, response);
     }
 
     private static Single<Long> totalBytes(EventReader<byte[]> reader) {
@@ -93,15 +92,10 @@ final class StreamMaintenanceRoutes {
         StreamName stream = EventRoutes.stream(context);
         int segments = (int) body.allowOnly(Set.of("segments")).number("segments", 1, MAX_SEGMENTS);
         Completable done = ManualScaler.scale(client.administration(), stream, segments);
-        return auditChange(context, "scale", stream, done.toSingle(() -> new JsonObject().put("segments", segments)));
+        return auditChange(context, done.toSingle(() -> new JsonObject().put("segments", segments)));
     }
 
-    private Future<JsonObject> auditChange(
-            RoutingContext context, String procedure, StreamName stream, Single<JsonObject> change) {
-        return HttpAuthHandler.auditChange(
-                context,
-                procedure,
-                Resource.stream(stream.scope(), stream.name()),
-                RxFutureAdapter.toFuture(loop, change));
+    private Future<JsonObject> auditChange(RoutingContext context, Single<JsonObject> change) {
+        return HttpAuthHandler.auditChange(context, RxFutureAdapter.toFuture(loop, change));
     }
 }

@@ -15,7 +15,8 @@ import io.headrace.client.TableKeySerializer;
 import io.headrace.client.TableName;
 import io.headrace.client.TableVersion;
 import io.headrace.codecs.flow.ByteBudget;
-import io.headrace.security.Resource;
+import io.headrace.security.Operation;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.JsonBody;
@@ -30,7 +31,6 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -90,15 +90,15 @@ final class TableRoutes {
         this.pages = new UnsentBytesLimiter(new ByteBudget(valueBytes / 2));
     }
 
-    void mount(Router router) {
-        router.post(TABLES).handler(context -> handle(context, this::create));
-        router.get(TABLE).handler(context -> handle(context, this::describe));
-        router.delete(TABLE).handler(context -> handle(context, this::delete));
-        router.get(ENTRIES).handler(context -> handle(context, this::listEntries));
+    void mount(ApiRouter router) {
+        router.post(TABLES, Operation.CREATE_TABLE).handler(context -> handle(context, this::create));
+        router.get(TABLE, Operation.READ_TABLE).handler(context -> handle(context, this::describe));
+        router.delete(TABLE, Operation.DELETE_TABLE).handler(context -> handle(context, this::delete));
+        router.get(ENTRIES, Operation.READ_TABLE).handler(context -> handle(context, this::listEntries));
         ENTRY.forEach(path -> {
-            router.get(path).handler(context -> handle(context, this::get));
-            router.put(path).handler(context -> handle(context, this::put));
-            router.delete(path).handler(context -> handle(context, this::remove));
+            router.get(path, Operation.READ_TABLE).handler(context -> handle(context, this::get));
+            router.put(path, Operation.WRITE_TABLE).handler(context -> handle(context, this::put));
+            router.delete(path, Operation.WRITE_TABLE).handler(context -> handle(context, this::remove));
         });
     }
 
@@ -161,7 +161,7 @@ final class TableRoutes {
                                 return json(name, settings);
                             });
                     return HttpAuthHandler.auditChange(
-                            context, "createKeyValueTable", Resource.table(name.scope(), name.name()), done);
+                            context, Operation.CREATE_TABLE.on(name.scope(), name.name()), done);
                 })
                 .onSuccess(created -> HttpResponses.json(context.request(), 201, created));
     }
@@ -200,9 +200,7 @@ final class TableRoutes {
                     }
                     return deleted;
                 });
-        return HttpAuthHandler.auditChange(
-                        context, "deleteKeyValueTable", Resource.table(name.scope(), name.name()), done)
-                .onSuccess(deleted -> noContent(context));
+        return HttpAuthHandler.auditChange(context, done).onSuccess(deleted -> noContent(context));
     }
 
     private static void noContent(RoutingContext context) {

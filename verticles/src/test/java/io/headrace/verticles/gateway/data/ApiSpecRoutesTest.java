@@ -7,7 +7,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.codecs.name.Slots;
 import io.headrace.security.AccessService;
 import io.headrace.verticles.gateway.AdminApi;
-import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.StaticFiles;
 import io.headrace.verticles.gateway.data.format.SocketFormat;
 import io.headrace.verticles.gateway.data.format.SocketMessage;
@@ -45,9 +45,9 @@ final class ApiSpecRoutesTest {
     void describesExactlyTheRegisteredRoutes(Vertx vertx) throws Exception {
         try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://127.0.0.1:1"))) {
             Router router = Router.router(vertx);
-            HttpAuthHandler login = HttpAuthHandler.mount(router, vertx, AccessService.OPEN);
-            DataApi.mount(router, vertx, client, DataOptions.DEFAULT, login);
-            AdminApi.mount(router, vertx, PartitionRouter.ofScopes(new int[Slots.COUNT]), login);
+            ApiRouter api = new ApiRouter(router, vertx, AccessService.OPEN);
+            DataApi.mount(api, vertx, client, DataOptions.DEFAULT);
+            AdminApi.mount(api, vertx, PartitionRouter.ofScopes(new int[Slots.COUNT]));
             Set<String> served = new TreeSet<>();
             for (Route route : router.getRoutes()) {
                 String path =

@@ -7,7 +7,7 @@ import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.Slots;
 import io.headrace.security.AccessService;
 import io.headrace.verticles.gateway.AdminApi;
-import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.NettyLeakRecorder;
 import io.headrace.verticles.vertx.Channels;
@@ -69,10 +69,9 @@ final class RequestBodyReaderTest {
                         return Promise.<Buffer>promise().future();
                     }));
             AdminApi.mount(
-                    router,
+                    new ApiRouter(router, vertx, AccessService.OPEN),
                     vertx,
-                    PartitionRouter.ofScopes(new int[Slots.COUNT]),
-                    HttpAuthHandler.mount(router, vertx, AccessService.OPEN));
+                    PartitionRouter.ofScopes(new int[Slots.COUNT]));
             vertx.createHttpServer()
                     .connectionHandler(Channels::copyInput)
                     .requestHandler(router)

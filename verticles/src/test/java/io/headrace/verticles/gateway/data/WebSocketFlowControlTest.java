@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
 import io.headrace.security.AccessService;
-import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.data.format.SocketMessage;
 import io.vertx.core.Context;
 import io.vertx.core.Promise;
@@ -99,8 +99,7 @@ final class WebSocketFlowControlTest {
         Promise<RunningGateway> listening = Promise.promise();
         context.runOnContext(nothing -> {
             Router router = Router.router(vertx);
-            DataApi api = DataApi.mount(
-                    router, vertx, client, data, HttpAuthHandler.mount(router, vertx, AccessService.OPEN));
+            DataApi api = DataApi.mount(new ApiRouter(router, vertx, AccessService.OPEN), vertx, client, data);
             HttpServerOptions options = new HttpServerOptions()
                     .setWebSocketClosingTimeout(1)
                     .setSendBufferSize(BUFFER_BYTES)

@@ -8,13 +8,15 @@ import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Message;
 import io.headrace.codecs.control.ScopeInfo;
 import io.headrace.security.AccessService;
-import io.headrace.security.Level;
+import io.headrace.security.Action;
+import io.headrace.security.AuditEvent.Origin;
+import io.headrace.security.Authorizer;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Duplicates the permission table to catch accidental changes to {@link RequiredPermissions}. */
-final class RequiredPermissionsTest {
+/** Duplicates the permission table to catch accidental changes to {@link ProcedureActions}. */
+final class ProcedureActionsTest {
     /** The procedures by required permission, for scope {@code s} and stream or table {@code t}. */
     private static final Map<String, String> PROCEDURES = Map.of(
             "nothing",
@@ -28,8 +30,10 @@ final class RequiredPermissionsTest {
             "READ on prn::/scope:s",
             """
             checkScopeExists listStreamsInScope listStreamsInScopeForTag listKeyValueTablesInScope
-            createReaderGroup updateReaderGroup getReaderGroupConfig deleteReaderGroup
+            createReaderGroup updateReaderGroup deleteReaderGroup
             """,
+            "READ on prn::/scope:s/reader-group:t",
+            "getReaderGroupConfig",
             "READ_UPDATE on prn::/scope:s",
             "createStream createKeyValueTable",
             "READ on prn::/scope:s/stream:t",
@@ -57,20 +61,17 @@ final class RequiredPermissionsTest {
                 expected.put(name, required);
             }
         });
-        RequiredPermissions permissions = new RequiredPermissions(Level.READ);
+
         Map<String, String> actual = new TreeMap<>();
         for (MethodDescriptor procedure :
                 ScopeInfo.getDescriptor().getFile().getServices().get(0).getMethods()) {
             String name = procedure.getName();
-            actual.put(
-                    name,
-                    RequiredPermissions.allowsAnonymous(name)
-                            ? "nothing"
-                            : permissions
-                                    .forProcedure(name)
-                                    .findMissing(request(procedure), AccessService.ANONYMOUS)
-                                    .orElseThrow()
-                                    .toString());
+            Authorizer authorizer = new Authorizer(
+                    AccessService.OPEN, denial -> actual.put(name, denial.replaceAll(".*requires |, has NONE", "")));
+            Action action = ProcedureActions.of(name, request(procedure));
+            if (authorizer.authorize(new Origin(Origin.CONTROLLER, ""), AccessService.ANONYMOUS, name, action)) {
+                actual.put(name, "nothing");
+            }
         }
         assertThat(actual).isEqualTo(expected);
     }

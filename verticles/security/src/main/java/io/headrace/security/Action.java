@@ -1,0 +1,55 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.security;
+
+import io.headrace.codecs.name.Names;
+import java.util.List;
+
+/**
+ * An operation and the resources that it applies to. Create one with {@link Operation#on}.
+ *
+ * @param scope the target's scope, or empty if it has none
+ * @param name the name of the stream, reader group, table or user, or empty for other targets
+ * @param streams the streams of a reader group, as far as they are known
+ */
+public record Action(Operation operation, String scope, String name, List<Resource> streams) {
+    public Action {
+        streams = List.copyOf(streams);
+    }
+
+    /** Returns the action that creates a stream. Clients create the state streams of their reader groups themselves. */
+    public static Action createStream(String scope, String stream) {
+        return (Names.isReaderGroupStream(stream) ? Operation.CREATE_GROUP_STREAM : Operation.CREATE_STREAM)
+                .on(scope, stream);
+    }
+
+    /** Returns this action for a reader group that reads the given streams; see {@link Resource#ofSegments}. */
+    public Action withStreams(List<Resource> groupStreams) {
+        return new Action(operation, scope, name, groupStreams);
+    }
+
+    /** Returns this action for a reader group that reads the given stream. */
+    public Action withStream(String streamScope, String stream) {
+        return withStreams(List.of(Resource.ofSegments(streamScope, stream)));
+    }
+
+    /** Returns the target as the audit trail names it. */
+    Resource target() {
+        return switch (operation.target()) {
+            case SERVER -> Resource.ROOT;
+            case ACCOUNT -> Resource.account(name);
+            case SCOPE -> Resource.scope(scope);
+            case STREAM -> Resource.stream(scope, name);
+            case GROUP -> Resource.readerGroup(scope, name);
+            case TABLE -> Resource.table(scope, name);
+        };
+    }
+
+    /** Returns the resource on which access to the target is granted. */
+    Resource governingResource() {
+        return switch (operation.target()) {
+            case ACCOUNT -> Resource.ACCOUNTS;
+            case STREAM -> Resource.ofSegments(scope, name);
+            case SERVER, SCOPE, GROUP, TABLE -> target();
+        };
+    }
+}
