@@ -28,7 +28,7 @@ final class CertificateChecks {
     private CertificateChecks() {}
 
     static void run(Settings settings, Instant now, Findings findings) {
-        if (settings.get(Settings.SECURITY) != Settings.Security.ON) {
+        if (!settings.get(Settings.SECURITY).isSecured()) {
             return;
         }
         ListenerConfig exposure;

@@ -20,6 +20,7 @@ import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.ClusterException;
 import java.net.URI;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -72,7 +73,10 @@ final class ClusterChecks {
             checkPartitionCount(Settings.STREAMS_PARTITIONS, facts.get().streamsPartitions(), findings);
             Map<String, NodeInfo> nodes = new TreeMap<>(admin.view().nodes());
             checkRoles(nodes, findings);
-            Optional<CommandLogin> login = certificate.map(own -> CommandLogin.trusting(own.caFile()));
+            Optional<Path> trust = settings.get(Settings.SECURITY) == Settings.Security.PROXY
+                    ? settings.get(Settings.TLS_TRUST)
+                    : certificate.map(ProcessCertificate::caFile);
+            Optional<CommandLogin> login = trust.map(CommandLogin::trusting);
             nodes.values().forEach(node -> checkNode(node, nodes.size(), login, findings));
             new TreeMap<>(admin.reports()).forEach((id, report) -> checkNodeReport(id, report, findings));
             findings.addReported(ClusterProblems.collect(admin));

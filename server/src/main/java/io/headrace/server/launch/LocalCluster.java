@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -119,9 +120,10 @@ final class LocalCluster {
             throw new StartException("a cluster requires long-term storage; set --tier2 to a URI or omit it");
         }
         Files.createDirectories(directory);
-        if (settings.get(Settings.SECURITY) == Settings.Security.ON) {
+        if (settings.get(Settings.SECURITY).isSecured()) {
             Path certificate = ClusterSecurity.prepare(directory.resolve("security"), List.of("127.0.0.1"));
-            security = List.of("--security", "on", "--cluster-certificate", certificate.toString());
+            String mode = settings.get(Settings.SECURITY).name().toLowerCase(Locale.ROOT);
+            security = List.of("--security", mode, "--cluster-certificate", certificate.toString());
         }
         String zooKeeper = "127.0.0.1:" + freePort();
         List<Member> ensemble = addGroup("ZooKeeper");

@@ -55,7 +55,7 @@ final class ApplicationBus {
     static Optional<ApplicationBus> create(
             Settings settings, ListenerConfig config, ClusterMembership.Member self, ClusterState state)
             throws IOException {
-        if (settings.get(Settings.SECURITY) == Settings.Security.ON
+        if (settings.get(Settings.SECURITY).isSecured()
                 || settings.get(Settings.CLUSTER_MANAGER) != Settings.ClusterManager.HAZELCAST) {
             return Optional.empty();
         }

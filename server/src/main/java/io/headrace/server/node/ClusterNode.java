@@ -219,7 +219,7 @@ public final class ClusterNode {
         LOG.info("Started node {} of cluster {}", nodeInfo.id(), self.facts().id());
         advertised.check(vertx);
         return new ServerAddresses(
-                (security.tls().isEnabled() ? "tls://" : "") + nodeInfo.controller(),
+                (security.advertisesTls() ? "tls://" : "") + nodeInfo.controller(),
                 nodeInfo.store().toString(),
                 nodeInfo.http().toString(),
                 security.readyFields());
@@ -297,8 +297,7 @@ public final class ClusterNode {
         HeadraceClient client = listeners.createInternalClient(
                 controllerPort == 0
                         ? listeners.startInternalController(vertx, all.streams, all.state)
-                        : listenerConfig.localControllerUri(
-                                controllerPort, security.tls().isEnabled()));
+                        : listenerConfig.localControllerUri(controllerPort, security.advertisesTls()));
         if (controllerPort != 0) {
             listeners.monitorReaderGroups(all.streams, client, metrics.metrics());
         }

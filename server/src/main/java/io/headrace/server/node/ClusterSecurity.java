@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -49,10 +50,11 @@ public final class ClusterSecurity {
      * @throws StartException if security is on without a certificate, or a certificate is set while security is off
      */
     public static Optional<ProcessCertificate> ofServer(Settings settings) {
-        boolean securityEnabled = settings.get(Settings.SECURITY) == Settings.Security.ON;
+        boolean securityEnabled = settings.get(Settings.SECURITY).isSecured();
         String option = "--" + Settings.CLUSTER_CERTIFICATE.name();
         if (securityEnabled && settings.get(Settings.CLUSTER_CERTIFICATE).isEmpty()) {
-            throw new StartException("in a cluster, --security on requires " + option
+            String mode = settings.get(Settings.SECURITY).name().toLowerCase(Locale.ROOT);
+            throw new StartException("in a cluster, --security " + mode + " requires " + option
                     + " for mutual authentication: create a certificate with headrace cluster certificate HOST");
         }
         if (!securityEnabled && settings.get(Settings.CLUSTER_CERTIFICATE).isPresent()) {

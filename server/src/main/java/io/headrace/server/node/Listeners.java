@@ -139,6 +139,11 @@ public final class Listeners {
     URI startInternalController(
             Vertx vertx, PartitionRouter<StreamCommand, StreamReply> streams, EndpointDirectory directory)
             throws InterruptedException {
+        if (security.advertisesTls() && !security.tls().isEnabled()) {
+            // A client cannot combine a plaintext controller with segment stores behind TLS.
+            throw new StartException(
+                    "with --security proxy and --tls-trust, every node must run a controller: remove --roles");
+        }
         String host = InetAddress.getLoopbackAddress().getHostAddress();
         ControlVerticle control = new ControlVerticle(
                 new ControlOptions(host, 0, settings.get(Settings.CONNECTIONS)),
@@ -164,8 +169,10 @@ public final class Listeners {
     HeadraceClient createInternalClient(URI controller) {
         ClientOptions options = ClientOptions.of(controller).withLoops(1).withDeadline(ResponseDeadline.CALL_TIMEOUT);
         if (security.internalCredentials().isPresent()) {
-            options = options.withCredentials(security.internalCredentials().get())
-                    .withTrust(security.caFile().orElseThrow());
+            options = options.withCredentials(security.internalCredentials().get());
+        }
+        if (security.caFile().isPresent()) {
+            options = options.withTrust(security.caFile().get());
         }
         HeadraceClient client = started.add("internal client", HeadraceClient.connect(options), HeadraceClient::close);
         logouts = new TableLogoutStore(client);

@@ -44,9 +44,8 @@ final class NodeRelay {
         this.nodeId = nodeId;
         this.httpOf = httpOf;
         this.nodeCredentials = security.internalCredentials();
-        HttpClientOptions options = new HttpClientOptions()
-                .setConnectTimeout(TIMEOUT_MILLIS)
-                .setSsl(security.tls().isEnabled());
+        HttpClientOptions options =
+                new HttpClientOptions().setConnectTimeout(TIMEOUT_MILLIS).setSsl(security.advertisesTls());
         security.caFile()
                 .map(Path::toString)
                 .ifPresent(file -> options.setTrustOptions(new PemTrustOptions().addCertPath(file)));

@@ -68,27 +68,34 @@ final class ServerSecurity implements AutoCloseable {
      * Loads all security files.
      *
      * @param directory the default location of files that are not configured explicitly
-     * @param certificates the listeners' certificate
+     * @param certificates the listeners' certificate, or null if they do not use TLS
      */
-    private ServerSecurity(Settings settings, Path directory, GeneratedCertificates certificates) throws IOException {
-        AuditLog log = new AuditLog(ListenerConfig.of(settings).advertised());
-        this.audit = Optional.of(log);
+    private ServerSecurity(Settings settings, Path directory, @Nullable GeneratedCertificates certificates)
+            throws IOException {
+        checkMode(settings);
+        AuditLog log = settings.get(Settings.SECURITY).hasAccounts()
+                ? new AuditLog(ListenerConfig.of(settings).advertised())
+                : null;
+        this.audit = Optional.ofNullable(log);
         Path users = settings.get(Settings.USERS_TRUST).orElse(directory.resolve(GeneratedCertificates.USER_CA_FILE));
-        this.control = AccessControl.open(
-                new AccessOptions(
-                        settings.get(Settings.ACCOUNTS).orElse(directory.resolve(ACCOUNTS)),
-                        users,
-                        settings.get(Settings.SIGNING_KEYS).orElse(directory.resolve(SIGNING_KEYS)),
-                        settings.get(Settings.TOKEN_TTL),
-                        settings.get(Settings.READER_PERMISSION),
-                        oidcProvider(settings)),
-                log);
-        TlsFiles files = new TlsFiles(certificates, users);
-        this.tls = ListenerTls.of(files.material());
-        this.caFile = Optional.of(certificates.ca());
-        this.readyFields = new JsonObject().put("trust", certificates.ca().toString());
+        this.control = log == null
+                ? null
+                : AccessControl.open(
+                        new AccessOptions(
+                                settings.get(Settings.ACCOUNTS).orElse(directory.resolve(ACCOUNTS)),
+                                users,
+                                settings.get(Settings.SIGNING_KEYS).orElse(directory.resolve(SIGNING_KEYS)),
+                                settings.get(Settings.TOKEN_TTL),
+                                settings.get(Settings.READER_PERMISSION),
+                                oidcProvider(settings)),
+                        log);
+        TlsFiles files = certificates == null ? null : new TlsFiles(certificates, users);
+        this.tls = files == null ? ListenerTls.OFF : ListenerTls.of(files.material());
+        this.caFile = certificates == null ? settings.get(Settings.TLS_TRUST) : Optional.of(certificates.ca());
+        this.readyFields = new JsonObject();
+        caFile.ifPresent(file -> readyFields.put("trust", file.toString()));
         Path password = directory.resolve(ADMIN_PASSWORD);
-        if (Files.exists(password)) {
+        if (control != null && Files.exists(password)) {
             readyFields.put("user", ADMIN).put("passwordFile", password.toString());
         }
         this.reloader = Executors.newSingleThreadScheduledExecutor(task -> {
@@ -101,12 +108,17 @@ final class ServerSecurity implements AutoCloseable {
 
     /** @throws StartException if a file is missing or corrupt, or the settings are incomplete */
     static ServerSecurity of(Settings settings, ListenerConfig listenerConfig, Path data) {
-        if (settings.get(Settings.SECURITY) != Settings.Security.ON) {
+        if (!settings.get(Settings.SECURITY).isSecured()) {
             return NONE;
         }
         try {
             Path directory = Files.createDirectories(data.resolve("security"));
-            createAdministrator(settings.get(Settings.ACCOUNTS).orElse(directory.resolve(ACCOUNTS)), directory);
+            if (settings.get(Settings.SECURITY).hasAccounts()) {
+                createAdministrator(settings.get(Settings.ACCOUNTS).orElse(directory.resolve(ACCOUNTS)), directory);
+            }
+            if (!settings.get(Settings.SECURITY).hasTls()) {
+                return new ServerSecurity(settings, directory, null);
+            }
             GeneratedCertificates certificates =
                     settings.get(Settings.TLS_CERTIFICATE).isPresent()
                             ? configuredCertificates(settings)
@@ -133,13 +145,16 @@ final class ServerSecurity implements AutoCloseable {
         for (Path shared : List.of(
                 settings.get(Settings.ACCOUNTS).orElse(directory.resolve(ACCOUNTS)),
                 settings.get(Settings.SIGNING_KEYS).orElse(directory.resolve(SIGNING_KEYS)))) {
-            if (!Files.exists(shared)) {
+            if (settings.get(Settings.SECURITY).hasAccounts() && !Files.exists(shared)) {
                 throw new StartException(
                         shared + " does not exist: copy it from the directory created by headrace cluster certificate;"
                                 + " all nodes must use the same file");
             }
         }
         try {
+            if (!settings.get(Settings.SECURITY).hasTls()) {
+                return new ServerSecurity(settings, directory, null);
+            }
             return new ServerSecurity(
                     settings,
                     directory,
@@ -148,6 +163,29 @@ final class ServerSecurity implements AutoCloseable {
                             : new GeneratedCertificates(process.caFile(), process.file(), process.file()));
         } catch (IOException e) {
             throw initializationError(e);
+        }
+    }
+
+    /** Rejects settings that suggest a protection which the mode does not provide. */
+    private static void checkMode(Settings settings) throws IOException {
+        Settings.Security mode = settings.get(Settings.SECURITY);
+        if (!mode.hasAccounts()
+                && (settings.get(Settings.ACCOUNTS).isPresent()
+                        || settings.get(Settings.OIDC_ISSUER).isPresent()
+                        || settings.get(Settings.USERS_TRUST).isPresent())) {
+            throw new IOException("--security tls does not authenticate clients: set --security on, or remove"
+                    + " --accounts, --oidc-issuer and --users-trust");
+        }
+        if (!mode.hasTls()) {
+            if (settings.get(Settings.TLS_CERTIFICATE).isPresent()) {
+                throw new IOException(
+                        "--security proxy does not encrypt connections: set --security on, or remove --tls-certificate");
+            }
+            Optional<Path> trust = settings.get(Settings.TLS_TRUST);
+            if (trust.isPresent() && !Files.isReadable(trust.get())) {
+                throw new IOException(trust.get() + " does not exist or is not readable: check --tls-trust");
+            }
+            LOG.warn("The listeners accept credentials without TLS; ensure that only the proxy can reach them");
         }
     }
 
@@ -203,12 +241,12 @@ final class ServerSecurity implements AutoCloseable {
                 settings.get(Settings.OIDC_RULES).get()));
     }
 
-    private void reloadIfChanged(TlsFiles files) {
+    private void reloadIfChanged(@Nullable TlsFiles files) {
         try {
             if (control != null) {
                 control.reloadChangedFiles();
             }
-            if (files.reloadIfChanged()) {
+            if (files != null && files.reloadIfChanged()) {
                 reloadCertificate(files);
             }
         } catch (RuntimeException e) {
@@ -231,13 +269,18 @@ final class ServerSecurity implements AutoCloseable {
         return control == null ? AccessService.OPEN : control;
     }
 
-    /** Returns the audit log, or empty if security is off. */
+    /** Returns the audit log, or empty if the server has no accounts. */
     Optional<AuditLog> audit() {
         return audit;
     }
 
     ListenerTls tls() {
         return tls;
+    }
+
+    /** Returns whether the advertised addresses require TLS, which the listeners or a proxy provide. */
+    boolean advertisesTls() {
+        return caFile.isPresent();
     }
 
     /** Returns the credentials of the internal client, which has all permissions. */

@@ -153,7 +153,7 @@ public final class StandaloneServer {
                 CheckpointVerificationService.start(vertx, checkpoints, "local", partition -> "local"),
                 partitions.streamsNames());
         HeadraceClient client = listeners.createInternalClient(
-                listenerConfig.localControllerUri(controllerPort, security.tls().isEnabled()));
+                listenerConfig.localControllerUri(controllerPort, security.advertisesTls()));
         listeners.monitorReaderGroups(streams, client, metrics.metrics());
         Listeners.Routes gateway = listeners.gatewayRoutes(vertx, client, streams);
         int httpPort = listeners.startHttp(vertx, health::report, metrics.metrics(), router -> {
@@ -167,7 +167,7 @@ public final class StandaloneServer {
         health.markStarted();
         LOG.info("Server started with data directory {}", data.path());
         ServerAddresses addresses = new ServerAddresses(
-                (security.tls().isEnabled() ? "tls://" : "") + advertised.controller(controllerPort),
+                (security.advertisesTls() ? "tls://" : "") + advertised.controller(controllerPort),
                 store.toString(),
                 advertised.http(httpPort).toString(),
                 security.readyFields());

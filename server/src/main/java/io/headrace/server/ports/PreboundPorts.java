@@ -79,7 +79,7 @@ public final class PreboundPorts implements AutoCloseable {
         String host = ListenerConfig.of(settings).bind();
         PreboundPorts opened = new PreboundPorts();
         // TLS clients send first and then wait for the server, so they need no preface.
-        boolean isEncrypted = settings.get(Settings.SECURITY) == Settings.Security.ON;
+        boolean isEncrypted = settings.get(Settings.SECURITY).hasTls();
         for (Setting<Integer> setting : ports) {
             int port = settings.get(setting);
             if (opened.byNumber.containsKey(port)) {

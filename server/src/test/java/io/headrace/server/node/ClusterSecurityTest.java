@@ -74,7 +74,8 @@ final class ClusterSecurityTest {
         Files.delete(directory.resolve("accounts"));
         Optional<ProcessCertificate> certificate =
                 Optional.of(new ProcessCertificate(two, directory.resolve(GeneratedCertificates.CA_FILE)));
-        assertThatThrownBy(() -> ServerSecurity.ofNode(Settings.resolve(Map.of(), Map.of(), null), certificate))
+        assertThatThrownBy(() ->
+                        ServerSecurity.ofNode(Settings.resolve(Map.of("security", "on"), Map.of(), null), certificate))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining(directory.resolve("accounts") + " does not exist");
     }

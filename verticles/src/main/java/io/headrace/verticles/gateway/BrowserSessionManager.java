@@ -96,8 +96,7 @@ final class BrowserSessionManager {
         stateOf(token).verified = true;
         // Browsers share cookies across the ports of a host, where unrelated servers must not overwrite each other's.
         request.response()
-                .addCookie(
-                        cookie(request, COOKIE_PREFIX + request.localAddress().port(), token.text()));
+                .addCookie(cookie(COOKIE_PREFIX + request.localAddress().port(), token.text()));
     }
 
     /** Returns the user of the request's session, if any. Fails with {@link ProblemException} if it cannot be checked. */
@@ -116,7 +115,7 @@ final class BrowserSessionManager {
                     throw new ProblemException(503, "cannot verify the session; retry, or log in again");
                 }
                 if (!token.text().equals(session.value()) && !request.response().headWritten()) {
-                    request.response().addCookie(cookie(request, session.name(), token.text()));
+                    request.response().addCookie(cookie(session.name(), token.text()));
                 }
                 return Optional.of(token.principal());
             });
@@ -146,7 +145,7 @@ final class BrowserSessionManager {
     Future<Void> end(HttpServerRequest request) {
         List<Future<Void>> writes = new ArrayList<>();
         for (SessionCookie session : sessionsOf(request)) {
-            request.response().addCookie(cookie(request, session.name(), "").setMaxAge(0));
+            request.response().addCookie(cookie(session.name(), "").setMaxAge(0));
             SessionState state = stateOf(session.token());
             state.loggedOut = true;
             if (state.logout == null) {
@@ -187,12 +186,15 @@ final class BrowserSessionManager {
         return sessions;
     }
 
-    /** Creates a cookie that is hidden from scripts and not sent with cross-site requests. */
-    private static Cookie cookie(HttpServerRequest request, String name, String value) {
+    /**
+     * Creates a cookie that is hidden from scripts and not sent with cross-site requests. It is restricted to HTTPS even
+     * on a plaintext listener, where a proxy terminates TLS.
+     */
+    private static Cookie cookie(String name, String value) {
         return Cookie.cookie(name, value)
                 .setPath("/")
                 .setHttpOnly(true)
-                .setSecure(request.isSSL())
+                .setSecure(true)
                 .setSameSite(CookieSameSite.STRICT);
     }
 }

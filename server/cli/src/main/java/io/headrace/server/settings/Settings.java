@@ -30,7 +30,26 @@ public final class Settings {
         /** Accepts all connections without authentication. */
         OPEN,
         /** Requires TLS and an account or access token. */
-        ON
+        ON,
+        /** Requires TLS, but no authentication. */
+        TLS,
+        /** Requires an account or access token, and leaves TLS to a proxy. */
+        PROXY;
+
+        /** Returns whether clients must authenticate. */
+        public boolean hasAccounts() {
+            return this == ON || this == PROXY;
+        }
+
+        /** Returns whether the client listeners use TLS. */
+        public boolean hasTls() {
+            return this == ON || this == TLS;
+        }
+
+        /** Returns whether accounts or TLS are enabled, in which case cluster processes use mutual TLS. */
+        public boolean isSecured() {
+            return hasAccounts() || hasTls();
+        }
     }
 
     /** The verbosity of the log on standard error. */
@@ -90,18 +109,20 @@ public final class Settings {
             EnumSet.allOf(Security.class),
             Security.LOOPBACK,
             "Access control mode: loopback accepts local connections only; open accepts all connections"
-                    + " without authentication; on enables authentication, authorization and TLS.");
+                    + " without authentication; on enables authentication, authorization and TLS; tls"
+                    + " enables only TLS; proxy enables only authentication and authorization, for use behind a"
+                    + " TLS-terminating proxy.");
 
     public static final Setting<Optional<Path>> ACCOUNTS = Setting.file(
             "accounts",
-            "With security=on: file with users, passwords and permissions in Pravega's format, managed"
+            "With security=on or proxy: file with users, passwords and permissions in Pravega's format, managed"
                     + " with headrace user. Defaults to security/accounts in the data directory, created on first"
                     + " start with an administrator account. Cluster nodes need identical copies and default to"
                     + " accounts next to cluster-certificate.");
 
     public static final Setting<Optional<Path>> SIGNING_KEYS = Setting.file(
             "signing-keys",
-            "With security=on: file with the keys that sign segment store tokens, one per line, newest"
+            "With security=on or proxy: file with the keys that sign segment store tokens, one per line, newest"
                     + " first. Defaults to security/signing-keys in the data directory, created on first start."
                     + " Cluster nodes need identical copies and default to signing-keys next to"
                     + " cluster-certificate.");
@@ -111,26 +132,30 @@ public final class Settings {
                     Duration.ofSeconds(6),
                     Duration.ofHours(24),
                     Duration.ofMinutes(10),
-                    "With security=on: TTL of segment store tokens, after which clients obtain a new" + " token.")
+                    "With security=on or proxy: TTL of segment store tokens, after which clients obtain a new"
+                            + " token.")
             .withDefaultAlias("-1");
 
     public static final Setting<Level> READER_PERMISSION = Setting.choice(
             "reader-permission",
             EnumSet.of(Level.READ, Level.READ_UPDATE),
             Level.READ,
-            "With security=on: permission required on a reader group and its scope to read with that" + " group.");
+            "With security=on or proxy: permission required on a reader group and its scope to read with that"
+                    + " group.");
 
     public static final Setting<Optional<Path>> TLS_CERTIFICATE = Setting.file(
             "tls-certificate",
-            "With security=on: PEM file with the server certificate, followed by any intermediate CA"
+            "With security=on or tls: PEM file with the server certificate, followed by any intermediate CA"
                     + " certificates. By default, a standalone server generates a certificate signed by its own"
                     + " CA, and cluster nodes use cluster-certificate.");
 
     public static final Setting<Optional<Path>> TLS_KEY =
             Setting.file("tls-key", "PEM file with the unencrypted private key for tls-certificate.");
 
-    public static final Setting<Optional<Path>> TLS_TRUST =
-            Setting.file("tls-trust", "PEM file with the CA that signed tls-certificate, used by local clients.");
+    public static final Setting<Optional<Path>> TLS_TRUST = Setting.file(
+            "tls-trust",
+            "PEM file with the CA that signed tls-certificate, used by local clients. With"
+                    + " security=proxy: the CA of the proxy at the advertised addresses.");
 
     public static final Setting<Optional<Path>> USERS_TRUST = Setting.file(
             "users-trust",
@@ -141,7 +166,8 @@ public final class Settings {
             "oidc-issuer",
             "URL",
             "the issuer exactly as it appears in access tokens",
-            "With security=on: OpenID provider whose access tokens are accepted in addition to" + " accounts.");
+            "With security=on or proxy: OpenID provider whose access tokens are accepted in addition to"
+                    + " accounts.");
 
     public static final Setting<Optional<String>> OIDC_AUDIENCE = Setting.text(
             "oidc-audience", "NAME", "a name", "Required audience of access tokens. Defaults to headrace.");
@@ -159,12 +185,12 @@ public final class Settings {
             Duration.ofHours(1),
             Duration.ofDays(3650),
             Duration.ofDays(90),
-            "With security=on: retention period for audit events (logins, denied requests and changes),"
+            "With security=on or proxy: retention period for audit events (logins, denied requests and changes),"
                     + " limited to 1 GiB. View them with headrace audit.");
 
     public static final Setting<Optional<Path>> AUDIT_LOG = Setting.file(
             "audit-log",
-            "With security=on: file that also receives audit events, one JSON object per line. The file"
+            "With security=on or proxy: file that also receives audit events, one JSON object per line. The file"
                     + " is not rotated automatically, but can be moved at any time.");
 
     public static final Setting<Integer> CONNECTIONS = Setting.number(
