@@ -45,6 +45,14 @@ public interface PartitionLog {
     void append(long frame, ByteBuf bytes, Callback<Done> appended);
 
     /**
+     * Returns the size in bytes below which a frame should keep filling while another append is in flight. A log with
+     * a high fixed cost per append returns the size that amortizes it.
+     */
+    default int minPipelinedBytes() {
+        return 0;
+    }
+
+    /**
      * Returns the failure that prevents further appends, or null if none is known. This lets an idle owner detect the
      * failure, which is also reported to append callbacks.
      */

@@ -35,6 +35,11 @@ final class FrameBuilder {
         return records == 0;
     }
 
+    /** Returns the size of the open frame in bytes. It must not be empty. */
+    int bytes() {
+        return slab().writerIndex() - start;
+    }
+
     /** Returns whether a record body of {@code size} bytes fits in the open frame. */
     boolean fits(int size) {
         if (records == 0) {
@@ -89,7 +94,7 @@ final class FrameBuilder {
 
     /** Returns the current contents of the open frame. */
     ByteBuf view() {
-        return slab().slice(start, slab().writerIndex() - start);
+        return slab().slice(start, bytes());
     }
 
     /** Seals the open frame and starts the next one. The returned buffer is not retained. */

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends frames to the log and holds outputs until their frames are committed. While fewer than {@code maxInFlight}
  * frames are in flight, the open frame is sent as soon as the already queued tasks have run; otherwise it keeps
- * accumulating records. This provides group commit without timers.
+ * accumulating records. A frame below {@link PartitionLog#minPipelinedBytes} waits until no frame is in flight.
+ * This provides group commit without timers.
  */
 final class FrameSender {
 
@@ -153,10 +154,14 @@ final class FrameSender {
         if (closed) {
             return;
         }
-        if (!open.isEmpty() && unsent.isEmpty() && inFlight < maxInFlight) {
+        if (!open.isEmpty() && unsent.isEmpty() && maySendOpenFrame()) {
             seal();
         }
         send();
+    }
+
+    private boolean maySendOpenFrame() {
+        return inFlight == 0 || (inFlight < maxInFlight && open.bytes() >= log.minPipelinedBytes());
     }
 
     private void seal() {

@@ -4,8 +4,8 @@ package io.headrace.engine.partition;
 /**
  * Limits and checkpoint thresholds for one partition.
  *
- * @param maxFramesInFlight the maximum number of unacknowledged frames, 1 to 1,024. Below this limit, a frame is sent
- *     as soon as the queued tasks have run; otherwise it keeps accumulating records
+ * @param maxFramesInFlight the maximum number of unacknowledged frames, 1 to 1,024. At this limit, the open frame
+ *     keeps accumulating records
  * @param tailCacheBytes memory for this owner's newest frames, at least two slabs of {@link FrameCache#SLAB_BYTES}
  * @param budgets the node's budgets, which lower this partition's byte limits while other partitions use them
  * @param readCacheBytes memory for older frames read back from the log

@@ -4,10 +4,7 @@ package io.headrace.engine.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.log.Callback;
-import io.headrace.engine.log.Checkpoint;
-import io.headrace.engine.log.Done;
 import io.headrace.engine.log.LogException;
-import io.headrace.engine.log.PartitionLog;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.util.ArrayList;
@@ -131,7 +128,7 @@ class FrameLoaderTest {
     }
 
     /** A stub log whose reads are completed manually, with empty frames. */
-    private static final class Log implements PartitionLog {
+    private static final class Log extends StubPartitionLog {
         private record Read(long frame, int bytes, Callback<List<ByteBuf>> callback) {}
 
         private final List<Read> reads = new ArrayList<>();
@@ -168,43 +165,5 @@ class FrameLoaderTest {
         public void read(long frame, int maxBytes, Callback<List<ByteBuf>> read) {
             reads.add(new Read(frame, maxBytes, read));
         }
-
-        @Override
-        public long epoch() {
-            return 1;
-        }
-
-        @Override
-        public long firstFrame() {
-            return 1;
-        }
-
-        @Override
-        public long nextFrame() {
-            return 100;
-        }
-
-        @Override
-        public List<Checkpoint> checkpoints() {
-            return List.of();
-        }
-
-        @Override
-        public void append(long frame, ByteBuf bytes, Callback<Done> appended) {
-            throw new AssertionError("unexpected append");
-        }
-
-        @Override
-        public void publish(List<Checkpoint> checkpoints, Callback<Done> published) {
-            throw new AssertionError("unexpected publish");
-        }
-
-        @Override
-        public void truncate(long frame, Callback<Done> truncated) {
-            throw new AssertionError("unexpected truncate");
-        }
-
-        @Override
-        public void close() {}
     }
 }

@@ -17,10 +17,9 @@ final class PartitionMemory {
     private static final long REPLAY_BYTES = 512 * MIB;
 
     /**
-     * Frames in flight on a standalone server. The journal writes frames while it syncs earlier ones, and larger syncs
-     * cost less per byte.
+     * The local journal and the bookies write frames while they sync earlier ones, and larger syncs cost less per byte.
      */
-    private static final int JOURNAL_FRAMES_IN_FLIGHT = 16;
+    private static final int FRAMES_IN_FLIGHT = 16;
 
     private PartitionMemory() {}
 
@@ -38,7 +37,7 @@ final class PartitionMemory {
         long rows = Runtime.getRuntime().maxMemory() / 8;
         PartitionOptions defaults = PartitionOptions.DEFAULT;
         return new PartitionOptions(
-                soleOwner ? JOURNAL_FRAMES_IN_FLIGHT : defaults.maxFramesInFlight(),
+                FRAMES_IN_FLIGHT,
                 tail,
                 new PartitionBudgets(
                         new NodeBudget(tail), new NodeBudget(read), new NodeBudget(REPLAY_BYTES), new NodeBudget(rows)),

@@ -243,8 +243,10 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         conf.setZkTimeout(options.sessionMillis());
         conf.setThrottleValue(0);
         conf.setWaitTimeoutOnBackpressureMillis(-1);
-        conf.setNumIOThreads(1);
-        conf.setNumWorkerThreads(1);
+        // Leaves most of the CPUs to the event loops of the partitions.
+        int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
+        conf.setNumIOThreads(threads);
+        conf.setNumWorkerThreads(threads);
         conf.setAddEntryTimeout((int) Math.max(1, TimeUnit.MILLISECONDS.toSeconds(options.appendMillis()) / 3));
         conf.setReadEntryTimeout(10);
         conf.setClientConnectTimeoutMillis(CONNECT_TIMEOUT_MILLIS);

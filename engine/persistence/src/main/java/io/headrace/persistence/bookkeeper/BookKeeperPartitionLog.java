@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * descriptor lists the new ledger with its first frame number and all appends to the old ledger are acknowledged. A
  * non-empty ledger therefore proves that all earlier frames were acknowledged, which lets recovery distinguish a gap
  * (corruption) from an unacknowledged tail. If the next ledger cannot be created or ZooKeeper is unavailable, the log
- * keeps writing to the current ledger and retries later.
+ * keeps writing to the current ledger and retries later. Ledgers roll over by size and by age, so that a quiet log
+ * also releases its space.
  *
  * <p><b>Deletion.</b> No ledger is deleted while a previous owner may hold an {@link OwnershipLease}, because bookies
  * forget that a deleted ledger was fenced.
@@ -39,8 +40,17 @@ import org.slf4j.LoggerFactory;
 final class BookKeeperPartitionLog implements PartitionLog {
     private static final Logger LOG = LoggerFactory.getLogger(BookKeeperPartitionLog.class);
 
-    /** Rollover size while the bookies are low on disk space. It is small because only whole ledgers can be deleted. */
-    private static final long LOW_SPACE_ROLL_BYTES = 1L << 20;
+    /**
+     * Rollover size for an old ledger, and while the bookies are low on disk space. It is small because only whole
+     * ledgers can be deleted.
+     */
+    private static final long EARLY_ROLL_BYTES = 1L << 20;
+
+    /** A longer chain is not being truncated, so rolling over by age would free nothing and slow down recovery. */
+    private static final int MAX_LEDGERS_FOR_AGE_ROLL = 8;
+
+    /** Below this size, the fixed cost of an entry in the client and the bookies exceeds the cost of its bytes. */
+    private static final int MIN_PIPELINED_BYTES = 64 << 10;
 
     // Set when the log is opened.
     private final LogContext context;
@@ -131,6 +141,11 @@ final class BookKeeperPartitionLog implements PartitionLog {
     }
 
     @Override
+    public int minPipelinedBytes() {
+        return MIN_PIPELINED_BYTES;
+    }
+
+    @Override
     public @Nullable LogException failure() {
         return failure;
     }
@@ -207,6 +222,8 @@ final class BookKeeperPartitionLog implements PartitionLog {
             if (isShortOfSpace() && !rolling && !failing) {
                 // While writers are paused, the ledger would never reach the retry threshold.
                 createAtBytes = 0;
+                rollIfFull();
+            } else if (isDueByAge() && !rolling && !failing) {
                 rollIfFull();
             }
             long oldest = pending.oldestNanos();
@@ -311,7 +328,13 @@ final class BookKeeperPartitionLog implements PartitionLog {
         long configured = context.options().rollBytes();
         return LogDescriptor.rollBytes(
                 owned.current().ledgers().size(),
-                isShortOfSpace() ? Math.min(configured, LOW_SPACE_ROLL_BYTES) : configured);
+                isShortOfSpace() || isDueByAge() ? Math.min(configured, EARLY_ROLL_BYTES) : configured);
+    }
+
+    private boolean isDueByAge() {
+        return current.bytes() >= EARLY_ROLL_BYTES
+                && current.ageMillis() >= context.options().rollMillis()
+                && owned.current().ledgers().size() < MAX_LEDGERS_FOR_AGE_ROLL;
     }
 
     private void createNextLedger() {

@@ -86,7 +86,7 @@ record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint>
 
     /**
      * Returns the ledger rollover size in bytes. The size grows with the chain length because a znode is limited to 1
-     * MiB. With an initial size of 64 MiB, a log can hold 130 TiB.
+     * MiB. With an initial size of 256 MiB, a log can hold 520 TiB.
      *
      * @param ledgers the chain length
      * @param initialBytes the initial rollover size

@@ -16,6 +16,7 @@ import java.util.Optional;
  *     {@code writeQuorum} - 1
  * @param rollBytes the ledger rollover size in bytes, and thus the granularity at which truncation frees space;
  *     increased automatically once a log has thousands of ledgers
+ * @param rollMillis the age at which a ledger rolls over before reaching {@code rollBytes}, if it holds at least 1 MiB
  * @param maxPendingBytes the maximum unacknowledged bytes per log; exceeding it fails the log
  * @param appendMillis the append timeout; exceeding it fails the log
  * @param metadataMillis the timeout for reading or updating a descriptor, including retries
@@ -32,6 +33,7 @@ public record LogOptions(
         int writeQuorum,
         int ackQuorum,
         long rollBytes,
+        long rollMillis,
         long maxPendingBytes,
         long appendMillis,
         long metadataMillis,
@@ -51,16 +53,19 @@ public record LogOptions(
             throw new IllegalArgumentException("rollBytes must be positive and maxPendingBytes at least 2 MiB, got "
                     + rollBytes + " and " + maxPendingBytes);
         }
+        if (rollMillis < 1) {
+            throw new IllegalArgumentException("rollMillis must be positive, got " + rollMillis);
+        }
         if (appendMillis < 1 || metadataMillis < 1 || sessionMillis < 1) {
             throw new IllegalArgumentException("appendMillis, metadataMillis and sessionMillis must be positive, got "
                     + appendMillis + ", " + metadataMillis + " and " + sessionMillis);
         }
     }
 
-    /** Returns the default options: one bookie, 64 MiB ledgers and a 15-second append timeout. */
+    /** Returns the default options: one bookie, rollover at 256 MiB or ten minutes, and a 15-second append timeout. */
     public static LogOptions of(String zooKeeper) {
         return new LogOptions(
-                zooKeeper, 1, 1, 1, 64 * MIB, 64 * MIB, 15_000, 15_000, 30_000, Map.of(), Optional.empty());
+                zooKeeper, 1, 1, 1, 256 * MIB, 600_000, 64 * MIB, 15_000, 15_000, 30_000, Map.of(), Optional.empty());
     }
 
     public LogOptions withQuorums(int ensemble, int write, int ack) {
@@ -92,6 +97,7 @@ public record LogOptions(
                 writeQuorum,
                 ackQuorum,
                 rollBytes,
+                rollMillis,
                 maxPendingBytes,
                 appendMillis,
                 metadataMillis,
@@ -110,6 +116,17 @@ public record LogOptions(
             int session,
             Map<String, String> racks) {
         return new LogOptions(
-                zooKeeper, ensemble, write, ack, roll, maxPendingBytes, append, metadata, session, racks, certificate);
+                zooKeeper,
+                ensemble,
+                write,
+                ack,
+                roll,
+                rollMillis,
+                maxPendingBytes,
+                append,
+                metadata,
+                session,
+                racks,
+                certificate);
     }
 }

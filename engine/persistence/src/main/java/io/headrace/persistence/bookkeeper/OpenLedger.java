@@ -2,6 +2,7 @@
 package io.headrace.persistence.bookkeeper;
 
 import io.netty.buffer.ByteBuf;
+import java.util.concurrent.TimeUnit;
 import org.apache.bookkeeper.client.AsyncCallback.AddCallback;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.LedgerHandle;
@@ -15,6 +16,7 @@ final class OpenLedger implements AddCallback {
     private final LedgerHandle handle;
     private final long firstFrame;
     private final Runnable onProgress;
+    private final long openedNanos = System.nanoTime();
 
     /** Written only by the client's callback thread. */
     private volatile long acknowledged;
@@ -42,6 +44,11 @@ final class OpenLedger implements AddCallback {
     /** Returns the number of bytes appended so far. */
     long bytes() {
         return bytes;
+    }
+
+    /** Returns the time since this became the log's current ledger. */
+    long ageMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - openedNanos);
     }
 
     /** Returns the frame number below which all frames are durable. */

@@ -11,8 +11,8 @@ import org.apache.bookkeeper.bookie.storage.ldb.DbLedgerStorage;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 
 /**
- * Builds the BookKeeper configuration for a bookie with a few hundred megabytes of heap and direct memory, and a single
- * disk for the journal and entry logs. Ledgers are written once, rarely read, and deleted within minutes. All other
+ * Builds the BookKeeper configuration for a bookie with a single disk for the journal and entry logs. Thread pools and
+ * caches follow its {@link BookieResources}. Ledgers are written once, rarely read, and deleted within minutes. All other
  * settings keep BookKeeper's defaults.
  */
 final class BookieSettings {
@@ -24,23 +24,10 @@ final class BookieSettings {
     /** Entry log size. An entry log is deleted once all of its ledgers have been deleted. */
     private static final long ENTRY_LOG_BYTES = 128 * MIB;
 
-    /**
-     * Ratio of entry log size to write cache size. The cache is double-buffered: one half accepts entries while the
-     * other is flushed, after which older journal files are deleted. The cache size is therefore roughly the amount
-     * that a killed bookie replays on restart.
-     */
-    private static final int CACHES_PER_ENTRY_LOG = 2;
-
-    /** Minimum write cache size. The cache must fit the largest entries, which are about 1 MiB. */
-    private static final long MIN_CACHE_MIB = 8;
-
     /** On a small disk, entry logs are sized so that at least this many fit. */
     private static final int ENTRY_LOGS_PER_DISK = 32;
 
     private static final int DISK_CHECK_MILLIS = 1_000;
-
-    /** Read-ahead cache size, for partitions that are recovering or moving old data to long-term storage. */
-    private static final long READ_AHEAD_MIB = 16;
 
     /** Size of the RocksDB block cache and of its write buffer. The index uses a few dozen bytes per entry. */
     private static final long INDEX_MIB = 16;
@@ -63,9 +50,10 @@ final class BookieSettings {
         configureNetwork(conf, options);
         configureJournal(conf);
         long diskBytes = Files.getFileStore(options.directory()).getTotalSpace();
-        configureStorage(conf, Math.max(2 * MIB, Math.min(ENTRY_LOG_BYTES, diskBytes / ENTRY_LOGS_PER_DISK)));
+        BookieResources resources = BookieResources.ofThisProcess(diskBytes);
+        configureStorage(conf, resources);
         configureDiskThresholds(conf, diskBytes);
-        configureThreads(conf);
+        configureThreads(conf, resources.threads());
         return conf;
     }
 
@@ -112,13 +100,14 @@ final class BookieSettings {
      * implementations may write the index at any time. If all bookies were killed simultaneously, the index could then
      * reference entries that are in no entry log, making the ledger unrecoverable.
      */
-    private static void configureStorage(ServerConfiguration conf, long entryLogBytes) {
+    private static void configureStorage(ServerConfiguration conf, BookieResources resources) {
         conf.setLedgerStorageClass(GuardedLedgerStorage.class.getName());
-        conf.setEntryLogSizeLimit(entryLogBytes);
-        long cacheMib = Math.max(MIN_CACHE_MIB, entryLogBytes / CACHES_PER_ENTRY_LOG / MIB);
+        conf.setEntryLogSizeLimit(
+                Math.max(2 * MIB, Math.min(ENTRY_LOG_BYTES, resources.diskBytes() / ENTRY_LOGS_PER_DISK)));
+        long cacheMib = resources.writeCacheMib();
         conf.setMaxJournalSizeMB(cacheMib);
         conf.setProperty(DbLedgerStorage.WRITE_CACHE_MAX_SIZE_MB, cacheMib);
-        conf.setProperty(DbLedgerStorage.READ_AHEAD_CACHE_MAX_SIZE_MB, READ_AHEAD_MIB);
+        conf.setProperty(DbLedgerStorage.READ_AHEAD_CACHE_MAX_SIZE_MB, resources.readAheadMib());
         conf.setProperty("dbStorage_rocksDB_blockCacheSize", INDEX_MIB * MIB);
         conf.setProperty("dbStorage_rocksDB_writeBufferSizeMB", INDEX_MIB);
         conf.setProperty("dbStorage_rocksDB_logLevel", "warn");
@@ -153,12 +142,11 @@ final class BookieSettings {
         conf.setMinUsableSizeForHighPriorityWrites(reserve / 4);
     }
 
-    /** Keeps the thread pools small, because these bookies share a few CPUs with nodes. */
-    private static void configureThreads(ServerConfiguration conf) {
-        conf.setServerNumIOThreads(1);
-        conf.setNumAddWorkerThreads(1);
-        conf.setNumReadWorkerThreads(1);
-        conf.setNumHighPriorityWorkerThreads(1);
+    private static void configureThreads(ServerConfiguration conf, int threads) {
+        conf.setServerNumIOThreads(threads);
+        conf.setNumAddWorkerThreads(threads);
+        conf.setNumReadWorkerThreads(threads);
+        conf.setNumHighPriorityWorkerThreads(threads);
         conf.setNumLongPollWorkerThreads(1);
         // AutoRecoverySupervisor runs it instead.
         conf.setAutoRecoveryDaemonEnabled(false);

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +12,7 @@ import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.testkit.log.LogStoreContract;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.bookkeeper.client.AsyncCallback;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeper;
@@ -88,6 +90,38 @@ class BookKeeperLogStoreTest extends LogStoreContract {
                 TestLog log = new TestLog("thrown")) {
             log.assertOpenFails(throwing, LogException.Kind.UNAVAILABLE);
         }
+    }
+
+    @Test
+    void rollsOverOldLedgerWithoutFurtherAppends() throws InterruptedException {
+        LogOptions options = new LogOptions(
+                ensemble.connectString(),
+                1,
+                1,
+                1,
+                1L << 30,
+                1,
+                1L << 30,
+                60_000,
+                60_000,
+                30_000,
+                Map.of(),
+                Optional.empty());
+        try (BookKeeperLogStore aging = BookKeeperLogStore.connect(options);
+                TestLog log = new TestLog("aging", 600_000)) {
+            PartitionLog open = log.open(aging);
+            log.append(open, 2);
+            eventually("the log has a second ledger", () -> ledgerCount(log) == 2);
+
+            log.append(open, 1);
+            log.read(log.open(store), 1, 3);
+        }
+    }
+
+    private static int ledgerCount(TestLog log) {
+        LogDescriptorStore.VersionedDescriptor stored =
+                log.await(log.call(read -> store.nodes().read(log.partition(), read)));
+        return stored.descriptor().ledgers().size();
     }
 
     /** Frames are 1,000 bytes each, and each read requests 64 KiB. */

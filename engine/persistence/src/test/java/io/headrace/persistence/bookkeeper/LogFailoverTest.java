@@ -193,6 +193,7 @@ class LogFailoverTest {
                     1,
                     1,
                     10_000,
+                    600_000,
                     MAX_PENDING_BYTES,
                     60_000,
                     15_000,

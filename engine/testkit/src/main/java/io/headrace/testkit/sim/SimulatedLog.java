@@ -71,6 +71,12 @@ final class SimulatedLog implements PartitionLog {
         return checkpoints;
     }
 
+    /** Alternates between the behavior of the journal and of BookKeeper. */
+    @Override
+    public int minPipelinedBytes() {
+        return epoch % 2 == 0 ? 1_024 : 0;
+    }
+
     /**
      * Cycles through four modes: reclaim nothing, move only new data, reclaim the older half, and reclaim everything.
      */

@@ -1,0 +1,40 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.ensemble;
+
+import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
+import io.netty.util.internal.PlatformDependent;
+
+/** Derives a bookie's thread pool and cache sizes from its CPUs, direct memory limit and disk size. */
+record BookieResources(int processors, long directBytes, long diskBytes) {
+    private static final long MIB = 1L << 20;
+
+    /** Each half of a cache must fit the largest entries, which are about 1 MiB. */
+    private static final long MIN_CACHE_MIB = 8;
+
+    /** Each thread allocates network buffers from its own arena in direct memory. */
+    private static final long DIRECT_BYTES_PER_THREAD = 256 * MIB;
+
+    static BookieResources ofThisProcess(long diskBytes) {
+        return new BookieResources(
+                Runtime.getRuntime().availableProcessors(), PlatformDependent.maxDirectMemory(), diskBytes);
+    }
+
+    /** Returns the size of each thread pool. There are four pools, and the machine often also runs a node. */
+    int threads() {
+        return (int) Math.max(1, Math.min(processors / 4, directBytes / DIRECT_BYTES_PER_THREAD));
+    }
+
+    /**
+     * Returns the write cache size. One half accepts entries while the other is flushed, after which older journal
+     * files are deleted. A killed bookie therefore replays about this much, which must fit in the disk's reserve.
+     */
+    long writeCacheMib() {
+        long diskLimit = Math.min(diskBytes / 64, BookieSpaceMonitor.reserveBytes(diskBytes) / 4);
+        return Math.max(MIN_CACHE_MIB, Math.min(directBytes / 6, diskLimit) / MIB);
+    }
+
+    /** Returns the read cache size, for partitions that are recovering or moving old data to long-term storage. */
+    long readAheadMib() {
+        return Math.max(MIN_CACHE_MIB, directBytes / 16 / MIB);
+    }
+}
