@@ -9,7 +9,7 @@
 # security/ then contains the cluster certificate, and admin-password and authority.pem for clients (tls://HOST1:9090 and so on). Upgrade
 # one service at a time: docker service update --image headrace:0.1.1 headrace_zookeeper-1, then -2 and -3, headrace_bookie, headrace_node.
 # The Pravega client accepts only one host name and may stall for 30 seconds while that node is replaced. To avoid this, use a load balancer
-# and include its name in the certificate. Additional swarm hosts also run a bookie and a node.
+# and include its name in the certificate. To add or remove hosts, see docs/operations/swarm.md.
 #
 # docker/test runs this stack on three test hosts, updates it to another tag of the same image, and powers off hosts. Not tested: S3 and
 # mixed versions in a swarm, other volume drivers, and architectures other than x86-64.
@@ -65,7 +65,7 @@ services:
       HEADRACE_ADVERTISED_HOST: "{{.Node.Hostname}}"
     volumes: ["data:/var/lib/headrace"]
     healthcheck: {test: "bash -c '</dev/tcp/127.0.0.1/3181'", interval: 5s, start_period: 5m}
-    deploy: {mode: global, update_config: *one-by-one}
+    deploy: {mode: global, placement: {constraints: [node.labels.headrace.bookie!=off]}, update_config: *one-by-one}
 
   node:
     <<: *headrace
@@ -91,7 +91,7 @@ services:
       timeout: 5s
       retries: 12
       start_period: 10m
-    deploy: {mode: global, update_config: *one-by-one}
+    deploy: {mode: global, placement: {constraints: [node.labels.headrace.node!=off]}, update_config: *one-by-one}
 
 networks:
   host: {external: true, name: host}

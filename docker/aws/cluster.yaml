@@ -1,5 +1,5 @@
 # A Headrace cluster on AWS: three machines in three zones, each with a ZooKeeper server, a bookie and a node. Any one may fail.
-# See docs/operations/aws.md for instructions and costs.
+# machine.yaml adds more machines. See docs/operations/aws.md for instructions and costs.
 #
 # "docker/test aws-cluster" checks this template with the AWS validator, creates it in an emulator, boots three instances with real
 # cloud-init and systemd, terminates one, updates the stack and replaces one, deletes a volume, and deletes the stack. Not tested: updating
@@ -87,7 +87,7 @@ Resources:
           - {Effect: Allow, Action: "route53:ChangeResourceRecordSets", Resource: !Sub "arn:${AWS::Partition}:route53:::hostedzone/${Names}"}
           - {Effect: Allow, Action: ["ssm:PutParameter", "ssm:GetParameter"], Resource: !Sub "arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/headrace/${AWS::StackName}/*"}
           - {Effect: Allow, Action: "cloudwatch:PutMetricData", Resource: "*", Condition: {StringEquals: {"cloudwatch:namespace": Headrace}}}
-          - {Effect: Allow, Action: "cloudformation:SignalResource", Resource: !Ref AWS::StackId}
+          - {Effect: Allow, Action: "cloudformation:SignalResource", Resource: [!Ref AWS::StackId, !Sub "arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/${AWS::StackName}-*/*"]}
           # Session Manager access. The AWS managed policy would also expose all parameters, including other stacks' passwords.
           - {Effect: Allow, Action: ["ssm:UpdateInstanceInformation", "ssmmessages:CreateControlChannel", "ssmmessages:CreateDataChannel", "ssmmessages:OpenControlChannel", "ssmmessages:OpenDataChannel"], Resource: "*"}
   Template:
@@ -110,14 +110,20 @@ Resources:
             metadata() { curl -fsS -H "X-aws-ec2-metadata-token: $token" "$imds/latest/meta-data/$1"; }
             me=$(metadata instance-id)
             number=$(metadata tags/instance/headrace-number)
+            stack='${AWS::StackId}' resource=Machine$number
+            case $number in
+              1) disk=${Disk1} ;;
+              2) disk=${Disk2} ;;
+              3) disk=${Disk3} ;;
+              *) disk=tagged stack=$(metadata tags/instance/headrace-stack) resource=Machine ;; # from machine.yaml
+            esac
             # Stack creation does not wait for the first two machines, because a single machine can never become ready.
-            signal() { aws cloudformation signal-resource --stack-name '${AWS::StackId}' --logical-resource-id "Machine$number" --unique-id "$me" --status "$1" || true; }
+            signal() { aws cloudformation signal-resource --stack-name "$stack" --logical-resource-id "$resource" --unique-id "$me" --status "$1" || true; }
             trap 'echo "Command failed: $BASH_COMMAND" >&2; signal FAILURE' ERR
             aws s3 cp --no-progress '${Release}' /tmp/headrace.tar.gz
             echo '${ReleaseSha256}  /tmp/headrace.tar.gz' | sha256sum --check --quiet
             mkdir -p /opt/headrace
             tar -xzf /tmp/headrace.tar.gz -C /opt/headrace --strip-components=1 --no-same-owner
-            case $number in 1) disk=${Disk1} ;; 2) disk=${Disk2} ;; *) disk=${Disk3} ;; esac
             /opt/headrace/aws/boot cluster "$disk" '${Names}' '${AWS::StackName}' '${Storage}' "$number"
             signal SUCCESS
   Machine1: # a single-instance group replaces a lost instance; updates wait until the previous machine is ready
@@ -203,7 +209,16 @@ Resources:
 Outputs:
   Controller: {Value: !Sub "tls://one.${AWS::StackName}.internal:9090", Description: "Hosts two and three also work. The Pravega client accepts one address, other clients a list"}
   ClientGroup: {Value: !Ref Clients, Description: Add client applications to this security group}
-  Alarms: {Value: !Ref Alarms, Description: SNS topic notified when a machine is not ready}
+  Alarms: {Value: !Ref Alarms, Description: SNS topic notified when a machine is not ready, Export: {Name: !Sub "${AWS::StackName}-alarms"}}
   Bucket: {Value: !Ref Storage, Description: "Long-term storage, certificates and accounts. Retained when the stack is deleted"}
   Disks: {Value: !Sub "${Disk1},${Disk2},${Disk3}", Description: Data volumes. Snapshots are retained when the stack is deleted}
   Administrator: {Value: !Sub "/headrace/${AWS::StackName}", Description: Parameter Store path of the admin password and CA certificate}
+  # For machine.yaml. The version is not exported, because an export cannot change while it is in use.
+  TemplateVersion: {Value: !GetAtt Template.LatestVersionNumber, Description: Launch template version for additional machines}
+  Template: {Value: !Ref Template, Export: {Name: !Sub "${AWS::StackName}-template"}}
+  Subnet1: {Value: !Select [0, !Ref Subnets], Export: {Name: !Sub "${AWS::StackName}-subnet-one"}}
+  Subnet2: {Value: !Select [1, !Ref Subnets], Export: {Name: !Sub "${AWS::StackName}-subnet-two"}}
+  Subnet3: {Value: !Select [2, !Ref Subnets], Export: {Name: !Sub "${AWS::StackName}-subnet-three"}}
+  Zone1: {Value: !Select [0, !Ref Zones], Export: {Name: !Sub "${AWS::StackName}-zone-one"}}
+  Zone2: {Value: !Select [1, !Ref Zones], Export: {Name: !Sub "${AWS::StackName}-zone-two"}}
+  Zone3: {Value: !Select [2, !Ref Zones], Export: {Name: !Sub "${AWS::StackName}-zone-three"}}

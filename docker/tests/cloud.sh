@@ -7,7 +7,7 @@ export AWS_EC2_METADATA_DISABLED=true AWS_PAGER=
 stack=streams
 release=$(echo /source/server/packaging/target/release/headrace-*-linux-*.tar.gz)
 # /etc/hosts entries for the cluster, because there is no DNS server.
-names=$'10.77.0.1 one.streams.internal\n10.77.0.2 two.streams.internal\n10.77.0.3 three.streams.internal'
+names=$'10.77.0.1 one.streams.internal\n10.77.0.2 two.streams.internal\n10.77.0.3 three.streams.internal\n10.77.0.4 one-1.streams.internal'
 # Save the host name before cloud-init changes it.
 me=$(hostname)
 loop=
@@ -17,6 +17,13 @@ dump_logs() {
   [ -z "$loop" ] || losetup -d "$loop"
   machine journalctl --no-pager -n 500
   machine cat /var/log/cloud-init-output.log
+}
+# on HOST COMMANDS   runs commands on another machine and waits; fails if that machine exits
+on() {
+  echo "$2" >/out/order
+  mv /out/order "/out/order-$1"
+  await test ! -e "/out/order-$1" -o -e /out/end.log
+  [ ! -e "/out/order-$1" ]
 }
 
 # call SERVICE PATH [CURL_OPTION]...   avoids the AWS CLI, which costs a CPU second per call; the emulator ignores signatures
@@ -63,6 +70,14 @@ create() {
   parameters=("${@:2}")
   deploy Create "$1" headrace.tar.gz
 }
+three() { cut -d , -f 1-3 <<<"$1"; }
+# Creates the cluster's stack, which makes the second and third machines boot.
+create_cluster() {
+  upload headrace.tar.gz
+  create /images/headrace/aws/cluster.yaml "Vpc=$vpc" "Subnets=$(three "$subnets")" "Zones=$(three "$zones")"
+  cat >>/etc/hosts <<<"$names"
+  touch /out/created
+}
 # update TEMPLATE   switches the stack to a new archive and deletes the old one
 update() {
   upload next.tar.gz
@@ -71,10 +86,11 @@ update() {
   sed 's/^    Type: AWS::EC2::LaunchTemplate$/&\n    Metadata: {Updated: true}/' "$1" >/tmp/updated.yaml
   deploy Update /tmp/updated.yaml next.tar.gz
 }
+# list_resources STACK   prints logical and physical IDs
+list_resources() { aws_query cloudformation DescribeStackResources "StackName=$1" | values '(Logical|Physical)ResourceId' | paste - -; }
 # Saves the stack's resource IDs and user data.
 describe() {
-  aws_query cloudformation DescribeStackResources "StackName=$stack" |
-    values '(Logical|Physical)ResourceId' | paste - - >/out/resources
+  list_resources "$stack" >/out/resources
   aws_query ec2 DescribeLaunchTemplateVersions "LaunchTemplateId=$(resource Template)" 'LaunchTemplateVersion.1=$Latest' |
     values userData | base64 -d >/out/user-data
 }

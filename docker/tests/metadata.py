@@ -19,7 +19,7 @@ TREE = {
         "local-hostname": name,
         "local-ipv4": address,
         "iam": {"security-credentials": {"role": json.dumps(CREDENTIALS)}},
-        "tags": {"instance": {"headrace-number": number}},
+        "tags": {"instance": {"headrace-number": number, "headrace-stack": "streams-" + number}},
         "placement": {"availability-zone": zone, "region": "us-east-1"},
     },
     "user-data": open(user_data).read(),

@@ -173,3 +173,6 @@ check_version() {
   version=$("$1/headrace" --version)
   curl -fsk -u "admin:$(cat "$HEADRACE_PASSWORD_FILE")" https://localhost:10081/health | grep -E "\"version\" ?: ?\"${version##* }\""
 }
+
+# has_metric HOST PATTERN VALUE   checks a metric of a secured server
+has_metric() { curl -fsk -u "admin:$(cat "$HEADRACE_PASSWORD_FILE")" "https://$1:10081/metrics" | grep -E "^$2(\{.*\})? $3(\.0)?\$"; }

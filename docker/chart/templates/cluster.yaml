@@ -14,6 +14,9 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- if lt (int $cluster.bookies.count) (int (first (splitList "/" $cluster.copies))) }}
+{{- fail (printf "cluster.bookies.count is %d, which is too few to write with cluster.copies=%s: add bookies" (int $cluster.bookies.count) $cluster.copies) }}
+{{- end }}
 {{- $zookeeper := list }}
 {{- $ensemble := list }}
 {{- range $i := until (int $cluster.zookeeper.servers) }}

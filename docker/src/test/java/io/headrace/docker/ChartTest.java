@@ -115,6 +115,28 @@ final class ChartTest {
     }
 
     @Test
+    void addsNodesAndBookiesWithoutReplacingPods() {
+        List<V1StatefulSet> grown = ofKind(
+                manifests(cluster().set("cluster.nodes.count", 100).set("cluster.bookies.count", 20)),
+                V1StatefulSet.class);
+
+        assertThat(grown)
+                .extracting(component -> component.getSpec().getReplicas())
+                .containsExactlyInAnyOrder(3, 20, 100);
+        grown.forEach(component -> component.getSpec().setReplicas(3));
+        assertThat(grown).isEqualTo(ofKind(manifests(cluster()), V1StatefulSet.class));
+    }
+
+    @Test
+    void rejectsFewerBookiesThanEnsembleSize() {
+        assertThatThrownBy(() -> cluster()
+                        .set("cluster.copies", "3/3/2")
+                        .set("cluster.bookies.count", 2)
+                        .call())
+                .hasMessageContaining("cluster.bookies.count is 2, which is too few");
+    }
+
+    @Test
     void passesStorageSecretOnlyToNodes() {
         assertThat(ofKind(manifests(cluster().set("cluster.tier2Secret", "keys")), V1StatefulSet.class))
                 .filteredOn(component -> container(component).getEnvFrom().stream()

@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# Deploys stack.yaml on three hosts and points the client at it. Source this file.
+. /source/docker/tests/steps.sh
+dump_logs() {
+  docker service ls
+  docker service ps --no-trunc $(docker service ls -q)
+  for service in zookeeper-1 bookie node; do docker service logs --tail 200 "headrace_$service"; done
+}
+# join_swarm HOST [OPTION]...
+join_swarm() {
+  await docker -H "tcp://$1:2375" info
+  docker -H "tcp://$1:2375" load -q -i /images/headrace.tar
+  docker -H "tcp://$1:2375" swarm join "${@:2}" --token "$(docker swarm join-token -q worker)" 10.77.0.1:2377
+}
+# nodes HOST COUNT   checks that HOST reports COUNT cluster nodes
+nodes() { has_metric "$1" headrace_cluster_nodes "$2"; }
+
+step "three hosts form a swarm"
+docker_engine
+image
+docker swarm init --advertise-addr 10.77.0.1
+for host in m2 m3; do join_swarm $host; done
+
+step "the stack is deployed as documented: three ZooKeeper servers, three bookies and three nodes are ready"
+mkdir /root/stack && cp /images/headrace/docker/stack.yaml /root/stack && cd /root/stack
+docker run --rm --user "$(id -u)" -v "$PWD:/here" headrace cluster certificate --directory /here/security cluster m1 m2 m3
+chown 10001 /shared
+HOST1=m1 HOST2=m2 HOST3=m3 SHARED=/shared TIER2=file:///shared/headrace docker stack deploy --resolve-image never -c stack.yaml headrace
+for host in m1 m2 m3; do await curl -fsk "https://$host:10081/health/ready"; done
+balancer m1:9190 m{1,2,3}:9090:10081
+export HEADRACE_CONTROLLER=tls://m1:9190 HEADRACE_USER=admin
+export HEADRACE_PASSWORD_FILE=/root/stack/security/admin-password HEADRACE_TRUST=/root/stack/security/authority.pem
