@@ -6,6 +6,7 @@
     </encoder>
   </appender>
   <logger name="io.pravega.segmentstore.server.CacheManager" level="INFO"/>
+  <logger name="org.apache.hadoop.hdfs.server.datanode.DataNode" level="INFO"/>
   <root level="WARN">
     <appender-ref ref="stdout"/>
   </root>

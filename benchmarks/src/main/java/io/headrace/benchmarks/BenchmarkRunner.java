@@ -67,6 +67,10 @@ public final class BenchmarkRunner {
         measurements.addAfterIdle("fixed-rate", () -> FixedRateBenchmark.measure(driver, results));
         measurements.addAfterIdle("catch-up", () -> CatchUpBenchmark.measure(driver, directory, results));
         measurements.addAfterIdle("many-segments", writes::measureManySegments);
+        measurements.add("replicated", () -> {
+            writes.measureReplicated();
+            FixedRateBenchmark.run(driver, results, 1_000);
+        });
         return measurements;
     }
 

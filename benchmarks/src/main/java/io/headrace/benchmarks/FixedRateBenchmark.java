@@ -26,7 +26,7 @@ final class FixedRateBenchmark {
         run(driver, results, 50_000);
     }
 
-    private static void run(BenchmarkDriver driver, ResultRecorder results, int perSecond) throws Exception {
+    static void run(BenchmarkDriver driver, ResultRecorder results, int perSecond) throws Exception {
         driver.open("events-at-" + perSecond, 1);
         int warmUp = perSecond * WARM_UP_SECONDS;
         int total = warmUp + perSecond * MEASURED_SECONDS;

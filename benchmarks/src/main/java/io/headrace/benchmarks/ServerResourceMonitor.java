@@ -17,7 +17,7 @@ final class ServerResourceMonitor {
     private static final double TICKS_PER_SECOND = 100;
 
     private static final int IDLE_SECONDS = 10;
-    private static final int MAX_IDLE_CHECKS = 9;
+    private static final int MAX_WAIT_SECONDS = 90;
 
     /** Allowance for the writes of an idle server, such as storage progress markers. */
     private static final long MAX_IDLE_BYTES = 1 << 20;
@@ -55,10 +55,15 @@ final class ServerResourceMonitor {
      * @return the total bytes written
      */
     long awaitIdle() throws IOException, InterruptedException {
+        return awaitIdle(IDLE_SECONDS);
+    }
+
+    /** Like {@link #awaitIdle()}, with a quiet period of {@code seconds}. */
+    long awaitIdle(int seconds) throws IOException, InterruptedException {
         long before = Long.MIN_VALUE;
         long written = bytesWritten();
-        for (int i = 0; i < MAX_IDLE_CHECKS && written > before + MAX_IDLE_BYTES; i++) {
-            TimeUnit.SECONDS.sleep(IDLE_SECONDS);
+        for (int i = 0; i < MAX_WAIT_SECONDS / seconds && written > before + MAX_IDLE_BYTES; i++) {
+            TimeUnit.SECONDS.sleep(seconds);
             before = written;
             written = bytesWritten();
         }

@@ -28,6 +28,9 @@ final class WriteBenchmark {
     /** Multiple segments exercise new code paths in both JVMs, which take about 30 seconds to compile. */
     private static final int MULTI_SEGMENT_WARM_UP_SECONDS = 40;
 
+    private static final int CLUSTER_WARM_UP_SECONDS = 15;
+    private static final int CLUSTER_IDLE_SECONDS = 2;
+
     private static final int MEASURED_SECONDS = 10;
 
     /** Exceeds the default journal size of a standalone server. */
@@ -166,6 +169,26 @@ final class WriteBenchmark {
         results.add(Metric.WRITE_16_SEGMENTS_WORST, throughput.worst());
     }
 
+    /**
+     * Measures a cluster's throughput and resource usage with 1 KB events, and returns when it is idle. The run with 16
+     * segments comes first because it warms up every server, and the single segment may be placed on any of them.
+     */
+    void measureReplicated() throws Exception {
+        ServerResourceMonitor servers = new ServerResourceMonitor();
+        double cpuSeconds = servers.cpuSeconds();
+        long written = servers.bytesWritten();
+        Throughput spread = measureThroughput("events-of-1024-spread", 1_024, 16, 4, CLUSTER_WARM_UP_SECONDS);
+        results.add(Metric.WRITE_16_SEGMENTS, spread.median());
+        results.add(Metric.WRITE_16_SEGMENTS_WORST, spread.worst());
+        Throughput single = measureThroughput("events-of-1024", 1_024, 1, 1);
+        results.add(Metric.WRITE_1_KB, single.median());
+        results.add(Metric.WRITE_1_KB_WORST, single.worst());
+        double bytes = (spread.acknowledged() + single.acknowledged()) * 1_024.0;
+        results.add(Metric.WRITE_1_KB_AMPLIFICATION, (servers.awaitIdle(CLUSTER_IDLE_SECONDS) - written) / bytes);
+        results.add(Metric.WRITE_1_KB_CPU, (servers.cpuSeconds() - cpuSeconds) / (bytes / 1e9));
+        results.add(Metric.WRITE_MEMORY, servers.residentBytes() / (double) (1 << 20));
+    }
+
     /** Measures throughput with 1 KB events that one writer spreads across 10,000 segments. */
     void measureManySegments() throws Exception {
         Throughput throughput = measureThroughput("scattered-events", 1_024, 10_000, 1);
@@ -191,8 +214,13 @@ final class WriteBenchmark {
     }
 
     private Throughput measureThroughput(String stream, int eventBytes, int segments, int writers) throws Exception {
-        driver.open(stream, segments);
         int warmUpSeconds = segments == 1 ? WARM_UP_SECONDS : MULTI_SEGMENT_WARM_UP_SECONDS;
+        return measureThroughput(stream, eventBytes, segments, writers, warmUpSeconds);
+    }
+
+    private Throughput measureThroughput(String stream, int eventBytes, int segments, int writers, int warmUpSeconds)
+            throws Exception {
+        driver.open(stream, segments);
         String[] keys = IntStream.range(0, segments == 1 ? 1 : 16 * segments)
                 .mapToObj(number -> "key-" + number)
                 .toArray(String[]::new);

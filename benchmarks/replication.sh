@@ -1,0 +1,108 @@
+# shellcheck shell=bash disable=SC2154
+# The servers and the report of `CLUSTER=yes benchmarks/run`, which sources this file.
+
+# Copies the HDFS servers that match the distribution's HDFS client.
+fetch_hdfs() {
+  local version
+  version=$(sed -n 's|.*<hadoop.version>\(.*\)</hadoop.version>|\1|p' "$home/pom.xml")
+  mvn -B -q -N dependency:copy -Dartifact="org.apache.hadoop:hadoop-client-minicluster:$version" -DoutputDirectory="$work/hadoop" >&2
+}
+
+# Starts each process separately, because `cluster start` gives them less than the default memory.
+start_cluster() { # [long-term storage URI]
+  local headrace=${distribution:-$home/server/target/headrace}/headrace n
+  start zookeeper "$headrace" zookeeper --data "$work/headrace/zookeeper" --port 12181
+  await zookeeper READY 60 || return 1
+  for n in 0 1 2; do
+    start "bookie-$n" "$headrace" bookie --data "$work/headrace/bookie-$n" --port "1318$n" --zookeeper 127.0.0.1:12181
+  done
+  await_three bookie READY || return 1
+  for n in 0 1 2; do
+    start "node-$n" "$headrace" server --data "$work/headrace/node-$n" --node "node-$n" --zookeeper 127.0.0.1:12181 \
+      --bookies 2/2/2 --segments-partitions 16 --tier2 "${1:-file://$work/headrace/tier2}" \
+      --controller-port "909$n" --store-port "919$n" --http-port "929$n" --bus-port "939$n" --hazelcast-port "949$n"
+  done
+  await_three node READY
+}
+
+await_three() { # name, pattern
+  await "$1-0" "$2" 120 && await "$1-1" "$2" 120 && await "$1-2" "$2" 120
+}
+
+start_cluster_on_hdfs() {
+  local conf=$work/hdfs/conf servers=org.apache.hadoop.hdfs.server n
+  local java=(java -Xmx512m -Dlogback.configurationFile="$home/benchmarks/peers/logback.xml" -cp "$conf:$work/hadoop/*:$lib")
+  mkdir -p "$conf"
+  hadoop_configuration fs.defaultFS hdfs://127.0.0.1:8020 hadoop.tmp.dir "$work/hdfs" >"$conf/core-site.xml"
+  hadoop_configuration dfs.replication 2 dfs.namenode.http-address 127.0.0.1:0 dfs.datanode.address 127.0.0.1:0 \
+    dfs.datanode.ipc.address 127.0.0.1:0 dfs.datanode.http.address 127.0.0.1:0 dfs.datanode.hostname 127.0.0.1 >"$conf/hdfs-site.xml"
+  quietly "${java[@]}" $servers.namenode.NameNode -format || return 1
+  start namenode "${java[@]}" $servers.namenode.NameNode
+  for n in 0 1; do
+    start "datanode-$n" "${java[@]}" $servers.datanode.DataNode -D dfs.datanode.data.dir="$work/hdfs/data-$n"
+  done
+  for n in 0 1; do
+    await "datanode-$n" "successfully registered with NN" 120 || return 1
+  done
+  start_cluster "hdfs://127.0.0.1:8020/headrace?conf=$conf"
+}
+
+hadoop_configuration() { # name, value, ...
+  echo "<configuration>"
+  printf '<property><name>%s</name><value>%s</value></property>\n' "$@"
+  echo "</configuration>"
+}
+
+# Only the first broker is a controller, just as Headrace has a single ZooKeeper server here.
+start_kafka_cluster() {
+  local roles=broker,controller controller=,CONTROLLER://127.0.0.1:9093 n
+  for n in 0 1 2; do
+    format_kafka "kafka-$n" node.id=$((n + 1)) process.roles=$roles "listeners=PLAINTEXT://127.0.0.1:909$n$controller" \
+      default.replication.factor=2 min.insync.replicas=2 || return 1
+    roles=broker controller=
+  done
+  for n in 0 1 2; do
+    launch_kafka "kafka-$n"
+  done
+  await_three kafka "Kafka Server started"
+}
+
+replication_round() {
+  local workload=(io.headrace.benchmarks.PravegaClientDriver "$pravega_client" 127.0.0.1:9090 replicated)
+  benchmark "Headrace" start_cluster "${workload[@]}"
+  [ -z "$baseline" ] || distribution=$baseline benchmark "Baseline" start_cluster "${workload[@]}"
+  flush=yes benchmark "Kafka, flush" start_kafka_cluster KafkaClientDriver "$work/peers:$common:$kafka" 127.0.0.1:9090 replicated
+  benchmark "Headrace, HDFS" start_cluster_on_hdfs "${workload[@]}"
+}
+
+replication_intro() {
+  local of_rounds="medians of $rounds rounds"
+  [ "$rounds" -gt 1 ] || of_rounds="one round"
+  cat <<END
+# Cluster comparison with Kafka
+
+This report compares three Headrace nodes with three Kafka brokers. Both sync two replicas of each event to disk before acknowledging it.
+All results come from one run of \`CLUSTER=yes benchmarks/run\` ($of_rounds). The configurations take turns, and each starts with
+empty directories. All processes, including the client, share the CPUs and the disk of one machine, so the results compare the total cost
+of a write. They do not predict the capacity of three machines.
+
+| Throughput relative to Kafka, 1 KB events | Target | Tiering to files | Tiering to HDFS |
+| --- | --- | ---: | ---: |
+| One segment | At least 1.3 | {Headrace: WRITE_1_KB / Kafka, flush: WRITE_1_KB} | {Headrace, HDFS: WRITE_1_KB / Kafka, flush: WRITE_1_KB} |
+| 16 segments | At least 1.0 | {Headrace: WRITE_16_SEGMENTS / Kafka, flush: WRITE_16_SEGMENTS} | {Headrace, HDFS: WRITE_16_SEGMENTS / Kafka, flush: WRITE_16_SEGMENTS} |
+
+[COSTS.md](COSTS.md#replication) analyzes the difference.
+
+| Configuration | Servers | Client |
+| --- | --- | --- |
+| Headrace | Three nodes with 16 \`segments\` partitions, three bookies (\`2/2/2\`) and one ZooKeeper server. Long-term storage is a directory. | Pravega client 0.13.0 |
+| Kafka, flush | Three Kafka 4.4.0 brokers, one of which is the controller, with two replicas, \`min.insync.replicas=2\`, \`flush.messages=1\` and no tiering | Kafka client with \`acks=all\` and a \`batch.size\` of 1 MiB. \`linger.ms\` is 5 for throughput and 0 for latency. |
+| Headrace, HDFS | As "Headrace", but long-term storage is HDFS with a NameNode, two DataNodes and two replicas | Pravega client 0.13.0 |
+
+After a warm-up of 20 s, four writers write to 16 segments (Kafka partitions) for 25 s, and then one writer to one segment for 13 s. Server
+CPU time, disk writes and memory cover both phases and all server processes, including ZooKeeper and HDFS. Once the disk is idle, the client
+writes and reads 1,000 events/s of 100 B for 15 s. Throughput and latency are from the last 10 s of each phase. JIT compilation is not
+complete by then on a small machine, and the page cache is not filled beforehand. [RESULTS.md](RESULTS.md) defines the workloads.
+
+END
+}
