@@ -373,7 +373,7 @@ public final class ClusterNode {
                 Await.result(
                         "starting event loops",
                         PartitionHost.start(
-                                vertx, Server.EVENT_LOOPS, HostOptions.DEFAULT, (name, cause) -> fenced.onFenced(name)),
+                                vertx, Server.EVENT_LOOPS, HostOptions.CLUSTER, (name, cause) -> fenced.onFenced(name)),
                         STARTUP_TIMEOUT),
                 h -> Await.result("shutdown", h.close(), SHUTDOWN_TIMEOUT));
     }

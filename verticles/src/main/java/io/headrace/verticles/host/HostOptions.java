@@ -10,11 +10,31 @@ package io.headrace.verticles.host;
  * @param maxBackoffMillis the maximum backoff, and the time that a partition must serve before the backoff is reset
  * @param maxQueuedCommands the maximum number of commands queued for a recovering partition
  * @param maxQueuedBytes the maximum total size of the queued commands
+ * @param reconnectMillis how long clients take to find a partition's new owner; for this long, each event loop recovers
+ *     only one partition at a time that no client is waiting for
  */
 public record HostOptions(
-        long tickMillis, long initialBackoffMillis, long maxBackoffMillis, int maxQueuedCommands, long maxQueuedBytes) {
+        long tickMillis,
+        long initialBackoffMillis,
+        long maxBackoffMillis,
+        int maxQueuedCommands,
+        long maxQueuedBytes,
+        long reconnectMillis) {
 
     public static final HostOptions DEFAULT = new HostOptions(100, 50, 10_000, 10_000, 32L << 20);
+
+    /** The defaults for a cluster node. */
+    public static final HostOptions CLUSTER = new HostOptions(100, 50, 10_000, 10_000, 32L << 20, 1_000);
+
+    /** Creates options for a process that never takes partitions over from another. */
+    public HostOptions(
+            long tickMillis,
+            long initialBackoffMillis,
+            long maxBackoffMillis,
+            int maxQueuedCommands,
+            long maxQueuedBytes) {
+        this(tickMillis, initialBackoffMillis, maxBackoffMillis, maxQueuedCommands, maxQueuedBytes, 0);
+    }
 
     public HostOptions {
         if (tickMillis < 1 || initialBackoffMillis < 1 || maxBackoffMillis < initialBackoffMillis) {

@@ -69,7 +69,7 @@ public final class HostedPartition<C, R> {
     private final VertxLoop loop;
     private final MeteredLoop metered;
     private final ToLongFunction<? super C> sizeEstimator;
-    private final Runnable onServing;
+    private final Runnable advanceRecoveries;
     private final PartitionFactory<C, R> factory;
     private final BiConsumer<String, Throwable> onFenced;
     private final PendingCommandQueue<C, R> waiting;
@@ -96,11 +96,11 @@ public final class HostedPartition<C, R> {
             ToLongFunction<? super C> sizeEstimator,
             HostOptions options,
             BiConsumer<String, Throwable> onFenced,
-            Runnable onServing) {
+            Runnable advanceRecoveries) {
         this.name = name;
         this.metered = new MeteredLoop(loop);
         this.sizeEstimator = sizeEstimator;
-        this.onServing = onServing;
+        this.advanceRecoveries = advanceRecoveries;
         this.loop = loop;
         this.factory = factory;
         this.backoff = new Backoff(options.initialBackoffMillis(), options.maxBackoffMillis());
@@ -271,7 +271,16 @@ public final class HostedPartition<C, R> {
             current.submit(command, replyTo);
         } else if (state != State.OPENING) {
             replyTo.notExecuted("partition " + name + " is not hosted on this node");
-        } else if (!waiting.offer(command, replyTo)) {
+        } else {
+            enqueue(command, replyTo);
+        }
+    }
+
+    private void enqueue(C command, ReplyTo<? super R> replyTo) {
+        if (attempts == 0 && waiting.isEmpty()) {
+            loop.execute(advanceRecoveries);
+        }
+        if (!waiting.offer(command, replyTo)) {
             replyTo.notExecuted("partition " + name + " is recovering and its command queue is full");
         }
     }
@@ -306,7 +315,7 @@ public final class HostedPartition<C, R> {
                 recoveryNanos = System.nanoTime() - openedNanos;
 
                 waiting.drain(HostedPartition.this::acceptQueued);
-                loop.execute(onServing);
+                loop.execute(advanceRecoveries);
             }
         }
 

@@ -154,14 +154,15 @@ public final class PartitionHost {
     private static final class OwnedLoop {
         final VertxLoop loop;
         final long threadId = Thread.currentThread().getId();
-        final RecoveryQueue recoveries = new RecoveryQueue();
+        final RecoveryQueue recoveries;
         private final List<HostedPartition<?, ?>> partitions = new ArrayList<>();
         private volatile long maxLag;
         private long lastTickNanos;
         private long lag;
         private int ticks;
 
-        OwnedLoop(VertxLoop loop) {
+        OwnedLoop(VertxLoop loop, long reconnectMillis) {
+            this.recoveries = new RecoveryQueue(reconnectMillis);
             this.loop = loop;
         }
 
@@ -204,7 +205,7 @@ public final class PartitionHost {
     private final class LoopVerticle extends VerticleBase {
         @Override
         public Future<?> start() {
-            OwnedLoop owned = new OwnedLoop(new VertxLoop(context));
+            OwnedLoop owned = new OwnedLoop(new VertxLoop(context), options.reconnectMillis());
             owned.loop.schedulePeriodic(options.tickMillis(), () -> owned.tick(options.tickMillis()));
             loops.add(owned);
             return Future.succeededFuture();
