@@ -86,6 +86,31 @@ final class ClusterIT {
         }
     }
 
+    @Test
+    @Tag("soak")
+    @Timeout(1_200)
+    void growsFromThreeToSixNodesAndShrinksUnderLoad() throws Exception {
+        try (TestCluster cluster =
+                        TestCluster.start(temporary, TestClusterNetwork.direct(), ClusterSetup.growing(), 3);
+                HeadraceClient client = cluster.connect();
+                ClusterTraffic traffic = new ClusterTraffic(client, client, List.of(), 4)) {
+            traffic.start();
+            for (int node = 3; node < 6; node++) {
+                traffic.awaitProgress();
+                cluster.start(TestMember.node(node));
+                cluster.awaitBalanced(node + 1);
+            }
+            assertThat(cluster.command("status")).contains("6 nodes", "272 of 272 partitions", "node-5 joined");
+            cluster.process(TestMember.node(0)).kill();
+            cluster.awaitBalanced(5);
+            traffic.awaitProgress();
+            cluster.process(TestMember.node(4)).signal("TERM");
+            cluster.awaitBalanced(4);
+            traffic.awaitProgress();
+            traffic.check();
+        }
+    }
+
     /** Runs a campaign of configurable length.  */
     @Test
     @Tag("soak")
@@ -124,6 +149,7 @@ final class ClusterIT {
     private TestCluster start(FaultPlan plan, String quorums, SharedStorage.Type storage, String clusterManager)
             throws Exception {
         ClusterSetup setup = new ClusterSetup(
+                TestMember.COUNT_PER_KIND,
                 quorums,
                 storage,
                 plan.count(name -> name.startsWith(DiskFaults.FULL)) > 0,

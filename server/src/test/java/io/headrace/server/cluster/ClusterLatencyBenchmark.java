@@ -2,7 +2,6 @@
 package io.headrace.server.cluster;
 
 import io.headrace.client.HeadraceClient;
-import io.headrace.verticles.cluster.ClusterView;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,23 +37,17 @@ final class ClusterLatencyBenchmark {
         System.exit(0);
     }
 
-    /** Measures the effect of adding a third node, and of killing and draining nodes. */
+    /** Measures the effect of killing and draining each of three nodes, and then of adding three more. */
     private static void measureMembershipChanges(Path directory) throws Exception {
-        try (TestCluster cluster = TestCluster.start(directory, TestClusterNetwork.direct(), List.of(), 2);
+        try (TestCluster cluster =
+                        TestCluster.start(directory, TestClusterNetwork.direct(), ClusterSetup.growing(), 3);
                 HeadraceClient client = cluster.connect();
                 ConstantRateWriter writer =
                         ConstantRateWriter.start(client, "steady", EVENT_BYTES, EVENTS_PER_SECOND)) {
+            cluster.awaitBalanced(3);
+            settle(writer);
             settle(writer);
             printRow("Maximum write latency in steady state", "%d ms", writer.maxLatencyMillis());
-
-            TestMember third = TestMember.node(2);
-            cluster.launch(third);
-            cluster.awaitServing(third);
-            long joinedNanos = System.nanoTime();
-            cluster.awaitView("partitions are balanced", view -> isBalanced(view, TestMember.COUNT_PER_KIND));
-            printRow("Time to rebalance after a third node joins", "%d ms", millisSince(joinedNanos));
-            writer.millisUntilAllAcknowledged(System.nanoTime());
-            printRow("Maximum write latency while a third node joins", "%d ms", writer.maxLatencyMillis());
 
             List<Long> failoverMillis = new ArrayList<>();
             for (int round = 0; round < ROUNDS; round++) {
@@ -70,7 +63,24 @@ final class ClusterLatencyBenchmark {
                 latencies.add(drainOne(cluster, writer, TestMember.node(round)));
             }
             printRow("Maximum write latency while a node is drained", "%s ms", formatSorted(latencies));
+            measureGrowth(cluster, writer);
         }
+    }
+
+    private static void measureGrowth(TestCluster cluster, ConstantRateWriter writer) throws Exception {
+        List<Long> durations = new ArrayList<>();
+        List<Long> latencies = new ArrayList<>();
+        for (int node = TestMember.COUNT_PER_KIND; node < TestMember.MAX_NODES; node++) {
+            settle(writer);
+            long startNanos = System.nanoTime();
+            cluster.start(TestMember.node(node));
+            cluster.awaitBalanced(node + 1);
+            durations.add(millisSince(startNanos));
+            writer.millisUntilAllAcknowledged(System.nanoTime());
+            latencies.add(writer.maxLatencyMillis());
+        }
+        printRow("Time from starting a 4th, 5th or 6th node until it owns its share", "%s ms", formatSorted(durations));
+        printRow("Maximum write latency while a 4th, 5th or 6th node joins", "%s ms", formatSorted(latencies));
     }
 
     /** Measures failover with a large log. */
@@ -102,21 +112,18 @@ final class ClusterLatencyBenchmark {
         cluster.process(node).kill();
         long millis = writer.millisUntilAllAcknowledged(System.nanoTime());
         cluster.start(node);
-        cluster.awaitView(
-                "partitions are balanced after the restart", view -> isBalanced(view, TestMember.COUNT_PER_KIND));
+        cluster.awaitBalanced(TestMember.COUNT_PER_KIND);
         return millis;
     }
 
     private static long drainOne(TestCluster cluster, ConstantRateWriter writer, TestMember node) throws Exception {
         settle(writer);
         cluster.command("drain", node.host());
-        cluster.awaitView(
-                "the node is drained", view -> !view.owners().containsValue(node.host()) && isBalanced(view, 2));
+        cluster.awaitBalanced(2);
         writer.millisUntilAllAcknowledged(System.nanoTime());
         long maxLatency = writer.maxLatencyMillis();
         cluster.command("weigh", node.host(), "1");
-        cluster.awaitView(
-                "partitions are balanced after the drain", view -> isBalanced(view, TestMember.COUNT_PER_KIND));
+        cluster.awaitBalanced(TestMember.COUNT_PER_KIND);
         return maxLatency;
     }
 
@@ -125,18 +132,6 @@ final class ClusterLatencyBenchmark {
         writer.millisUntilAllAcknowledged(System.nanoTime());
         writer.resetMaxLatency();
         TimeUnit.SECONDS.sleep(SETTLE_SECONDS);
-    }
-
-    /** Returns whether every partition has an owner and exactly {@code nodes} nodes own segments partitions. */
-    private static boolean isBalanced(ClusterView view, int nodes) {
-        // Four segments partitions and one streams partition.
-        return view.owners().size() == 5
-                && view.owners().entrySet().stream()
-                                .filter(owned -> owned.getKey().startsWith("segments"))
-                                .map(owned -> owned.getValue())
-                                .distinct()
-                                .count()
-                        == nodes;
     }
 
     private static long millisSince(long nanos) {

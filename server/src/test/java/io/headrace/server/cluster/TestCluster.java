@@ -14,8 +14,10 @@ import io.headrace.server.SmallDisk;
 import io.headrace.server.cluster.ProxyLink.TrafficType;
 import io.headrace.server.cluster.TestMember.Kind;
 import io.headrace.server.cluster.Workload.Work;
+import io.headrace.server.node.PendingMoves;
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.testkit.process.ServerProcess;
+import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.ClusterException;
@@ -35,6 +37,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -59,6 +62,7 @@ final class TestCluster implements AutoCloseable {
     static final int DISK_MIB = 1_024;
     private static final long REPLICATION_POLL_MILLIS = 1_000;
 
+    private static final long VIEW_POLL_MILLIS = 200;
     private static final int CONNECT_MILLIS = 6_000;
 
     /** Makes both the JDK and Vert.x resolve host names only through the file from {@link TestClusterNetwork#writeHostsFile}. */
@@ -115,7 +119,8 @@ final class TestCluster implements AutoCloseable {
         return start(
                 directory,
                 network,
-                new ClusterSetup("2/2/2", SharedStorage.Type.FILES, false, nodeOptions, List.of()),
+                new ClusterSetup(
+                        TestMember.COUNT_PER_KIND, "2/2/2", SharedStorage.Type.FILES, false, nodeOptions, List.of()),
                 nodes);
     }
 
@@ -446,7 +451,12 @@ final class TestCluster implements AutoCloseable {
                     connected = ClusterAdmin.connect(zooKeeper(), CONNECT_MILLIS);
                     admin = connected;
                 }
-                return expected.test(connected.view());
+                if (expected.test(connected.view())) {
+                    return true;
+                }
+                // Reading the view takes one request per partition.
+                TimeUnit.MILLISECONDS.sleep(VIEW_POLL_MILLIS);
+                return false;
             } catch (ClusterException e) {
                 closeAdmin(); // the connected ZooKeeper server has stopped
                 return false;
@@ -454,6 +464,19 @@ final class TestCluster implements AutoCloseable {
                 throw new IllegalStateException(e);
             }
         });
+    }
+
+    /** Waits until all partitions are on their assigned nodes, and exactly {@code nodes} nodes own any. */
+    void awaitBalanced(int nodes) throws Exception {
+        ClusterMetadata layout;
+        try (ClusterAdmin reader = ClusterAdmin.connect(zooKeeper(), CONNECT_MILLIS)) {
+            layout = reader.metadata().orElseThrow();
+        }
+        awaitView(
+                "partitions are balanced over " + nodes + " nodes",
+                view -> Set.copyOf(view.owners().values()).size() == nodes
+                        && PendingMoves.of(layout.segmentsPartitions(), layout.streamsPartitions(), view)
+                                .isEmpty());
     }
 
     private void closeAdmin() {

@@ -7,8 +7,10 @@ import java.util.stream.Stream;
 
 /** Identifies one process in a test cluster. */
 record TestMember(Kind kind, int number) {
-    /** The number of processes of each kind. A cluster may have additional bookies. */
+    /** The number of processes of each kind. A cluster may have additional bookies and nodes. */
     static final int COUNT_PER_KIND = 3;
+
+    static final int MAX_NODES = 6;
 
     enum Kind {
         ZOOKEEPER,
@@ -43,7 +45,7 @@ record TestMember(Kind kind, int number) {
                 switch (kind) {
                     case ZOOKEEPER -> 0;
                     case NODE -> COUNT_PER_KIND;
-                    case BOOKIE -> 2 * COUNT_PER_KIND;
+                    case BOOKIE -> COUNT_PER_KIND + MAX_NODES;
                 };
         return offset + number;
     }
