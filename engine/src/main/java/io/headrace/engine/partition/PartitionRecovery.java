@@ -158,7 +158,6 @@ public final class PartitionRecovery {
         rowShare.close();
         prefetcher.close();
         replay.finish();
-        rowShare.close();
         pendingFrames.forEach(ByteBuf::release);
         pendingFrames.clear();
     }
@@ -169,6 +168,7 @@ public final class PartitionRecovery {
             write(rows, recovered);
         } else if (replay.next() == log.nextFrame()) {
             replay.finish();
+            rowShare.close();
             if (replayedFrames > 0) {
                 LOG.info(
                         "Partition {} replayed {} frames ({} bytes) with {} row loads",

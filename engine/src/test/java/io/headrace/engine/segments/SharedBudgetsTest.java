@@ -46,6 +46,17 @@ class SharedBudgetsTest {
     }
 
     @Test
+    void returnsRowBudgetOfRecovery() {
+        try (SegmentsTestRig rig = new SegmentsTestRig(options)) {
+            write(rig, 1);
+            rig.handOver();
+            rig.get(new SegmentCommand.Delete(SEGMENT));
+            rig.crash();
+        }
+        assertThat(budgets.changedRows().used()).isZero();
+    }
+
+    @Test
     void flushesAndReadsWhileOthersHoldAllBudgets(@TempDir Path directory) {
         NodeBudget exhausted = new NodeBudget(1);
         exhausted.newShare().setUsed(1);
