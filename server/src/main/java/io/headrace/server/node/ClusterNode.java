@@ -305,7 +305,7 @@ public final class ClusterNode {
             return router -> {};
         }
         gatewayClient = Optional.of(client);
-        Listeners.Routes routes = listeners.gatewayRoutes(vertx, client, all.streams);
+        Listeners.Routes routes = listeners.gatewayRoutes(vertx, client, all.streams, all.state::hasOlderNodes);
         return router -> {
             routes.mount(router);
             integrity.mount(router);

@@ -36,6 +36,7 @@ final class ClusterState implements ClusterRegistry.Listener, EndpointDirectory 
     private final HandoverTracker handovers;
     private volatile ClusterView view = ClusterView.EMPTY;
     private volatile boolean current;
+    private volatile boolean hasOlderNodes;
     private final List<ClusterRegistry.Listener> listeners = new CopyOnWriteArrayList<>();
     private volatile Function<String, CompletionStage<Void>> livenessCheck =
             node -> CompletableFuture.completedFuture(null);
@@ -83,6 +84,11 @@ final class ClusterState implements ClusterRegistry.Listener, EndpointDirectory 
         return current;
     }
 
+    /** Returns whether any live node runs a version before 0.3.0. */
+    boolean hasOlderNodes() {
+        return hasOlderNodes;
+    }
+
     /** Returns whether a handover in progress may delay segment lookups on this node. */
     boolean isHandingOver() {
         return !handovers.allSettled();
@@ -126,6 +132,7 @@ final class ClusterState implements ClusterRegistry.Listener, EndpointDirectory 
     public void onViewChanged(ClusterView newView) {
         view = newView;
         current = true;
+        hasOlderNodes = !newView.followsAssignment();
         handovers.onViewChanged(newView);
         listeners.forEach(listener -> listener.onViewChanged(newView));
     }

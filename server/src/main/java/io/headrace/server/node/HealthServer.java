@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 final class HealthServer {
     /**
      * Size limit for the request line, and for all headers combined. Either may contain a stream position, which takes
-     * about 150 characters per segment. A browser never reconnects after its Last-Event-ID is rejected.
+     * about 6 characters per segment, or 150 in the previous format. A browser never reconnects after its Last-Event-ID is rejected.
      */
     private static final int MAX_HEADER_BYTES = 64 << 10;
 

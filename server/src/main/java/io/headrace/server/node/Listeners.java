@@ -47,6 +47,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Starts a server's listeners and registers them for shutdown. */
@@ -197,9 +198,13 @@ public final class Listeners {
      * Returns the routes for the admin API, the console and the data API. The data API reads and writes events through
      * the client.
      */
-    Routes gatewayRoutes(Vertx vertx, HeadraceClient client, PartitionRouter<StreamCommand, StreamReply> streams) {
+    Routes gatewayRoutes(
+            Vertx vertx,
+            HeadraceClient client,
+            PartitionRouter<StreamCommand, StreamReply> streams,
+            BooleanSupplier hasOlderNodes) {
         return router -> {
-            DataApi.mount(router, vertx, client, dataOptions());
+            DataApi.mount(router, vertx, client, dataOptions()).setOlderNodeCheck(hasOlderNodes);
             AdminApi.mount(router, vertx, streams);
             ConsoleRoutes.mount(router);
         };

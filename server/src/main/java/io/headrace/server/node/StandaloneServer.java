@@ -155,7 +155,7 @@ public final class StandaloneServer {
         HeadraceClient client = listeners.createInternalClient(
                 listenerConfig.localControllerUri(controllerPort, security.advertisesTls()));
         listeners.monitorReaderGroups(streams, client, metrics.metrics());
-        Listeners.Routes gateway = listeners.gatewayRoutes(vertx, client, streams);
+        Listeners.Routes gateway = listeners.gatewayRoutes(vertx, client, streams, () -> false);
         int httpPort = listeners.startHttp(vertx, health::report, metrics.metrics(), router -> {
             gateway.mount(router);
             integrity.mount(router);

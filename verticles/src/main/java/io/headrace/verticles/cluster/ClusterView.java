@@ -34,7 +34,7 @@ public record ClusterView(
     }
 
     /** Returns whether all live nodes follow the stored assignment. Otherwise they all use placement by hash. */
-    boolean followsAssignment() {
+    public boolean followsAssignment() {
         return nodes.values().stream().allMatch(NodeInfo::followsAssignment);
     }
 

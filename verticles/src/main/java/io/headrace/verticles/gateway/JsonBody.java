@@ -30,6 +30,11 @@ public final class JsonBody {
         }
     }
 
+    /** Wraps fields that have already been parsed. */
+    public static JsonBody of(JsonObject json) {
+        return new JsonBody(json, "");
+    }
+
     /** Rejects unknown fields, which are probably typos. */
     public JsonBody allowOnly(Set<String> known) {
         for (String name : json.fieldNames()) {

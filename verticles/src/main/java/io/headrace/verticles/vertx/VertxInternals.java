@@ -1,10 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.vertx;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.impl.clustered.ClusteredEventBus;
+import io.vertx.core.http.WebSocketFrame;
+import io.vertx.core.http.WebSocketFrameType;
+import io.vertx.core.http.impl.websocket.WebSocketFrameImpl;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetServer;
@@ -17,6 +21,11 @@ public final class VertxInternals {
     /** Returns the event loop that runs a context. */
     public static EventLoop eventLoop(Context context) {
         return ((ContextInternal) context).nettyEventLoop();
+    }
+
+    /** Creates a final text frame from UTF-8 that needs no release. The public API would encode a string for each socket. */
+    public static WebSocketFrame textFrame(ByteBuf utf8) {
+        return new WebSocketFrameImpl(WebSocketFrameType.TEXT, utf8, true);
     }
 
     /** Returns the server that accepts event bus connections on a clustered instance. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.json.JsonObject;
 import java.io.InputStream;
@@ -184,16 +185,34 @@ final class HttpEventsTest extends GatewayTest {
         assertThat(data(readEventStream("", lastId(first), 2))).containsExactly("{}", "between");
     }
 
-    /** A position lists all segments of its stream. */
     @Test
-    void acceptsLongPosition() throws Exception {
+    void acceptsLongPositionInPreviousFormat() throws Exception {
         createStream("a", 100);
         assertStatus(201, post(events("a"), "first"));
-        String id = lastId(readEventStream("?from=earliest", "", 1));
+        String id;
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            id = ReadPositionFormat.format(client.reader(new StreamName(scope, "a"), Serializers.bytes())
+                    .events()
+                    .blockingFirst()
+                    .position());
+        }
         assertThat(id).hasSizeGreaterThan(8 << 10);
         assertStatus(201, post(events("a"), "second"));
         assertThat(data(readEventStream("", id, 1))).containsExactly("second");
         assertThat(texts(get(events("a") + "?from=" + id))).containsExactly("second");
+    }
+
+    @Test
+    void sendsFewerIdsAndCaughtUpOnRequest() throws Exception {
+        createStream("a", 16);
+        for (String number : numbers(0, 10)) {
+            assertStatus(201, post(events("a") + "?routingKey=k", number));
+        }
+        List<String> lines = readEventStream("?from=earliest&positions=batch&caughtUp=true", "", 11);
+        assertThat(lines).endsWith("event: caughtUp", "data: {}");
+        List<String> ids = values(lines, "id: ");
+        assertThat(ids).hasSize(3);
+        assertThat(data(readEventStream("", ids.get(1), 2))).containsExactly("8", "9");
     }
 
     private static List<String> data(List<String> lines) {

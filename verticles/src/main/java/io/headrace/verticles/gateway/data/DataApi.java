@@ -19,6 +19,7 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /**
  * The HTTP data API: {@code POST} and {@code GET} (also as server-sent events) on a stream's {@code events}, and
@@ -37,6 +38,7 @@ public final class DataApi {
     private final HttpAuthHandler auth;
     private final GatewayPublisher publisher;
     private final LargeEventFetcher largeEvents;
+    private final GatewayReader reader;
     private final ProducerRegistry producers;
     private final SocketMembershipManager memberships;
     private final ByteBudget budget;
@@ -57,6 +59,7 @@ public final class DataApi {
         this.publisher = new GatewayPublisher(client, context, options.maxBytesInFlight());
         this.largeEvents = new LargeEventFetcher(
                 client, context, new UnsentBytesLimiter(new ByteBudget(options.maxBytesInFlight())));
+        this.reader = new GatewayReader(client, context, largeEvents, options.maxBytesInFlight());
         this.producers = new ProducerRegistry(client, context, options.maxBytesInFlight());
         this.memberships = new SocketMembershipManager(client, context, largeEvents);
         this.budget = new ByteBudget(options.maxBytesInFlight());
@@ -76,7 +79,7 @@ public final class DataApi {
         router.filter("/v1/*", RequestPathValidator::check);
         router.get(SOCKET, Operation.USE_API).handler(api::upgrade);
         RequestBodyReader bodyReader = new RequestBodyReader(api.budget, options.maxMessageBytes());
-        new EventRoutes(client, api.publisher, api.largeEvents, bodyReader, options).mount(router);
+        new EventRoutes(api.publisher, api.reader, bodyReader, options).mount(router);
         new SegmentRoutes(client, api.context).mount(router);
         new StreamMaintenanceRoutes(client, api.context, bodyReader).mount(router);
         new DeadLetterRoutes(client, api.context, api.largeEvents, bodyReader).mount(router);
@@ -85,6 +88,14 @@ public final class DataApi {
         ApiSpecRoutes.mount(router);
         api.scheduleTick(vertx);
         return api;
+    }
+
+    /**
+     * Sets the check for cluster nodes before version 0.3.0. They reject compact positions, so peers that could reconnect to
+     * one receive the previous format. The check must be thread-safe and must not block.
+     */
+    public void setOlderNodeCheck(BooleanSupplier check) {
+        reader.setOlderNodeCheck(check);
     }
 
     /**
@@ -138,7 +149,7 @@ public final class DataApi {
     /** Creates the subscription handler for a connection. */
     SocketSubscriptionHandler newSubscriptionHandler(SocketPeer peer, SocketAccessFilter access) {
         return new SocketSubscriptionHandler(
-                peer, access, context, client, largeEvents, memberships, options.maxSubscriptions());
+                peer, access, context, client, reader, memberships, options.maxSubscriptions());
     }
 
     /** Creates the publish handler for a connection. */

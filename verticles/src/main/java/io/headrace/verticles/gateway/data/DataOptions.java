@@ -10,7 +10,7 @@ import java.util.Set;
  * @param maxBytesInFlight the maximum size of unacknowledged published events across all connections, including
  *     per-event overhead. At this limit, the gateway stops reading from publishers. Separate limits are derived from
  *     it: half each for partially received request bodies, partially received large WebSocket messages and table
- *     values; a quarter for table pages; and the full amount for outbound large events. A peer that does not read such
+ *     values; a quarter for table pages; and the full amount each for subscriptions and outbound large events. A peer that does not read such
  *     a value, page or event while others are waiting is disconnected
  * @param maxConnectionBytes the maximum size of unacknowledged events per WebSocket
  * @param maxSubscriptions the maximum number of subscriptions per WebSocket

@@ -48,8 +48,9 @@ final class DeadLetterRoutes {
     }
 
     private void list(RoutingContext context) {
-        new EventPage(context, null, MAX_LISTED)
+        new EventPage(context, MAX_LISTED)
                 .start(
+                        null,
                         client.deadLetters(EventRoutes.stream(context)).pending(EventFlow.DEFAULT_READER_OPTIONS),
                         largeEvents);
     }

@@ -4,7 +4,10 @@ package io.headrace.verticles.gateway.data;
 import io.headrace.client.DamagedDataException;
 import io.headrace.client.Event;
 import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.gateway.data.format.EventFilter;
 import io.headrace.verticles.gateway.data.format.EventJson;
+import io.headrace.verticles.gateway.data.format.ReadRequest;
+import io.headrace.verticles.gateway.data.format.StreamCursor;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.reactivex.rxjava3.core.Flowable;
@@ -12,38 +15,76 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Responds with a page of events. The page ends at the requested count, the size limit or the last available event. */
-final class EventPage implements EventFlow.Sink<JsonObject> {
+/** Responds with a page of events. The page ends at the requested count, a size limit or the last available event. */
+final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     /** A page ends once it reaches this size. */
     private static final int MAX_CHARACTERS = 1 << 20;
 
-    private final RoutingContext request;
-    private final JsonArray events = new JsonArray();
-    private @Nullable String next;
-    private int remaining;
-    private long characters;
+    // A filter could otherwise scan an entire stream for one page.
+    private static final long MAX_SCANNED_BYTES = 16 << 20;
+    private static final int MAX_SCANNED_EVENTS = 100_000;
 
-    /**
-     * @param start the start position, or null if the events are not contiguous, so that no position continues the page
-     * @param limit the maximum number of events
-     */
-    EventPage(RoutingContext request, @Nullable String start, int limit) {
-        this.request = request;
-        this.next = start;
-        this.remaining = limit;
+    /** @param json null if the filter rejects the event */
+    record Entry(Event<byte[]> event, @Nullable JsonObject json) {}
+
+    private final RoutingContext request;
+    private final int limit;
+    private final EventFilter filter;
+    private final boolean isCompact;
+    private final Function<StreamCursor, String> positionFormat;
+    private final JsonArray events = new JsonArray();
+    private @Nullable String start;
+    private @Nullable Event<byte[]> last;
+    private long characters;
+    private long scannedBytes;
+    private int scannedEvents;
+
+    /** Creates an unfiltered page with a position for each event. */
+    EventPage(RoutingContext request, int limit) {
+        this(request, limit, EventFilter.NONE, false, StreamCursor::toString);
     }
 
-    void start(Flowable<Event<byte[]>> source, LargeEventFetcher largeEvents) {
+    /**
+     * @param limit the maximum number of events
+     * @param isCompact whether only the page has a position, instead of each event
+     */
+    EventPage(
+            RoutingContext request,
+            int limit,
+            EventFilter filter,
+            boolean isCompact,
+            Function<StreamCursor, String> positionFormat) {
+        this.request = request;
+        this.limit = limit;
+        this.filter = filter;
+        this.isCompact = isCompact;
+        this.positionFormat = positionFormat;
+    }
+
+    /** @param from the start position, or null if the events are not contiguous, so that no position continues the page */
+    void start(@Nullable String from, Flowable<Event<byte[]>> source, LargeEventFetcher largeEvents) {
         if (request.response().closed()) {
             return;
         }
-        EventFlow<JsonObject> flow = new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, this);
+        start = from;
+        EventFlow<Entry> flow = new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, this);
         // Runs when the response ends or the peer disconnects.
         request.addEndHandler(ended -> flow.cancel());
-        flow.permit(remaining);
-        flow.start(source, EventJson::of);
+        flow.permit(filter.acceptsAll() ? limit : MAX_SCANNED_EVENTS);
+        flow.start(source, event -> new Entry(event, filter.test(event) ? encode(event) : null));
+    }
+
+    private JsonObject encode(Event<byte[]> event) {
+        return isCompact
+                ? EventJson.compact(event)
+                : EventJson.withPointer(event).put(EventJson.POSITION, positionAfter(event));
+    }
+
+    private String positionAfter(Event<byte[]> event) {
+        return positionFormat.apply(StreamCursor.after(event));
     }
 
     @Override
@@ -52,8 +93,8 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
     }
 
     @Override
-    public int lengthOf(JsonObject event) {
-        return EventJson.lengthOf(event);
+    public int lengthOf(Entry entry) {
+        return entry.json == null ? entry.event.pointer().length() : EventJson.lengthOf(entry.json);
     }
 
     @Override
@@ -62,33 +103,42 @@ final class EventPage implements EventFlow.Sink<JsonObject> {
     }
 
     @Override
-    public Future<Void> onEvent(JsonObject event) {
-        events.add(event);
-        if (next != null) {
-            next = event.getString(EventJson.POSITION);
+    public Future<Void> onEvent(Entry entry) {
+        // Keep only the position, because a large value is no longer covered by a reservation.
+        last = entry.event.map(value -> new byte[0]);
+        scannedEvents++;
+        scannedBytes += entry.event.pointer().length();
+        if (entry.json != null) {
+            events.add(entry.json);
+            characters += lengthOf(entry);
         }
-        remaining--;
-        characters += lengthOf(event);
-        return remaining == 0 || characters >= MAX_CHARACTERS ? respond() : Future.succeededFuture();
+        boolean isComplete = events.size() == limit
+                || characters >= MAX_CHARACTERS
+                || scannedBytes >= MAX_SCANNED_BYTES
+                || scannedEvents == MAX_SCANNED_EVENTS;
+        return isComplete ? respond(false) : Future.succeededFuture();
     }
 
     @Override
     public void onEnd() {
-        var unused = respond();
+        var unused = respond(true);
     }
 
     @Override
     public void onFailure(Throwable cause) {
         if (cause instanceof DamagedDataException && !events.isEmpty()) {
             // Deliver the intact events first; the request for the next page will fail.
-            onEnd();
+            var unused = respond(false);
         } else {
             request.fail(HttpErrorMapper.map(cause));
         }
     }
 
-    private Future<Void> respond() {
+    private Future<Void> respond(boolean isCaughtUp) {
         JsonObject page = new JsonObject().put("events", events);
-        return HttpResponses.json(request.request(), 200, next == null ? page : page.put("next", next));
+        if (start != null) {
+            page.put("next", last == null ? start : positionAfter(last)).put(ReadRequest.CAUGHT_UP, isCaughtUp);
+        }
+        return HttpResponses.json(request.request(), 200, page);
     }
 }

@@ -2,23 +2,21 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.EventPointer;
-import io.headrace.client.EventReader;
-import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReadFrom;
-import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.security.Operation;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.gateway.JsonBody;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.QueryParameters;
 import io.headrace.verticles.gateway.data.NdjsonPublisher.Published;
 import io.headrace.verticles.gateway.data.NdjsonPublisher.RecordParser;
 import io.headrace.verticles.gateway.data.format.EventJson;
 import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
+import io.headrace.verticles.gateway.data.format.ReadRequest;
 import io.vertx.core.AsyncResult;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
@@ -31,21 +29,14 @@ final class EventRoutes {
     private static final int MAX_EVENTS = 1_000;
     private static final int DEFAULT_EVENTS = 100;
 
-    private final HeadraceClient client;
     private final GatewayPublisher publisher;
-    private final LargeEventFetcher largeEvents;
+    private final GatewayReader reader;
     private final RequestBodyReader bodyReader;
     private final DataOptions options;
 
-    EventRoutes(
-            HeadraceClient client,
-            GatewayPublisher publisher,
-            LargeEventFetcher largeEvents,
-            RequestBodyReader bodyReader,
-            DataOptions options) {
-        this.client = client;
+    EventRoutes(GatewayPublisher publisher, GatewayReader reader, RequestBodyReader bodyReader, DataOptions options) {
         this.publisher = publisher;
-        this.largeEvents = largeEvents;
+        this.reader = reader;
         this.bodyReader = bodyReader;
         this.options = options;
     }
@@ -65,11 +56,6 @@ final class EventRoutes {
 
     static StreamName stream(RoutingContext context) {
         return new StreamName(context.pathParam("scope"), context.pathParam("stream"));
-    }
-
-    /** Parses the start position of a read request. */
-    static ReadFrom startPosition(RoutingContext context, StreamName stream, String defaultValue) {
-        return ReadPositionFormat.parse(stream, QueryParameters.get(context, "from", defaultValue));
     }
 
     private void publish(RoutingContext context) {
@@ -124,41 +110,55 @@ final class EventRoutes {
 
     /** Returns whether events are JSON objects that contain the value and its metadata. */
     static boolean usesEnvelope(RoutingContext context) {
-        String envelope = QueryParameters.get(context, "envelope", "none");
-        if (!envelope.equals("none") && !envelope.equals("json")) {
-            throw ProblemException.badField("envelope", "must be none or json, got \"" + envelope + "\"");
-        }
-        return envelope.equals("json");
+        return selects(context, "envelope", "json", "none");
     }
 
     private void read(RoutingContext context) {
-        StreamName stream = stream(context);
         String accept = context.request().getHeader("Accept");
         if (accept != null && accept.contains(ServerSentEventSink.CONTENT_TYPE)) {
-            ServerSentEventSink.start(context, client, largeEvents, stream, options.pingMillis());
-            return;
+            ServerSentEventSink.start(context, reader, options.pingMillis());
+        } else {
+            readPage(context);
         }
-        String from = QueryParameters.get(context, "from", "earliest");
-        ReadFrom parsed = ReadPositionFormat.parse(stream, from);
+    }
+
+    /** Parses the query parameters of a read, starting at {@code from}. */
+    static ReadRequest readRequest(RoutingContext context, String from) {
+        JsonObject fields = new JsonObject();
+        context.queryParams().forEach(fields::put);
+        fields.put(ReadRequest.FROM, from)
+                .put(ReadRequest.CAUGHT_UP, selects(context, ReadRequest.CAUGHT_UP, "true", "false"));
+        return ReadRequest.parse(stream(context), JsonBody.of(fields), from);
+    }
+
+    /** Returns whether positions are sent only after several events. */
+    static boolean batchesPositions(RoutingContext context) {
+        return selects(context, "positions", "batch", "event");
+    }
+
+    /** Returns whether a query parameter with two possible values has the one that is not the default. */
+    private static boolean selects(RoutingContext context, String name, String option, String defaultValue) {
+        String value = QueryParameters.get(context, name, defaultValue);
+        if (!value.equals(defaultValue) && !value.equals(option)) {
+            throw ProblemException.badField(
+                    name, "must be " + defaultValue + " or " + option + ", got \"" + value + "\"");
+        }
+        return value.equals(option);
+    }
+
+    private void readPage(RoutingContext context) {
+        String from = QueryParameters.get(context, ReadRequest.FROM, "earliest");
+        ReadRequest request = readRequest(context, from);
         int limit = parseLimit(QueryParameters.get(context, "limit", Integer.toString(DEFAULT_EVENTS)));
-        Context loop = context.vertx().getOrCreateContext();
-        RxFutureAdapter.toFuture(loop, ReadPositionFormat.resolve(client, stream, parsed))
-                .compose(start -> {
-                    EventPage page = new EventPage(
-                            context,
+        EventPage page = new EventPage(context, limit, request.filter(), batchesPositions(context), reader::format);
+        reader.resolve(request)
+                .compose(resolved -> reader.tail(request.stream()).onSuccess(tail -> {
+                    ReadFrom start = resolved instanceof ReadFrom.Latest ? ReadFrom.cut(tail) : resolved;
+                    page.start(
                             start instanceof ReadFrom.Cut cut ? ReadPositionFormat.format(cut.cut()) : from,
-                            limit);
-                    if (parsed instanceof ReadFrom.Latest) {
-                        page.onEnd();
-                        return Future.succeededFuture();
-                    }
-                    EventReader<byte[]> reader = client.reader(stream, Serializers.bytes())
-                            .with(EventFlow.DEFAULT_READER_OPTIONS)
-                            .from(start);
-                    return RxFutureAdapter.toFuture(
-                                    loop, client.administration().tail(stream))
-                            .onSuccess(tail -> page.start(reader.until(tail).events(), largeEvents));
-                })
+                            reader.read(request.stream(), start, tail),
+                            reader.largeEvents());
+                }))
                 .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
     }
 

@@ -7,10 +7,12 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.verticles.gateway.feed.FeedSink;
 import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.netty.channel.Channel;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,23 @@ final class LargeEventFetcher {
             Event<byte[]> event,
             Function<UnsentBytesLimiter.Reservation, Future<Void>> delivery) {
         return unsent.send(peer, event.pointer().length(), delivery);
+    }
+
+    /** Implements {@link FeedSink#fetch} for a connection. */
+    Future<Void> deliver(
+            @Nullable Channel peer,
+            Event<byte[]> event,
+            BooleanSupplier isWanted,
+            Function<Event<byte[]>, Future<Void>> delivery) {
+        return withReservation(peer, event, reservation -> {
+            if (!isWanted.getAsBoolean()) {
+                return Future.succeededFuture();
+            }
+            return fetch(event, fetched -> fetched)
+                    .compose(fetched -> isWanted.getAsBoolean()
+                            ? reservation.trackWrite(event.pointer().length(), delivery.apply(fetched))
+                            : Future.succeededFuture());
+        });
     }
 
     /** @param encoder converts the event; called on the client's event loop */

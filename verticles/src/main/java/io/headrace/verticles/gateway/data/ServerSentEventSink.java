@@ -2,24 +2,28 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.Event;
-import io.headrace.client.EventReader;
-import io.headrace.client.HeadraceClient;
-import io.headrace.client.ReadFrom;
-import io.headrace.client.Serializers;
-import io.headrace.client.StreamName;
 import io.headrace.verticles.gateway.ProblemException;
+import io.headrace.verticles.gateway.QueryParameters;
+import io.headrace.verticles.gateway.data.format.EventEncoding;
 import io.headrace.verticles.gateway.data.format.EventJson;
 import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
+import io.headrace.verticles.gateway.data.format.ReadRequest;
+import io.headrace.verticles.gateway.data.format.StreamCursor;
+import io.headrace.verticles.gateway.feed.FeedEvent;
+import io.headrace.verticles.gateway.feed.FeedSink;
+import io.headrace.verticles.gateway.feed.FeedSubscription;
 import io.headrace.verticles.net.UnsentBytesLimiter;
+import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
-import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
-import java.util.Base64;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p>When a response ends, an {@code EventSource} reconnects with its last ID until it receives a status such as 204.
  * The last event therefore has the ID {@code end}, unless a retry may succeed.
  */
-final class ServerSentEventSink implements EventFlow.Sink<String> {
+final class ServerSentEventSink implements FeedSink {
     static final String CONTENT_TYPE = "text/event-stream";
 
     /** The event ID that marks the end of the stream. */
@@ -41,120 +45,141 @@ final class ServerSentEventSink implements EventFlow.Sink<String> {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServerSentEventSink.class);
 
+    /** With batched positions, one event's share of an ID is about this many segments. */
+    private static final int SEGMENTS_PER_EVENT = 4;
+
     private final RoutingContext request;
-    private final Function<Event<byte[]>, String> encoder;
     private final HttpServerResponse response;
+    private final GatewayReader reader;
+    private final boolean reportsStart;
+    private final boolean wantsCaughtUp;
+    private final boolean isFiltered;
+    private final boolean batchesPositions;
+    private final EventEncoding encoding;
+    private Buffer batch = Buffer.buffer(0);
+    private int eventsWithoutId;
 
     /** @throws ProblemException if a query parameter is invalid */
-    ServerSentEventSink(RoutingContext request) {
-        this.encoder =
-                EventRoutes.usesEnvelope(request) ? ServerSentEventSink::encodeEnvelope : ServerSentEventSink::encode;
+    ServerSentEventSink(RoutingContext request, ReadRequest read, GatewayReader reader) {
         this.request = request;
         this.response = request.response();
+        this.reader = reader;
+        this.reportsStart = read.reportsStart();
+        this.wantsCaughtUp = read.wantsCaughtUp();
+        this.isFiltered = !read.filter().acceptsAll();
+        this.batchesPositions = EventRoutes.batchesPositions(request);
+        this.encoding = EventRoutes.usesEnvelope(request) ? EventEncoding.SSE_ENVELOPE : EventEncoding.SSE_VALUE;
     }
 
-    static void start(
-            RoutingContext request,
-            HeadraceClient client,
-            LargeEventFetcher largeEvents,
-            StreamName stream,
-            long pingMillis) {
+    static void start(RoutingContext request, GatewayReader reader, long pingMillis) {
         String lastEventId = request.request().getHeader("Last-Event-ID");
         if (END_ID.equals(lastEventId)) {
             request.response().setStatusCode(204).end();
             return;
         }
-        ReadFrom from = lastEventId == null || lastEventId.isEmpty()
-                ? EventRoutes.startPosition(request, stream, "latest")
-                : ReadPositionFormat.parse(stream, lastEventId);
-        ServerSentEventSink sink = new ServerSentEventSink(request);
-        EventReader<byte[]> reader = client.reader(stream, Serializers.bytes()).with(EventFlow.DEFAULT_READER_OPTIONS);
-        RxFutureAdapter.toFuture(request.vertx().getOrCreateContext(), ReadPositionFormat.resolve(client, stream, from))
-                .onFailure(failure -> request.fail(HttpErrorMapper.map(failure)))
-                .onSuccess(start -> sink.start(reader.from(start).events(), start, largeEvents, pingMillis));
-    }
-
-    void start(Flowable<Event<byte[]>> events, ReadFrom start, LargeEventFetcher largeEvents, long pingMillis) {
-        if (response.closed()) {
+        if (request.response().closed()) {
             return;
         }
-        EventFlow<String> flow = new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, this);
+        ReadRequest read = EventRoutes.readRequest(
+                request,
+                lastEventId == null || lastEventId.isEmpty()
+                        ? QueryParameters.get(request, ReadRequest.FROM, "latest")
+                        : lastEventId);
+        ServerSentEventSink sink = new ServerSentEventSink(request, read, reader);
+        FeedSubscription subscription = reader.create(read, sink);
+        long timer = request.vertx().setPeriodic(pingMillis, id -> sink.sendKeepAlive());
+        request.response().drainHandler(nothing -> subscription.pump());
+        request.addEndHandler(ended -> {
+            request.vertx().cancelTimer(timer);
+            subscription.cancel();
+        });
+        subscription.permit(Long.MAX_VALUE);
+        var unused = reader.start(read, subscription);
+    }
+
+    private void sendKeepAlive() {
+        if (response.headWritten() && !isFull()) {
+            send(":\n\n");
+        }
+    }
+
+    @Override
+    public void onSubscribed(@Nullable StreamCursor start) {
         response.setChunked(true)
                 .putHeader("Content-Type", CONTENT_TYPE)
                 // Compressing proxies would buffer the events.
                 .putHeader("Cache-Control", "no-store, no-transform")
                 // By default, nginx buffers several kilobytes before forwarding.
                 .putHeader("X-Accel-Buffering", "no");
-        long timer = request.vertx().setPeriodic(pingMillis, id -> {
-            if (!response.writeQueueFull()) {
-                var unused = send(":\n\n");
-            }
-        });
-        response.drainHandler(nothing -> flow.pump());
-        request.addEndHandler(ended -> {
-            request.vertx().cancelTimer(timer);
-            flow.cancel();
-        });
-        var unused = send(greeting(start));
-        flow.permit(Long.MAX_VALUE);
-        flow.start(events, encoder);
+        send(start != null && reportsStart ? notice("subscribed", ReadPositionFormat.format(start.toCut())) : ":\n\n");
     }
 
-    /**
-     * Returns the initial message, which confirms the connection and reports the starting stream cut. Some browsers
-     * ignore an ID without data.
-     */
-    private static String greeting(ReadFrom start) {
-        return start instanceof ReadFrom.Cut cut
-                ? "id: " + ReadPositionFormat.format(cut.cut()) + "\nevent: subscribed\ndata: {}\n\n"
-                : ":\n\n";
-    }
-
-    private static String encodeEnvelope(Event<byte[]> event) {
-        JsonObject json = EventJson.of(event);
-        return "id: " + json.remove(EventJson.POSITION) + "\ndata: " + json.encode() + "\n\n";
-    }
-
-    static String encode(Event<byte[]> event) {
-        StringBuilder out = new StringBuilder("id: ").append(ReadPositionFormat.format(event.position()));
-        if (event.isTombstone()) {
-            return out.append("\nevent: tombstone\ndata: {}\n\n").toString();
-        }
-        String text = EventJson.decodeUtf8(event.value());
-        if (text == null || text.indexOf('\r') >= 0) {
-            out.append("\nevent: base64");
-            text = Base64.getEncoder().encodeToString(event.value());
-        }
-        for (String line : text.split("\n", -1)) {
-            out.append("\ndata: ").append(line);
-        }
-        return out.append("\n\n").toString();
-    }
-
-    private Future<Void> send(String text) {
-        return response.ended() || response.closed()
-                ? Future.succeededFuture()
-                : UnsentBytesLimiter.trackWrite(channel(), text.length(), response.write(text));
+    /** Some browsers ignore an ID without data. */
+    private static String notice(String type, String id) {
+        return "id: " + id + "\nevent: " + type + "\ndata: {}\n\n";
     }
 
     @Override
-    public Channel channel() {
+    public int add(FeedEvent event, StreamCursor after) {
+        int before = batch.length();
+        if (!batchesPositions || ++eventsWithoutId * SEGMENTS_PER_EVENT >= after.size()) {
+            eventsWithoutId = 0;
+            batch.appendString("id: " + reader.format(after) + "\n");
+        }
+        return batch.appendBytes(event.encoded(encoding)).length() - before;
+    }
+
+    @Override
+    public void addPosition(StreamCursor position) {
+        if (isFiltered) {
+            batch.appendString(notice(EventJson.POSITION, reader.format(position)));
+        }
+    }
+
+    @Override
+    public Future<Void> flush() {
+        Buffer bytes = batch;
+        batch = Buffer.buffer(0);
+        return bytes.length() == 0 || isClosed()
+                ? Future.succeededFuture()
+                : UnsentBytesLimiter.trackWrite(channel(), bytes.length(), response.write(bytes))
+                        .otherwiseEmpty();
+    }
+
+    private void send(String text) {
+        batch.appendString(text);
+        var unused = flush();
+    }
+
+    private Channel channel() {
         return Channels.of(request.request().connection());
     }
 
-    @Override
-    public int lengthOf(String message) {
-        return message.length();
+    private boolean isClosed() {
+        return response.ended() || response.closed();
     }
 
     @Override
     public boolean isFull() {
-        return response.writeQueueFull();
+        return isClosed() || response.writeQueueFull();
     }
 
     @Override
-    public Future<Void> onEvent(String message) {
-        return send(message);
+    public Future<Void> awaitQuota() {
+        return QuotaManager.awaitOutbound(channel());
+    }
+
+    @Override
+    public Future<Void> fetch(
+            Event<byte[]> event, BooleanSupplier isWanted, Function<Event<byte[]>, Future<Void>> delivery) {
+        return reader.largeEvents().deliver(channel(), event, isWanted, delivery);
+    }
+
+    @Override
+    public void onCaughtUp(StreamCursor position) {
+        if (wantsCaughtUp) {
+            send(notice(ReadRequest.CAUGHT_UP, reader.format(position)));
+        }
     }
 
     @Override
@@ -164,6 +189,10 @@ final class ServerSentEventSink implements EventFlow.Sink<String> {
 
     @Override
     public void onFailure(Throwable cause) {
+        if (!response.headWritten()) {
+            request.fail(HttpErrorMapper.map(cause));
+            return;
+        }
         int status = 500;
         String detail = "internal error";
         if (HttpErrorMapper.map(cause) instanceof ProblemException problem) {
@@ -178,9 +207,9 @@ final class ServerSentEventSink implements EventFlow.Sink<String> {
     /** @param isFinal whether reconnecting would only produce the same event again */
     private void sendLastEvent(String type, JsonObject data, boolean isFinal) {
         String id = isFinal ? "id: " + END_ID + "\n" : "";
-        var unused = send(id + "event: " + type + "\ndata: " + data.encode() + "\n\n");
-        if (!response.ended() && !response.closed()) {
-            unused = response.end();
+        send(id + "event: " + type + "\ndata: " + data.encode() + "\n\n");
+        if (!isClosed()) {
+            var unused = response.end();
         }
     }
 }

@@ -11,6 +11,7 @@ import io.headrace.codecs.name.SegmentName;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.format.EventJson;
 import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
+import io.headrace.verticles.gateway.data.format.SocketFormat;
 import io.headrace.verticles.gateway.data.format.SocketFrame;
 import io.headrace.verticles.gateway.data.format.SocketMessage;
 import io.netty.channel.Channel;
@@ -43,7 +44,7 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
     /** How long a membership outlives its connection, unless its session timeout is shorter. */
     private static final long GRACE_MILLIS = 3_000;
 
-    /** A delivery that the peer must answer. Its position lists all of the member's segments. */
+    /** A delivery that the peer must answer. Its position lists all of the member's segments, or is its ID in version 2. */
     private record SentEvent(Delivery<byte[]> delivery, String position) {
         /** Includes large events, which are fetched again if they become dead letters. */
         long bytes() {
@@ -131,16 +132,20 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
     }
 
     private EncodedEvent encode(Delivery<byte[]> delivery, Event<byte[]> event) {
-        String position = ReadPositionFormat.format(event.position());
         String segment = event.pointer().segment();
         String stream =
                 SegmentName.parse(segment).map(SegmentName::scopedStream).orElse(segment);
         String deliveryId = deliveryPrefix + deliveryCount.incrementAndGet();
         JsonObject message = SocketMessage.response("event", id)
                 .put("stream", stream)
-                .put(EventJson.POSITION, position)
                 .put(SocketMessage.DELIVERY, deliveryId)
                 .put("attempt", delivery.attempt());
+        if (peer.format() == SocketFormat.JSON_V2) {
+            SocketFrame frame = peer.format().encode(message.mergeIn(EventJson.compact(event)));
+            return new EncodedEvent(frame, stream, deliveryId, deliveryId, delivery);
+        }
+        String position = ReadPositionFormat.format(event.position());
+        message.put(EventJson.POSITION, position);
         return new EncodedEvent(peer.format().encodeEvent(message, event), stream, position, deliveryId, delivery);
     }
 

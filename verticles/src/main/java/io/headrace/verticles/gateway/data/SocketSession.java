@@ -308,7 +308,7 @@ final class SocketSession implements SocketPeer {
     }
 
     private void onText(String text) {
-        if (format == SocketFormat.JSON) {
+        if (format != SocketFormat.BINARY) {
             enqueue(() -> SocketMessage.parse(text), text.length());
         } else {
             closeWithError(UNSUPPORTED_DATA, "subprotocol " + format.subProtocol() + " requires binary frames");

@@ -2,22 +2,15 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.ConsumerOptions;
-import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
-import io.headrace.client.ReadFrom;
-import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.SocketMembershipManager.Reader;
-import io.headrace.verticles.gateway.data.format.EventJson;
-import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
-import io.headrace.verticles.gateway.data.format.SocketFormat;
-import io.headrace.verticles.gateway.data.format.SocketFrame;
+import io.headrace.verticles.gateway.data.format.ReadRequest;
 import io.headrace.verticles.gateway.data.format.SocketMessage;
-import io.netty.channel.Channel;
+import io.headrace.verticles.gateway.feed.FeedSubscription;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.json.JsonObject;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -31,13 +24,13 @@ final class SocketSubscriptionHandler {
     private final SocketPeer peer;
     private final Context context;
     private final HeadraceClient client;
-    private final LargeEventFetcher largeEvents;
+    private final GatewayReader streams;
     private final SocketMembershipManager memberships;
     private final int maxSubscriptions;
     private final SocketAccessFilter access;
 
     // Keyed by peer-assigned ID.
-    private final Map<String, EventFlow<SocketFrame>> subscriptions = new HashMap<>();
+    private final Map<String, FeedSubscription> subscriptions = new HashMap<>();
     private final Map<String, SocketMembership> members = new HashMap<>();
 
     /** IDs of joins in progress. */
@@ -50,57 +43,27 @@ final class SocketSubscriptionHandler {
             SocketAccessFilter access,
             Context context,
             HeadraceClient client,
-            LargeEventFetcher largeEvents,
+            GatewayReader streams,
             SocketMembershipManager memberships,
             int maxSubscriptions) {
         this.peer = peer;
         this.access = access;
         this.context = context;
         this.client = client;
-        this.largeEvents = largeEvents;
+        this.streams = streams;
         this.memberships = memberships;
         this.maxSubscriptions = maxSubscriptions;
     }
 
     void subscribe(String id, SocketMessage message) {
         checkCanSubscribe(id);
-        StreamName stream = message.stream();
-        ReadFrom from = message.from(stream);
-        EventFlow<SocketFrame> flow = new EventFlow<>(context, largeEvents, new SubscriptionSink(id));
-        flow.permit(message.permits());
-        subscriptions.put(id, flow);
+        ReadRequest request = message.readRequest();
+        FeedSubscription subscription = streams.create(
+                request, new SocketEventSink(id, request, peer, streams, () -> subscriptions.remove(id)));
+        subscription.permit(message.permits());
+        subscriptions.put(id, subscription);
         // The call stays counted until it completes, even if the peer unsubscribes and reuses the ID.
-        peer.trackCall(RxFutureAdapter.toFuture(context, ReadPositionFormat.resolve(client, stream, from)))
-                .onSuccess(start -> {
-                    if (subscriptions.get(id) == flow) {
-                        startFlow(id, flow, stream, start);
-                    }
-                })
-                .onFailure(cause -> {
-                    if (subscriptions.remove(id, flow)) {
-                        peer.sendError(id, cause);
-                    }
-                });
-    }
-
-    private void startFlow(String id, EventFlow<SocketFrame> flow, StreamName stream, ReadFrom start) {
-        JsonObject response = SocketMessage.response("subscribed", id);
-        peer.respond(
-                start instanceof ReadFrom.Cut cut
-                        ? response.put("from", ReadPositionFormat.format(cut.cut()))
-                        : response);
-        flow.start(
-                client.reader(stream, Serializers.bytes())
-                        .with(EventFlow.readerOptions(peer.batchBytes()))
-                        .from(start)
-                        .events(),
-                event -> frame(peer.format(), id, event));
-    }
-
-    private static SocketFrame frame(SocketFormat format, String id, Event<byte[]> event) {
-        JsonObject message = SocketMessage.response("event", id)
-                .put(EventJson.POSITION, ReadPositionFormat.format(event.position()));
-        return format.encodeEvent(message, event);
+        var unused = peer.trackCall(streams.start(request, subscription));
     }
 
     private void checkCanSubscribe(String id) {
@@ -165,9 +128,9 @@ final class SocketSubscriptionHandler {
 
     void permit(String id, SocketMessage message) {
         long permits = message.permits();
-        EventFlow<SocketFrame> flow = subscriptions.get(id);
-        if (flow != null) {
-            flow.permit(permits);
+        FeedSubscription subscription = subscriptions.get(id);
+        if (subscription != null) {
+            subscription.permit(permits);
         } else {
             member(id).permit(permits);
         }
@@ -186,9 +149,9 @@ final class SocketSubscriptionHandler {
     }
 
     void unsubscribe(String id) {
-        EventFlow<SocketFrame> flow = subscriptions.remove(id);
-        if (flow != null) {
-            flow.cancel();
+        FeedSubscription subscription = subscriptions.remove(id);
+        if (subscription != null) {
+            subscription.cancel();
         } else {
             member(id).leave();
         }
@@ -205,62 +168,16 @@ final class SocketSubscriptionHandler {
 
     /** Resumes delivery when the socket becomes writable. */
     void pump() {
-        List.copyOf(subscriptions.values()).forEach(EventFlow::pump);
+        List.copyOf(subscriptions.values()).forEach(FeedSubscription::pump);
         List.copyOf(members.values()).forEach(SocketMembership::pump);
     }
 
     /** Stops delivery after the connection has closed. */
     void close() {
         isClosed = true;
-        subscriptions.values().forEach(EventFlow::cancel);
+        subscriptions.values().forEach(FeedSubscription::cancel);
         subscriptions.clear();
         List.copyOf(members.values()).forEach(SocketMembership::onConnectionLost);
         members.clear();
-    }
-
-    /** Sends the events of one subscription. */
-    private final class SubscriptionSink implements EventFlow.Sink<SocketFrame> {
-        private final String id;
-
-        SubscriptionSink(String id) {
-            this.id = id;
-        }
-
-        @Override
-        public @Nullable Channel channel() {
-            return peer.channel();
-        }
-
-        @Override
-        public int lengthOf(SocketFrame message) {
-            return message.length();
-        }
-
-        @Override
-        public int batchBytes() {
-            return peer.batchBytes();
-        }
-
-        @Override
-        public boolean isFull() {
-            return peer.isFull();
-        }
-
-        @Override
-        public Future<Void> onEvent(SocketFrame message) {
-            return peer.send(message);
-        }
-
-        @Override
-        public void onEnd() {
-            subscriptions.remove(id);
-            peer.respond(SocketMessage.response("ended", id));
-        }
-
-        @Override
-        public void onFailure(Throwable cause) {
-            subscriptions.remove(id);
-            peer.sendError(id, cause);
-        }
     }
 }

@@ -11,7 +11,8 @@
  * controller role runs a private controller on loopback, so that it depends on no other node.
  *
  * <ul>
- *   <li><b>Outbound flow control.</b> An {@code EventFlow} requests events while the peer has permits, in batches of
+ *   <li><b>Subscriptions</b> share their reads; see {@link io.headrace.verticles.gateway.feed}.
+ *   <li><b>Pages and group members.</b> An {@code EventFlow} requests events while the peer has permits, in batches of
  *       about 128 KiB, or less if the connection has several subscriptions. It requests the next batch once the
  *       previous one has been written to the socket, so a stalled peer blocks only its own subscription.
  *   <li><b>Large events</b> would otherwise be held in memory once per subscriber. Each subscriber reserves capacity

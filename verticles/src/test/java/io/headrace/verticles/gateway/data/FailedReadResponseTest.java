@@ -6,11 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceClient;
-import io.headrace.client.Position;
 import io.headrace.client.ReadFrom;
+import io.headrace.client.StreamCut;
+import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.verticles.gateway.ProblemException;
+import io.headrace.verticles.gateway.data.format.EventFilter;
+import io.headrace.verticles.gateway.data.format.ReadRequest;
+import io.headrace.verticles.gateway.data.format.StreamCursor;
+import io.headrace.verticles.gateway.feed.FeedEvent;
 import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Future;
@@ -36,8 +41,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(VertxExtension.class)
 final class FailedReadResponseTest {
-    private static final Flowable<Event<byte[]>> FAILING_READ = Flowable.just(new Event<>(
-                    new byte[] {'a'}, new EventPointer("s/a/0.#epoch.0", 0, 9), () -> new Position(Map.of())))
+    private static final StreamCut END = new StreamCut(StreamName.of("s/a"), Map.of(0L, 9L));
+    private static final Flowable<Event<byte[]>> FAILING_READ = Flowable.just(
+                    new Event<>(new byte[] {'a'}, new EventPointer("s/a/0.#epoch.0", 0, 9), () -> StreamCursor.of(END)
+                            .toPosition()))
             .concatWith(Flowable.error(new UnavailableException("store is down")));
 
     /** Connects lazily, so it never connects in these tests. */
@@ -62,7 +69,7 @@ final class FailedReadResponseTest {
 
     @Test
     void failsRequestInsteadOfReturningPartialPage(Vertx vertx, VertxTestContext test) {
-        get(vertx, request -> new EventPage(request, "earliest", 10).start(FAILING_READ, largeEvents))
+        get(vertx, request -> new EventPage(request, 10).start("earliest", FAILING_READ, largeEvents))
                 .onComplete(test.succeeding(response -> test.verify(() -> {
                     assertThat(response.status()).isEqualTo(503);
                     test.completeNow();
@@ -71,8 +78,15 @@ final class FailedReadResponseTest {
 
     @Test
     void endsServerSentEventsWithFailedEvent(Vertx vertx, VertxTestContext test) {
-        get(vertx, request -> new ServerSentEventSink(request)
-                        .start(FAILING_READ, ReadFrom.earliest(), largeEvents, 60_000))
+        get(vertx, request -> {
+                    ServerSentEventSink sink = new ServerSentEventSink(
+                            request,
+                            new ReadRequest(END.stream(), ReadFrom.earliest(), EventFilter.NONE, false),
+                            new GatewayReader(client, vertx.getOrCreateContext(), largeEvents, 1 << 20));
+                    sink.onSubscribed(null);
+                    var unused = FAILING_READ.subscribe(
+                            event -> sink.add(new FeedEvent(event), StreamCursor.after(event)), sink::onFailure);
+                })
                 .onComplete(test.succeeding(response -> test.verify(() -> {
                     assertThat(response.body())
                             .containsSubsequence("data: a\n", "event: failed\n", "store is down")

@@ -5,6 +5,7 @@ import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.Header;
 import io.headrace.client.StreamRecord;
+import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.record.RecordTrailer;
 import io.headrace.verticles.gateway.JsonBody;
 import io.headrace.verticles.gateway.ProblemException;
@@ -37,11 +38,14 @@ public final class EventJson {
     private static final String TIMESTAMP = "timestamp";
     private static final String HEADERS = "headers";
     private static final String TOMBSTONE = "tombstone";
+    private static final String SEGMENT = "segment";
+    private static final String OFFSET = "offset";
+    private static final String SIZE = "size";
     private static final String NAME = "name";
 
     /** Includes the fields that only reads produce, so that their output can be written again. */
-    private static final Set<String> ENVELOPE_FIELDS =
-            Set.of(TEXT, BASE64, KEY, KEY_BASE64, TIMESTAMP, HEADERS, TOMBSTONE, POINTER, POSITION);
+    private static final Set<String> ENVELOPE_FIELDS = Set.of(
+            TEXT, BASE64, KEY, KEY_BASE64, TIMESTAMP, HEADERS, TOMBSTONE, POINTER, POSITION, SEGMENT, OFFSET, SIZE);
 
     private static final Set<String> HEADER_FIELDS = Set.of(NAME, TEXT, BASE64);
 
@@ -50,13 +54,45 @@ public final class EventJson {
 
     private EventJson() {}
 
+    /** Returns an event with its pointer and position. */
     public static JsonObject of(Event<byte[]> event) {
-        JsonObject json = event.isTombstone() ? new JsonObject() : put(new JsonObject(), event.value());
-        return putMetadata(json, event).put(POSITION, ReadPositionFormat.format(event.position()));
+        return withPointer(event).put(POSITION, StreamCursor.after(event).toString());
+    }
+
+    /** Returns an event with its pointer. */
+    public static JsonObject withPointer(Event<byte[]> event) {
+        return putMetadata(valueOf(event), event);
+    }
+
+    /** Returns an event with the parts of its pointer, whose size depends neither on the stream's name nor on its segments. */
+    public static JsonObject compact(Event<byte[]> event) {
+        EventPointer pointer = event.pointer();
+        return putRecordFields(valueOf(event), event)
+                .put(SEGMENT, segmentOf(pointer).id())
+                .put(OFFSET, pointer.offset())
+                .put(SIZE, pointer.length());
+    }
+
+    private static JsonObject valueOf(Event<byte[]> event) {
+        return event.isTombstone() ? new JsonObject() : put(new JsonObject(), event.value());
+    }
+
+    /** Returns the segment of an event that was read from a stream. */
+    public static SegmentName segmentOf(EventPointer pointer) {
+        return SegmentName.parse(pointer.segment()).orElseThrow();
+    }
+
+    /** Returns the key in a request, or null if it has none. */
+    static byte @Nullable [] keyOf(JsonBody body) {
+        return bytes(body, KEY, KEY_BASE64);
     }
 
     /** Adds the fields of an event other than its value and position. */
     static JsonObject putMetadata(JsonObject json, Event<byte[]> event) {
+        return putPointer(putRecordFields(json, event), event.pointer());
+    }
+
+    private static JsonObject putRecordFields(JsonObject json, Event<byte[]> event) {
         if (event.isTombstone()) {
             json.put(TOMBSTONE, true);
         }
@@ -74,7 +110,7 @@ public final class EventJson {
             }
             json.put(HEADERS, headers);
         }
-        return putPointer(json, event.pointer());
+        return json;
     }
 
     /** Adds a pointer, unless its offset is unknown. */
@@ -142,7 +178,7 @@ public final class EventJson {
         } else {
             record = StreamRecord.of(value);
         }
-        byte[] key = bytes(body, KEY, KEY_BASE64);
+        byte[] key = keyOf(body);
         if (key != null) {
             record = record.withKey(key);
         }

@@ -1,14 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data.format;
 
-import io.headrace.client.HeadraceClient;
-import io.headrace.client.NotFoundException;
 import io.headrace.client.Position;
 import io.headrace.client.ReadFrom;
-import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
-import io.reactivex.rxjava3.core.Single;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Base64;
@@ -16,7 +12,7 @@ import java.util.Base64;
 /**
  * Parses and formats start positions: {@code earliest}, {@code latest}, {@code time:} followed by an inclusive instant
  * such as {@code 2026-01-31T12:00:00Z}, {@code cut:} followed by a stream cut in the format of other clients, or
- * {@code position:} followed by an event's position.
+ * {@code position:} followed by an event's position, as a {@link StreamCursor} or in Pravega's format.
  */
 public final class ReadPositionFormat {
     private static final String POSITION = "position:";
@@ -48,22 +44,6 @@ public final class ReadPositionFormat {
         };
     }
 
-    /**
-     * Checks that the stream exists, and resolves {@code latest} and timestamps to a stream cut, since both may refer
-     * to the current tail. With the cut, a peer can reconnect before its first event without missing any.
-     */
-    public static Single<ReadFrom> resolve(HeadraceClient client, StreamName stream, ReadFrom from) {
-        if (from instanceof ReadFrom.Latest || from instanceof ReadFrom.Time) {
-            return client.reader(stream, Serializers.bytes()).from(from).start().map(ReadFrom::cut);
-        }
-        return client.administration().streamExists(stream).map(exists -> {
-            if (!exists) {
-                throw new NotFoundException("stream " + stream + " does not exist");
-            }
-            return from;
-        });
-    }
-
     /** Formats a position for {@link #parse}. */
     public static String format(Position position) {
         return POSITION + Base64.getUrlEncoder().withoutPadding().encodeToString(position.toBytes());
@@ -75,14 +55,16 @@ public final class ReadPositionFormat {
     }
 
     /** Parses the output of {@link #format(Position)}. */
-    public static Position parsePosition(String text) {
+    private static Position parsePosition(String text) {
         return Position.fromBytes(Base64.getUrlDecoder().decode(text.substring(POSITION.length())));
     }
 
     private static Position parsePosition(StreamName stream, String text) {
         Position position;
         try {
-            position = parsePosition(text);
+            position = text.startsWith(StreamCursor.PREFIX)
+                    ? StreamCursor.parse(stream, text).toPosition()
+                    : parsePosition(text);
             // Throws if the position belongs to another stream.
             position.toStreamCut(stream);
         } catch (IllegalArgumentException e) {

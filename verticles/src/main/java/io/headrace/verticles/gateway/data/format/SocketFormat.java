@@ -5,6 +5,7 @@ import io.headrace.client.Event;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,17 +21,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public enum SocketFormat {
-    JSON("headrace.json.v1") {
-        @Override
-        public SocketFrame encode(JsonObject message) {
-            return new SocketFrame.Text(message.encode());
-        }
-
-        @Override
-        public SocketFrame encode(JsonObject message, byte[] event) {
-            return encode(EventJson.put(message, event));
-        }
-    },
+    JSON("headrace.json.v1"),
+    /** Like {@link #JSON}, but events carry no position, and those of a subscription are batched. */
+    JSON_V2("headrace.json.v2"),
 
     BINARY("headrace.binary.v1") {
         @Override
@@ -70,17 +63,24 @@ public enum SocketFormat {
 
     /** Returns the supported WebSocket subprotocols. */
     public static List<String> subProtocols() {
-        return List.of(JSON.subProtocol, BINARY.subProtocol);
+        return List.of(JSON_V2.subProtocol, JSON.subProtocol, BINARY.subProtocol);
     }
 
     /** Returns the format for the negotiated subprotocol, defaulting to JSON. */
     public static SocketFormat of(@Nullable String subProtocol) {
-        return BINARY.subProtocol.equals(subProtocol) ? BINARY : JSON;
+        return Arrays.stream(values())
+                .filter(format -> format.subProtocol.equals(subProtocol))
+                .findFirst()
+                .orElse(JSON);
     }
 
-    public abstract SocketFrame encode(JsonObject message);
+    public SocketFrame encode(JsonObject message) {
+        return new SocketFrame.Text(message.encode());
+    }
 
-    public abstract SocketFrame encode(JsonObject message, byte[] event);
+    public SocketFrame encode(JsonObject message, byte[] event) {
+        return encode(EventJson.put(message, event));
+    }
 
     /** Encodes a message together with an event's value and metadata. */
     public SocketFrame encodeEvent(JsonObject message, Event<byte[]> event) {

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data.format;
 
+import io.headrace.verticles.vertx.VertxInternals;
+import io.netty.buffer.ByteBuf;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ServerWebSocket;
@@ -23,6 +25,14 @@ public sealed interface SocketFrame {
         @Override
         public Future<Void> sendTo(ServerWebSocket socket) {
             return socket.writeTextMessage(text);
+        }
+    }
+
+    /** A message of the JSON protocol that is already in UTF-8. */
+    record Utf8(ByteBuf bytes, int length) implements SocketFrame {
+        @Override
+        public Future<Void> sendTo(ServerWebSocket socket) {
+            return socket.writeFrame(VertxInternals.textFrame(bytes));
         }
     }
 

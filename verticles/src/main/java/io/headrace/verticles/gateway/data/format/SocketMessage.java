@@ -5,7 +5,6 @@ import io.headrace.client.ConsumerOptions;
 import io.headrace.client.FailurePolicy;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.OutOfSequenceException;
-import io.headrace.client.ReadFrom;
 import io.headrace.client.RetryPolicy;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
@@ -169,12 +168,9 @@ public final class SocketMessage {
                 body.has("lease") ? body.number("lease", MIN_LEASE_SECONDS, MAX_LEASE_SECONDS) : DEFAULT_LEASE_SECONDS);
     }
 
-    public ReadFrom from(StreamName stream) {
-        try {
-            return ReadPositionFormat.parse(stream, body.textOr("from", "latest"));
-        } catch (IllegalArgumentException e) {
-            throw ProblemException.badField("from", "is invalid: " + e.getMessage());
-        }
+    /** Returns the options of a subscription. */
+    public ReadRequest readRequest() {
+        return ReadRequest.parse(stream(), body, "latest");
     }
 
     public long permits() {

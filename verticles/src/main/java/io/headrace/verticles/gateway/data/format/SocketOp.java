@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public enum SocketOp {
     PUBLISH(1, "publish", "stream key keyBase64 timestamp headers tombstone producer sequence transaction text base64"),
-    SUBSCRIBE(2, "subscribe", "stream from permits"),
+    SUBSCRIBE(2, "subscribe", "stream from permits key keyBase64 header caughtUp"),
     PERMIT(3, "permit", "permits"),
     UNSUBSCRIBE(4, "unsubscribe", ""),
     PRODUCER(5, "producer", "stream producer"),
@@ -52,6 +52,9 @@ public enum SocketOp {
             Map.entry("status", RESPONSE_BIT | STATUS.code),
             Map.entry("joined", RESPONSE_BIT | JOIN.code),
             Map.entry("pong", RESPONSE_BIT | PING.code),
+            Map.entry("events", 0xfb),
+            Map.entry("position", 0xfc),
+            Map.entry("caughtUp", 0xfd),
             Map.entry("event", 0xfe),
             Map.entry("error", 0xff));
 

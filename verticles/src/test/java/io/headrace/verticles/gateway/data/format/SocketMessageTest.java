@@ -123,7 +123,7 @@ public final class SocketMessageTest {
                 }
             }
             case SUBSCRIBE -> {
-                message.from(message.stream());
+                message.readRequest().from();
                 message.permits();
             }
             case PERMIT -> message.permits();

@@ -1,0 +1,35 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.feed;
+
+import io.headrace.client.Event;
+import io.headrace.client.ReadFrom;
+import io.headrace.client.StreamCut;
+import io.headrace.client.StreamName;
+import io.reactivex.rxjava3.core.Flowable;
+import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
+
+/** The streams, event loop and clock of a {@link SubscriptionHub}. */
+public interface FeedEnvironment {
+    /** Looks up the current end of a stream. The future completes on the event loop, after this call has returned. */
+    Future<StreamCut> tail(StreamName stream);
+
+    /**
+     * Returns a stream's events, which may be emitted on any thread. Large events have no value.
+     *
+     * @param until the end, or null to read until the stream is sealed
+     */
+    Flowable<Event<byte[]>> read(StreamName stream, ReadFrom from, @Nullable StreamCut until);
+
+    /** Runs a task on the event loop. Thread-safe. */
+    void execute(Runnable task);
+
+    /** Runs a task on the event loop once the loop has served its sockets. */
+    void yieldThen(Runnable task);
+
+    /** Runs a task on the event loop after at least one millisecond. */
+    void schedule(long millis, Runnable task);
+
+    /** Returns a monotonic time in milliseconds. */
+    long nowMillis();
+}

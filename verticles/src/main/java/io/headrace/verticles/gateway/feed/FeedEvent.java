@@ -1,0 +1,76 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.feed;
+
+import io.headrace.client.Event;
+import io.headrace.verticles.gateway.data.format.EventEncoding;
+import io.headrace.verticles.gateway.data.format.EventJson;
+import io.headrace.verticles.gateway.data.format.StreamCursor;
+import java.util.EnumMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** An event with its encodings and position, each computed at most once however many subscribers need it. */
+public final class FeedEvent {
+    /** The approximate size of the objects that represent one event. */
+    private static final int OVERHEAD_BYTES = 320;
+
+    private final Event<byte[]> event;
+    private final long segment;
+    private final Map<EventEncoding, byte[]> encodings = new EnumMap<>(EventEncoding.class);
+    private @Nullable StreamCursor position;
+
+    /** When the event reached the event loop. */
+    long receivedMillis;
+
+    /** Whether subscriptions refresh their segments here, so that they drop those that were replaced without an event. */
+    boolean isRefreshPoint;
+
+    public FeedEvent(Event<byte[]> event) {
+        this.event = event;
+        this.segment = EventJson.segmentOf(event.pointer()).id();
+    }
+
+    public Event<byte[]> event() {
+        return event;
+    }
+
+    /** Returns the encoded event. The caller must not modify it. */
+    public byte[] encoded(EventEncoding encoding) {
+        byte[] bytes = encodings.get(encoding);
+        if (bytes == null) {
+            bytes = encoding.encode(event);
+            encodings.put(encoding, bytes);
+        }
+        return bytes;
+    }
+
+    long segment() {
+        return segment;
+    }
+
+    long offset() {
+        return event.pointer().offset();
+    }
+
+    long endOffset() {
+        return offset() + event.pointer().length();
+    }
+
+    /** Returns whether the value is too large to have been read with the event. */
+    boolean isLarge() {
+        return !event.hasValue() && !event.isTombstone();
+    }
+
+    /** Estimates the memory for the event and one encoding. */
+    long memoryBytes() {
+        return OVERHEAD_BYTES + (isLarge() ? 0 : 2L * event.pointer().length());
+    }
+
+    /** Returns a new cursor at the reader's position after this event. */
+    StreamCursor copyPosition() {
+        if (position == null) {
+            position = StreamCursor.after(event);
+        }
+        return position.copy();
+    }
+}

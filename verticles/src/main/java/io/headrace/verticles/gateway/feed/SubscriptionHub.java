@@ -1,0 +1,162 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.feed;
+
+import io.headrace.client.Event;
+import io.headrace.client.StreamName;
+import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.verticles.gateway.data.format.StreamCursor;
+import io.vertx.core.AsyncResult;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Holds what the subscriptions of one event loop share: tail lookups, feeds, and the budget for individual readers. */
+public final class SubscriptionHub {
+    static final long TICK_MILLIS = 250;
+
+    /** Keeps a feed for subscribers that are about to attach or reconnect. */
+    private static final long FEED_LINGER_MILLIS = 2_000;
+
+    /** The read-ahead, queue and batch of one reader. */
+    private static final long READER_BYTES = 2 * FeedReader.QUEUE_BYTES;
+
+    private static final long READER_BYTES_PER_SEGMENT = 2 << 10;
+
+    private final FeedEnvironment environment;
+    private final ByteBudget bufferBudget;
+    private final ByteBudget readerBudget;
+
+    /** Includes terminated feeds that subscriptions are still consuming. */
+    private final List<TailFeed> feeds = new ArrayList<>();
+
+    private final Map<StreamName, TailFeed> latestFeeds = new HashMap<>();
+
+    /** For each stream with a tail lookup in flight, the callers that need the next one. */
+    private final Map<StreamName, List<Consumer<AsyncResult<StreamCursor>>>> lookups = new HashMap<>();
+
+    // The subscriptions that have, or wait for, their own reader, with its size in bytes. Oldest first.
+    private final Map<FeedSubscription, Long> reading = new LinkedHashMap<>();
+    private final Map<FeedSubscription, Long> queued = new LinkedHashMap<>();
+
+    private boolean isTicking;
+
+    /**
+     * Creates a hub without subscriptions.
+     *
+     * @param maxBytes the memory for events, half of it for the feeds' buffers and half for individual readers
+     */
+    public SubscriptionHub(FeedEnvironment environment, long maxBytes) {
+        this.environment = environment;
+        this.bufferBudget = new ByteBudget(maxBytes / 2);
+        this.readerBudget = new ByteBudget(maxBytes / 2);
+    }
+
+    /** Creates a subscription that has no permits and has not started. */
+    public FeedSubscription create(StreamName stream, Predicate<Event<byte[]>> filter, FeedSink sink) {
+        return new FeedSubscription(this, environment, stream, filter, sink);
+    }
+
+    /** Returns the memory that feeds and readers have reserved, in bytes. */
+    long reservedBytes() {
+        return bufferBudget.inFlight() + readerBudget.inFlight();
+    }
+
+    /**
+     * Looks up a stream's tail, which the callback must not modify. A caller never shares a lookup that has already
+     * started, because it could miss events that were acknowledged before the call.
+     */
+    void lookUpTail(StreamName stream, Consumer<AsyncResult<StreamCursor>> callback) {
+        var waiting = lookups.get(stream);
+        if (waiting == null) {
+            startLookup(stream, List.of(callback));
+        } else {
+            waiting.add(callback);
+        }
+    }
+
+    private void startLookup(StreamName stream, List<Consumer<AsyncResult<StreamCursor>>> callbacks) {
+        List<Consumer<AsyncResult<StreamCursor>>> waiting = new ArrayList<>();
+        lookups.put(stream, waiting);
+        environment.tail(stream).map(StreamCursor::of).onComplete(tail -> {
+            lookups.remove(stream);
+            if (!waiting.isEmpty()) {
+                startLookup(stream, waiting);
+            }
+            callbacks.forEach(callback -> callback.accept(tail));
+        });
+    }
+
+    /** Returns the running feed of a stream, or null if it has none. */
+    @Nullable
+    TailFeed feedOf(StreamName stream) {
+        TailFeed feed = latestFeeds.get(stream);
+        return feed == null || feed.isTerminated() ? null : feed;
+    }
+
+    /** Starts a feed unless one is running. The tail must be recent, or later subscribers would wait for old events. */
+    void ensureFeed(StreamName stream, StreamCursor tail) {
+        if (feedOf(stream) == null) {
+            TailFeed feed = new TailFeed(environment, stream, tail, bufferBudget);
+            feeds.add(feed);
+            latestFeeds.put(stream, feed);
+            scheduleTick();
+        }
+    }
+
+    /** Calls {@link FeedSubscription#openReader} once the budget allows it. */
+    void requestReader(FeedSubscription subscription, int segments) {
+        queued.put(subscription, Math.min(readerBudget.limit(), READER_BYTES + segments * READER_BYTES_PER_SEGMENT));
+        admitReaders();
+        scheduleTick();
+    }
+
+    /** Releases a subscription's reader or withdraws its request, if it has either. */
+    void releaseReader(FeedSubscription subscription) {
+        queued.remove(subscription);
+        Long bytes = reading.remove(subscription);
+        if (bytes != null) {
+            readerBudget.release(bytes);
+        }
+        admitReaders();
+    }
+
+    private void admitReaders() {
+        while (!queued.isEmpty()) {
+            var next = queued.entrySet().iterator().next();
+            FeedSubscription subscription = next.getKey();
+            if (!readerBudget.tryReserve(next.getValue())) {
+                return;
+            }
+            reading.put(subscription, next.getValue());
+            queued.remove(subscription);
+            subscription.openReader();
+        }
+    }
+
+    private void scheduleTick() {
+        if (!isTicking && !(feeds.isEmpty() && reading.isEmpty())) {
+            isTicking = true;
+            environment.schedule(TICK_MILLIS, this::tick);
+        }
+    }
+
+    private void tick() {
+        for (Iterator<TailFeed> iterator = feeds.iterator(); iterator.hasNext(); ) {
+            TailFeed feed = iterator.next();
+            if (feed.tick() >= FEED_LINGER_MILLIS) {
+                iterator.remove();
+                latestFeeds.remove(feed.stream(), feed);
+                feed.close();
+            }
+        }
+        List.copyOf(reading.keySet()).forEach(subscription -> subscription.checkReader(!queued.isEmpty()));
+        isTicking = false;
+        scheduleTick();
+    }
+}
