@@ -1,0 +1,141 @@
+// Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
+
+// The measurements of benchmarks/websocket. The servers take turns, and each starts with an empty directory.
+
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync, rmSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import { countEvents, startHeadrace, startNats } from './servers.mjs'
+
+const [work, rounds, home, baseline] = process.argv.slice(2)
+const WARM_UP_MILLIS = 8_000
+const MEASURE_MILLIS = 4_000
+const BATCH = 100
+const WINDOW = 5_000
+const MICROS_PER_TICK = 10_000
+
+function cpuMicros({ child }) {
+  const fields = readFileSync(`/proc/${child.pid}/stat`, 'utf8').split(' ')
+  return (Number(fields[13]) + Number(fields[14])) * MICROS_PER_TICK
+}
+
+const residentMib = ({ child }) => /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))[1] / 1024
+
+let streams = 0
+
+/** Connects subscribers to a new stream, and returns functions that publish at a fixed rate and that disconnect. */
+async function fanOut(server, subscribers, segments) {
+  const stream = `s${streams++}`
+  await server.create(stream, segments)
+  const sockets = []
+  while (sockets.length < subscribers) {
+    sockets.push(...await Promise.all(Array.from({ length: Math.min(100, subscribers) }, () => server.subscribe(stream))))
+  }
+  let delivered = 0
+  sockets.forEach(socket => socket.on('message', message => { delivered += countEvents(message) }))
+  const publisher = await server.publisher(stream, () => {})
+  const sample = () => ({ delivered, cpu: cpuMicros(server), bytes: sockets.reduce((sum, socket) => sum + socket._socket.bytesRead, 0) })
+  return {
+    async run(rate, millis) {
+      const before = sample()
+      const start = performance.now()
+      let sent = 0
+      for (let elapsed = 0; elapsed < millis; elapsed = performance.now() - start) {
+        for (; sent < elapsed * rate / 1000; sent++) publisher.publish(1)
+        await sleep(1)
+      }
+      const after = sample()
+      const count = after.delivered - before.delivered
+      return { cpu: (after.cpu - before.cpu) / count, bytes: (after.bytes - before.bytes) / count, percent: 100 * count / (sent * subscribers) }
+    },
+    close: () => [publisher.socket, ...sockets].forEach(socket => socket.terminate())
+  }
+}
+
+async function measurePublishing(server, record) {
+  await server.create('published', 1)
+  let sent = 0
+  let acknowledged = 0
+  const fill = () => {
+    for (; sent - acknowledged < WINDOW; sent += BATCH) publisher.publish(BATCH)
+  }
+  const publisher = await server.publisher('published', count => {
+    acknowledged += count
+    fill()
+  })
+  fill()
+  await sleep(WARM_UP_MILLIS)
+  const [before, start] = [acknowledged, performance.now()]
+  await sleep(MEASURE_MILLIS)
+  record('Acknowledged publishes on one socket (1,000/s)', (acknowledged - before) / (performance.now() - start))
+  publisher.socket.terminate()
+}
+
+async function measureDelivery(server, record) {
+  for (const segments of [4, 64]) {
+    const single = await fanOut(server, 1, segments)
+    record(`Bytes on the wire per event, ${segments} segments`, (await single.run(20, 1_000)).bytes)
+    single.close()
+  }
+  const many = await fanOut(server, 1_000, 4)
+  for (const rate of [20, 1_000]) {
+    await many.run(rate, WARM_UP_MILLIS)
+    const { cpu, percent } = await many.run(rate, MEASURE_MILLIS)
+    record(`1,000 subscribers, ${rate} events/s: server CPU per delivery (µs)`, cpu)
+    record(`1,000 subscribers, ${rate} events/s: delivery rate (% of the required rate)`, percent)
+  }
+  many.close()
+}
+
+/** Probes with curl, because this process is too busy to time a request. */
+async function measureTenThousand(server, record) {
+  const crowd = await fanOut(server, 10_000, 4)
+  let result
+  crowd.run(5, 2 * MEASURE_MILLIS).then(finished => { result = finished })
+  let slowest = 0
+  while (!result) {
+    const { stdout } = await promisify(execFile)('curl', ['-sfo', '/dev/null', '-w', '%{time_total}', server.health])
+    slowest = Math.max(slowest, 1000 * stdout)
+    await sleep(200)
+  }
+  record('10,000 subscribers, 5 events/s: delivery rate (% of the required rate)', result.percent)
+  record('10,000 subscribers: slowest health probe (ms)', slowest)
+  record('10,000 subscribers: resident memory (MiB)', residentMib(server))
+  crowd.close()
+}
+
+const data = `${work}/data`
+const servers = {
+  Headrace: () => startHeadrace(home, data, 2),
+  'NATS JetStream': () => startNats(data),
+  ...baseline && { Baseline: () => startHeadrace(baseline, data, 1) }
+}
+const results = {}
+process.setMaxListeners(0)
+process.on('SIGTERM', () => process.exit(143))
+for (let round = 0; round < rounds; round++) {
+  for (const [name, start] of Object.entries(servers)) {
+    const record = (measurement, value) => {
+      console.error(`${name}: ${measurement}: ${value}`)
+      results[measurement] ??= {}
+      results[measurement][name] = [...results[measurement][name] ?? [], value].sort((a, b) => a - b)
+    }
+    const server = await start()
+    await measurePublishing(server, record)
+    await measureDelivery(server, record)
+    if (name === 'Headrace') await measureTenThousand(server, record)
+    server.child.kill('SIGKILL')
+    await once(server.child, 'exit')
+    rmSync(data, { recursive: true })
+  }
+}
+
+const format = value => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
+const cell = values => values ? `${format(values[(values.length - 1) >> 1])} (${format(values[0])}–${format(values.at(-1))})` : ''
+const names = Object.keys(servers)
+console.log(`| Measurement | ${names.join(' | ')} |\n|---|${'---:|'.repeat(names.length)}`)
+for (const [measurement, byServer] of Object.entries(results)) {
+  console.log(`| ${measurement} | ${names.map(name => cell(byServer[name])).join(' | ')} |`)
+}

@@ -1,0 +1,119 @@
+// Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
+
+// Starts each server and speaks its protocol. Subscribers count a marker instead of parsing, so that the client is not the bottleneck.
+
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import WebSocket from 'ws'
+
+const MARKER = '~'
+const PAYLOAD = MARKER.padEnd(100, 'x')
+
+function occurrences(buffer, text) {
+  let count = 0
+  for (let at = buffer.indexOf(text); at >= 0; at = buffer.indexOf(text, at + 1)) count++
+  return count
+}
+
+export const countEvents = buffer => occurrences(buffer, MARKER.charCodeAt(0))
+
+/** Starts a process, and returns it with the address that it prints when it is ready. */
+function launch(command, args, addressPattern) {
+  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] })
+  process.on('exit', () => child.kill('SIGKILL'))
+  return new Promise((resolve, reject) => {
+    let output = ''
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.on('data', data => {
+        output = (output + data).slice(-10_000)
+        const match = addressPattern.exec(output)
+        if (match) resolve({ child, address: match[1] })
+      })
+    }
+    child.on('exit', () => reject(new Error(`${command} exited: ${output}`)))
+  })
+}
+
+async function open(url, protocol) {
+  const socket = new WebSocket(url, protocol, { perMessageDeflate: false, skipUTF8Validation: true })
+  await once(socket, 'open')
+  return socket
+}
+
+/** Sends a message, and waits for one that contains the expected text. */
+function request(socket, message, expected) {
+  return new Promise((resolve, reject) => {
+    socket.on('message', function listener(data) {
+      if (data.includes('"error"')) reject(new Error(String(data)))
+      else if (data.includes(expected)) resolve(socket.off('message', listener))
+    })
+    socket.send(message)
+  })
+}
+
+/** @param version the subprotocol version; servers without version 2 cannot publish batches either */
+export async function startHeadrace(home, data, version) {
+  const { child, address } = await launch(`${home}/headrace`,
+    ['standalone', '--data', data, '--controller-port', '0', '--store-port', '0', '--http-port', '0'], /READY .*"http":"([^"]+)"/)
+  async function post(path, body) {
+    const response = await fetch(`http://${address}/v1/${path}`,
+      { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) })
+    if (!response.ok) throw new Error(await response.text())
+  }
+  const connect = () => open(`ws://${address}/v1/socket`, `headrace.json.v${version}`)
+  await post('scopes', { scopeName: 'bench' })
+  return {
+    child,
+    health: `http://${address}/health/ready`,
+    create: (streamName, minSegments) => post('scopes/bench/streams', { streamName, scalingPolicy: { type: 'FIXED_NUM_SEGMENTS', minSegments } }),
+    subscribe: async name => request(await connect(), JSON.stringify({ op: 'subscribe', id: 's', stream: `bench/${name}`, permits: 1e9 }), 'subscribed'),
+    async publisher(name, onAcknowledged) {
+      const socket = await connect()
+      const start = `{"op":"publish","id":"p","stream":"bench/${name}",`
+      let sent = 0
+      socket.on('message', data => {
+        const response = JSON.parse(data)
+        if (response.op !== 'published') throw new Error(String(data))
+        onAcknowledged(response.events ?? 1)
+      })
+      return {
+        socket,
+        publish(count) {
+          const events = Array.from({ length: count }, () => `"key":"k${sent++ % 1000}","text":"${PAYLOAD}"}`)
+          if (version === 1) events.forEach(event => socket.send(start + event))
+          else socket.send(`${start}"events":[{${events.join(',{')}]}`)
+        }
+      }
+    }
+  }
+}
+
+export async function startNats(data) {
+  writeFileSync(`${data}.conf`, `listen: "127.0.0.1:-1"\njetstream { store_dir: "${data}" }\nwebsocket { listen: "127.0.0.1:-1", no_tls: true }`)
+  const { child, address } = await launch('nats-server', ['-c', `${data}.conf`], /(ws:\/\/\S+)[^]*Server is ready/)
+  const pub = (subject, reply, body) => `PUB ${subject} ${reply} ${body.length}\r\n${body}\r\n`
+  let inboxes = 0
+  async function connect() {
+    const socket = await open(address)
+    const inbox = `i${inboxes++}`
+    socket.on('message', message => message.includes('PING\r\n') && socket.send('PONG\r\n'))
+    socket.send(`CONNECT {"verbose":false}\r\nSUB ${inbox} 1\r\n`)
+    return { socket, inbox }
+  }
+  async function call(subject, body) {
+    const { socket, inbox } = await connect()
+    return request(socket, pub(`$JS.API.${subject}`, inbox, JSON.stringify(body(inbox))), 'create_response')
+  }
+  return {
+    child,
+    create: async name => (await call(`STREAM.CREATE.${name}`, () => ({ name, storage: 'file' }))).terminate(),
+    subscribe: name => call(`CONSUMER.CREATE.${name}`,
+      inbox => ({ stream_name: name, config: { deliver_subject: inbox, deliver_policy: 'new', ack_policy: 'none' } })),
+    async publisher(name, onAcknowledged) {
+      const { socket, inbox } = await connect()
+      socket.on('message', message => onAcknowledged(occurrences(message, '"seq"')))
+      return { socket, publish: count => socket.send(pub(name, inbox, PAYLOAD).repeat(count)) }
+    }
+  }
+}
