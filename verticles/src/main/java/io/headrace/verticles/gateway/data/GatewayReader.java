@@ -97,9 +97,13 @@ final class GatewayReader implements FeedEnvironment {
         return RxFutureAdapter.toFuture(context, client.administration().tail(stream));
     }
 
+    Flowable<Event<byte[]>> read(StreamName stream, ReadFrom from, StreamCut until) {
+        return read(stream, from, until, BUFFER_BYTES);
+    }
+
     @Override
-    public Flowable<Event<byte[]>> read(StreamName stream, ReadFrom from, @Nullable StreamCut until) {
-        EventReader<byte[]> reader = reader(stream, from);
+    public Flowable<Event<byte[]>> read(StreamName stream, ReadFrom from, @Nullable StreamCut until, int bufferBytes) {
+        EventReader<byte[]> reader = reader(stream, from).with(EventFlow.readerOptions(bufferBytes));
         return (until == null ? reader : reader.until(until)).events();
     }
 

@@ -75,6 +75,11 @@ final class SocketEventSink implements FeedSink {
     }
 
     @Override
+    public int bufferBytes() {
+        return peer.batchBytes();
+    }
+
+    @Override
     public int add(FeedEvent event, StreamCursor after) {
         if (isBatched) {
             byte[] encoded = event.encoded(EventEncoding.JSON);

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The streams, event loop and clock of a {@link SubscriptionHub}. */
 public interface FeedEnvironment {
+    /** The default and maximum buffer size of a read. */
+    int BUFFER_BYTES = 128 << 10;
+
     /** Looks up the current end of a stream. The future completes on the event loop, after this call has returned. */
     Future<StreamCut> tail(StreamName stream);
 
@@ -18,8 +21,9 @@ public interface FeedEnvironment {
      * Returns a stream's events, which may be emitted on any thread. Large events have no value.
      *
      * @param until the end, or null to read until the stream is sealed
+     * @param bufferBytes half of the read-ahead, and the size above which an event is large
      */
-    Flowable<Event<byte[]>> read(StreamName stream, ReadFrom from, @Nullable StreamCut until);
+    Flowable<Event<byte[]>> read(StreamName stream, ReadFrom from, @Nullable StreamCut until, int bufferBytes);
 
     /** Runs a task on the event loop. Thread-safe. */
     void execute(Runnable task);

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Passes events from the client's thread to the gateway's event loop, through a queue that is bounded in bytes. */
 final class FeedReader extends DisposableSubscriber<Event<byte[]>> implements FeedSource {
-    static final long QUEUE_BYTES = 256 << 10;
     static final long REFRESH_MILLIS = 5_000;
 
     private final FeedEnvironment environment;
+    private final long maxBytes;
     private final Runnable listener;
     private final Queue<FeedEvent> queue = new ConcurrentLinkedQueue<>();
 
@@ -28,7 +28,8 @@ final class FeedReader extends DisposableSubscriber<Event<byte[]>> implements Fe
     private long refreshedMillis;
 
     /** @param listener called on the event loop when events or the end have arrived */
-    FeedReader(FeedEnvironment environment, Runnable listener) {
+    FeedReader(FeedEnvironment environment, long maxBytes, Runnable listener) {
+        this.maxBytes = maxBytes;
         this.environment = environment;
         this.listener = listener;
         this.refreshedMillis = environment.nowMillis();
@@ -42,7 +43,7 @@ final class FeedReader extends DisposableSubscriber<Event<byte[]>> implements Fe
     @Override
     public void onNext(Event<byte[]> event) {
         FeedEvent added = new FeedEvent(event);
-        boolean hasRoom = queuedBytes.addAndGet(added.memoryBytes()) < QUEUE_BYTES;
+        boolean hasRoom = queuedBytes.addAndGet(added.memoryBytes()) < maxBytes;
         queue.add(added);
         signal();
         if (hasRoom) {
@@ -86,7 +87,7 @@ final class FeedReader extends DisposableSubscriber<Event<byte[]>> implements Fe
 
     /** Returns whether the read is paused until events are consumed. */
     boolean isFull() {
-        return queuedBytes.get() >= QUEUE_BYTES;
+        return queuedBytes.get() >= maxBytes;
     }
 
     private void stamp(FeedEvent event) {
@@ -102,7 +103,7 @@ final class FeedReader extends DisposableSubscriber<Event<byte[]>> implements Fe
         long bytes = head == null ? 0 : head.memoryBytes();
         head = null;
         long remaining = queuedBytes.addAndGet(-bytes);
-        if (remaining < QUEUE_BYTES && remaining + bytes >= QUEUE_BYTES) {
+        if (remaining < maxBytes && remaining + bytes >= maxBytes) {
             request(1);
         }
     }

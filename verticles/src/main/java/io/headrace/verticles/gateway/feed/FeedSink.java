@@ -16,6 +16,11 @@ public interface FeedSink {
     /** Returns whether the connection is applying backpressure. Its owner calls {@link FeedSubscription#pump} afterwards. */
     boolean isFull();
 
+    /** Returns the size of each buffer of this subscription's own reader. Subscriptions on one connection share the default. */
+    default int bufferBytes() {
+        return FeedEnvironment.BUFFER_BYTES;
+    }
+
     /**
      * Adds an event to the current batch, and returns its encoded size in bytes.
      *

@@ -223,12 +223,16 @@ public final class FeedSubscription {
 
     /** Called by the hub when the budget allows this subscription's reader. */
     void openReader() {
-        FeedReader reader = new FeedReader(environment, this::pump);
+        FeedReader reader = new FeedReader(environment, sink.bufferBytes(), this::pump);
         source = reader;
         openedMillis = environment.nowMillis();
         progressMillis = openedMillis;
         environment
-                .read(stream, position.startReader(), state == State.CATCHING_UP ? tail().toCut() : null)
+                .read(
+                        stream,
+                        position.startReader(),
+                        state == State.CATCHING_UP ? tail().toCut() : null,
+                        sink.bufferBytes())
                 .subscribe(reader);
     }
 

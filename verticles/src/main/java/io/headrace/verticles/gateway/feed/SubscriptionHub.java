@@ -24,7 +24,7 @@ public final class SubscriptionHub {
     private static final long FEED_LINGER_MILLIS = 2_000;
 
     /** The read-ahead, queue and batch of one reader. */
-    private static final long READER_BYTES = 2 * FeedReader.QUEUE_BYTES;
+    private static final long READER_BYTES = 4L * FeedEnvironment.BUFFER_BYTES;
 
     private static final long READER_BYTES_PER_SEGMENT = 2 << 10;
 

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TailFeed {
     static final long BUFFER_BYTES = 4 << 20;
+    static final long ROUND_BYTES = 256 << 10;
 
     /** Long enough for a subscriber to reconnect without needing its own reader. */
     static final long RETENTION_MILLIS = 10_000;
@@ -52,8 +53,10 @@ final class TailFeed {
         this.budget = budget;
         this.start = tail.copy();
         this.usedMillis = environment.nowMillis();
-        this.reader = new FeedReader(environment, this::startRound);
-        environment.read(stream, ReadFrom.cut(tail.toCut()), null).subscribe(reader);
+        this.reader = new FeedReader(environment, ROUND_BYTES, this::startRound);
+        environment
+                .read(stream, ReadFrom.cut(tail.toCut()), null, FeedEnvironment.BUFFER_BYTES)
+                .subscribe(reader);
     }
 
     StreamName stream() {
@@ -82,7 +85,7 @@ final class TailFeed {
         }
         discard();
         long added = 0;
-        for (FeedEvent event = reader.peek(); event != null && added < FeedReader.QUEUE_BYTES; event = reader.peek()) {
+        for (FeedEvent event = reader.peek(); event != null && added < ROUND_BYTES; event = reader.peek()) {
             events.add(event);
             added += event.memoryBytes();
             reader.advance();

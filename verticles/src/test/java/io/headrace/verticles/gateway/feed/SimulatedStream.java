@@ -152,7 +152,7 @@ final class SimulatedStream implements FeedEnvironment {
     }
 
     @Override
-    public Flowable<Event<byte[]>> read(StreamName stream, ReadFrom from, @Nullable StreamCut until) {
+    public Flowable<Event<byte[]>> read(StreamName stream, ReadFrom from, @Nullable StreamCut until, int bufferBytes) {
         return Flowable.fromPublisher(subscriber -> {
             Reader reader = new Reader(
                     subscriber,

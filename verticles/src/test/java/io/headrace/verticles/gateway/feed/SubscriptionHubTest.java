@@ -97,7 +97,7 @@ final class SubscriptionHubTest {
             stream.append(1);
             stream.run(200);
             assertThat(healthy.get(0).received).isEqualTo(stream.written);
-            assertThat(hub.reservedBytes()).isLessThan(MEMORY_BYTES + 2 * FeedReader.QUEUE_BYTES);
+            assertThat(hub.reservedBytes()).isLessThan(MEMORY_BYTES + 2 * TailFeed.ROUND_BYTES);
         }
         assertThat(healthy.get(1).received).isEqualTo(stream.written);
         assertThat(stream.readers).hasSize(1);
