@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.internal.write.BatchWrite;
+import java.util.List;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.write.SingleWrite;
 import io.headrace.client.internal.write.StreamWriter;
@@ -87,6 +89,15 @@ public final class EventWriter<T> {
      */
     public Single<EventPointer> writeRecord(StreamRecord<T> record) {
         return SingleWrite.of(writer, record, serializer);
+    }
+
+    /**
+     * Writes several records and emits their pointers, in the same order, once all are durable. The batch is not atomic:
+     * after a failure some records may be stored, but none that follow a rejected one. It counts as one write for
+     * {@link WriterOptions#maxBytesInFlight}. Otherwise behaves like {@link #writeRecord}.
+     */
+    public Single<List<EventPointer>> writeBatch(List<StreamRecord<T>> records) {
+        return BatchWrite.of(writer, List.copyOf(records), serializer);
     }
 
     /**

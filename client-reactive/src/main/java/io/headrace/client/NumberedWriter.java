@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import java.util.List;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.producer.IdempotentProducer;
@@ -12,11 +13,12 @@ import io.reactivex.rxjava3.core.Single;
 /**
  * An idempotent writer. The application assigns consecutive sequence numbers starting at 1, and each event is stored
  * exactly once. The stream tracks each producer's last stored sequence number, so events can safely be resent after any
- * failure, including an application or server restart. An event is stored only after all preceding events, regardless
+ * failure, including an application or server restart. A single event is stored only after all preceding events, regardless
  * of routing key, so the stored sequence never has gaps.
  *
  * <p>This ordering limits throughput: consecutive events that route to different segments are sent sequentially instead
- * of being batched. Events without routing keys are batched.
+ * of being batched. Events without routing keys are batched. {@link #writeBatch} keeps only the order within
+ * each key, and does not have this limit.
  *
  * <p>Each producer has one active writer. A new writer fences the previous one, whose writes then fail with
  * {@link ConflictException}. Any {@link HeadraceException} other than {@link OutOfSequenceException} and
@@ -50,6 +52,8 @@ public final class NumberedWriter<T> {
 
     /**
      * Fences this producer's other writers and emits the last stored sequence number, or 0 if no event has been stored.
+     * Fails with {@link OutOfSequenceException} while an interrupted {@link #writeBatch} must be resent, starting after
+     * {@link OutOfSequenceException#last}.
      */
     public Single<Long> last() {
         return resources.loop().single(writer::lastSequence);
@@ -82,6 +86,22 @@ public final class NumberedWriter<T> {
      */
     public Single<Boolean> writeRecord(long sequence, StreamRecord<T> record) {
         return resources.loop().single(() -> writer.write(sequence, PendingEvent.serialize(record, serializer)));
+    }
+
+    /**
+     * Writes records with consecutive sequence numbers, to all segments in parallel. Records with the same key keep their
+     * order, as do records without a key. Once they and all earlier events are durable, emits true for each new record and
+     * false for each duplicate. If one record is invalid, none is written; see {@link #writeRecord}.
+     *
+     * <p>After a failure, a record may be stored although an earlier one with another key is not. <b>Resend all
+     * unacknowledged records with the same numbers and keys</b>, in batches of any size. An application that cannot
+     * reproduce them must use a new producer name.
+     *
+     * @param sequence the sequence number of the first record
+     */
+    public Single<List<Boolean>> writeBatch(long sequence, List<StreamRecord<T>> records) {
+        List<StreamRecord<T>> batch = List.copyOf(records);
+        return resources.loop().single(() -> writer.writeBatch(sequence, batch.stream().map(record -> PendingEvent.serialize(record, serializer)).toList()));
     }
 
     /**

@@ -70,7 +70,8 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
     }
 
     /**
-     * Adds a route whose handlers run only if the caller may perform the operation.
+     * Adds a route whose handlers run only if the caller may perform the operation. Under {@code /v1}, it accepts only
+     * the query parameters in the OpenAPI specification.
      *
      * @throws IllegalArgumentException if the path lacks a parameter that the operation's permissions depend on
      */
@@ -82,8 +83,9 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
                     .order(nextMatcherOrder++)
                     .handler(context -> HttpAuthHandler.onRouteMatched(context, actionOf(context, operation)));
         }
-        return router.route(method, path)
+        Route route = router.route(method, path)
                 .handler(context -> HttpAuthHandler.onRouteEntered(context, actionOf(context, operation)));
+return path.startsWith("/v1/") ? route.handler(new QueryValidator(method, path)) : route;
     }
 
     /** Adds a handler that rejects authorized requests or passes them on to the routes that are added later. */

@@ -11,4 +11,21 @@ public final class QueryParameters {
     public static String get(RoutingContext context, String name, String defaultValue) {
         return context.queryParams().contains(name) ? context.queryParams().get(name) : defaultValue;
     }
+
+    /**
+     * Returns an integer parameter, or {@code defaultValue} if it is absent.
+     *
+     * @throws ProblemException if the value is not between 1 and {@code max}
+     */
+    public static long positive(RoutingContext context, String name, long max, long defaultValue) {
+        String text = context.queryParams().get(name);
+        if (text == null) { return defaultValue; }
+        try {
+            long value = Long.parseLong(text);
+            if (value >= 1 && value <= max) { return value; }
+        } catch (NumberFormatException e) {
+            // Rejected below.
+        }
+        throw ProblemException.badField(name, "must be an integer between 1 and " + max + ", got \"" + text + "\"");
+    }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.producer;
 
+import java.util.Collections;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.OverloadedException;
@@ -16,30 +17,41 @@ import org.jspecify.annotations.Nullable;
 
 /** Tracks a producer's accepted and stored events by sequence number. Confined to the event loop. */
 final class EventSequence {
-    /** An event that has not been stored yet. */
+    /** An event that has not been acknowledged yet. */
     static final class NumberedEvent implements PendingEvent.Callback {
         final PendingEvent event;
-        private final Promise<Void> stored = Promise.promise();
 
-        NumberedEvent(StreamRecord<byte[]> record, double keylessPosition) {
+        /** Whether the event may be stored before earlier events with other keys. */
+        final boolean isBatched;
+
+        private final Promise<Void> acknowledged = Promise.promise();
+        private boolean isStored;
+
+        NumberedEvent(StreamRecord<byte[]> record, double keylessPosition, boolean isBatched) {
+this.isBatched = isBatched;
             event = PendingEvent.of(record, keylessPosition, this);
             event.markAccepted(System.nanoTime());
         }
 
-        @Override
+boolean isStored() { return isStored; }
+
+@Override
         public void onDurable(long heldBytes) {
-            stored.tryComplete();
+            acknowledged.tryComplete();
         }
 
         @Override
         public void onFailed(HeadraceException cause) {
-            stored.tryFail(cause);
+            acknowledged.tryFail(cause);
         }
     }
 
     private final long maxBytes;
     private final NavigableMap<Long, NumberedEvent> pending = new TreeMap<>();
-    private long stored;
+private RecoveredSequence recovered = RecoveredSequence.upTo(0);
+private long acknowledged;
+private long stored;
+private long highestStored;
     private long accepted;
     private long heldBytes;
 
@@ -47,11 +59,22 @@ final class EventSequence {
         this.maxBytes = maxBytes;
     }
 
-    /** Initializes the sequence with the last previously stored number. */
-    void beginAfter(long number) {
-        stored = number;
-        accepted = number;
+    /** Initializes the sequence with the progress of previous writers. */
+    void beginAfter(RecoveredSequence previous) {
+        recovered = previous;
+        acknowledged = previous.prefix();
+        stored = acknowledged;
+        accepted = acknowledged;
+        highestStored = previous.highest();
     }
+
+    /** Returns the last acknowledged sequence number, which is at most {@link #stored}. */
+    long acknowledged() { return acknowledged; }
+
+    long highestStored() { return highestStored; }
+
+    /** Returns whether an event is stored although an earlier one may not be. */
+    boolean hasGaps() { return highestStored > stored; }
 
     /** Returns the sequence number up to which all events are stored. */
     long stored() {
@@ -63,73 +86,94 @@ final class EventSequence {
         return accepted;
     }
 
-    /** Accepts an event. Once it is stored, completes with true for a new event or false for a duplicate. */
-    Future<Boolean> accept(long number, NumberedEvent numbered) {
-        if (number <= stored) {
-            return Future.succeededFuture(false);
-        }
-        NumberedEvent existing = pending.get(number);
-        if (existing != null) {
-            return existing.stored.future().map(false);
-        }
-        if (number != accepted + 1) {
+    /**
+     * Accepts all of the consecutive events, or none. Once they are acknowledged, completes with true for each new event
+     * and false for each duplicate.
+     */
+    Future<List<Boolean>> accept(long first, List<NumberedEvent> batch) {
+        if (first > accepted + 1) {
             return Future.failedFuture(new OutOfSequenceException(
-                    "expected sequence number " + (accepted + 1) + ", got " + number, accepted));
+                    "expected sequence number " + (accepted + 1) + ", got " + first, accepted));
         }
-        OverloadedException error = checkCapacity(heldBytes, numbered);
+        int known = (int) Math.min(batch.size(), accepted + 1 - first);
+        List<NumberedEvent> added = batch.subList(known, batch.size());
+        OverloadedException error = added.isEmpty() ? null : checkCapacity(heldBytes, added);
         if (error != null) {
             return Future.failedFuture(error);
         }
-        accepted = number;
-        heldBytes += numbered.event.heldBytes();
-        pending.put(number, numbered);
-        return numbered.stored.future().map(true);
+        List<Boolean> areNew = new ArrayList<>(Collections.nCopies(known, false));
+        added.forEach(numbered -> areNew.add(add(numbered)));
+        NumberedEvent last = pending.get(first + batch.size() - 1);
+        return last == null ? Future.succeededFuture(areNew) : last.acknowledged.future().map(areNew);
     }
 
-    /**
-     * Returns an exception if adding the event to {@code held} bytes would exceed the in-flight limit, otherwise null.
-     */
+    /** Adds the next event. Returns false if a previous writer has stored it. */
+    private boolean add(NumberedEvent numbered) {
+        accepted++;
+        numbered.event.setSequence(accepted);
+        heldBytes += numbered.event.heldBytes();
+        pending.put(accepted, numbered);
+        if (accepted <= highestStored && recovered.contains(accepted, numbered.event.position())) {
+            markStored(accepted);
+        }
+        return !numbered.isStored;
+    }
+
+    static long heldBytes(List<NumberedEvent> batch) {
+        return batch.stream().mapToLong(numbered -> numbered.event.heldBytes()).sum();
+    }
+
+    /** Returns an exception if adding the events to {@code held} bytes would exceed the in-flight limit, otherwise null. */
     @Nullable
-    OverloadedException checkCapacity(long held, NumberedEvent numbered) {
-        return held == 0 || held + numbered.event.heldBytes() <= maxBytes
+    OverloadedException checkCapacity(long held, List<NumberedEvent> batch) {
+        return held == 0 || held + heldBytes(batch) <= maxBytes
                 ? null
                 : new OverloadedException("in-flight limit of " + maxBytes + " bytes would be exceeded: " + held
                         + " bytes already in flight");
     }
 
     /** Returns the pending event with the given sequence number. */
-    PendingEvent get(long number) {
+    NumberedEvent get(long number) {
         NumberedEvent numbered = pending.get(number);
         if (numbered == null) {
             throw new IllegalStateException(
                     "event " + number + " is not pending (last stored " + stored + ", last accepted " + accepted + ")");
         }
-        return numbered.event;
+        return numbered;
     }
 
-    /** Marks all events up to {@code number} as stored. */
-    void acknowledge(long number) {
-        List<PendingEvent> acknowledged = new ArrayList<>();
-        while (stored < number) {
+    /** Marks one pending event as stored. */
+    void markStored(long number) {
+        get(number).isStored = true;
+        highestStored = Math.max(highestStored, number);
+        while (stored < accepted && get(stored + 1).isStored) {
             stored++;
-            NumberedEvent numbered = pending.remove(stored);
+        }
+    }
+
+    /** Completes all events up to {@code number}, which must be stored. */
+    void acknowledge(long number) {
+        List<PendingEvent> completed = new ArrayList<>();
+        while (acknowledged < number) {
+            acknowledged++;
+            NumberedEvent numbered = pending.remove(acknowledged);
             if (numbered != null) {
                 heldBytes -= numbered.event.heldBytes();
-                acknowledged.add(numbered.event);
+                completed.add(numbered.event);
             }
         }
-        acknowledged.forEach(PendingEvent::onDurable);
+        completed.forEach(PendingEvent::onDurable);
     }
 
     boolean isDrained() {
         return pending.isEmpty();
     }
 
-    /** Returns a future that completes when all accepted events are stored. */
+    /** Returns a future that completes when all accepted events are acknowledged. */
     Future<Void> awaitDrained() {
         return isDrained()
                 ? Future.succeededFuture()
-                : pending.lastEntry().getValue().stored.future();
+                : pending.lastEntry().getValue().acknowledged.future();
     }
 
     /** Returns the time the oldest pending event was accepted, or the current time if no events are pending. */

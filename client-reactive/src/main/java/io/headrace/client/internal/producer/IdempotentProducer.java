@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.producer;
 
+import io.headrace.client.OutOfSequenceException;
+import java.util.ArrayList;
+import java.util.List;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.OverloadedException;
@@ -21,7 +24,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a producer's events exactly once and in sequence order, even across segments. The writer first claims the
+ * Stores a producer's events exactly once, and acknowledges them in sequence order. The writer first claims the
  * producer, suspends while idle, and terminates when it is closed or an event is lost.
  *
  * <p>A new writer fences the previous one in two steps. First it increments the generation in the
@@ -46,7 +49,7 @@ public final class IdempotentProducer {
     private final Map<Map.Entry<StreamName, String>, Runnable> loopProducers;
     private final Runnable onFenced;
 
-    /** All keyless events go to one segment, since writes to different segments are serialized. */
+    /** All keyless events go to one segment, which keeps their order and routes a resent event the same way. */
     private final double keylessPosition;
 
     private final StreamMetadataCalls streams;
@@ -54,7 +57,10 @@ public final class IdempotentProducer {
     /** Valid once the writer has opened. */
     private StreamFormat format = StreamFormat.VALUES;
 
-    private @Nullable Future<Void> openFuture;
+/** The highest sequence number that previous writers have stored. */
+private long recoveredHighest;
+
+private @Nullable Future<Void> openFuture;
 
     /** The total size of events submitted before the writer opened. Their processing is deferred until then. */
     private long waitingBytes;
@@ -93,47 +99,68 @@ public final class IdempotentProducer {
     /** Completes with the last stored sequence number once all accepted events are stored. */
     public Future<Long> lastSequence() {
         return open().compose(opened -> events.awaitDrained())
-                .compose(drained -> checkStream().map(events.stored()));
+                .compose(drained -> checkStream().compose(checked -> events.acknowledged() < recoveredHighest
+                   ? Future.failedFuture(incompleteError()) : Future.succeededFuture(events.acknowledged())));
+    }
+
+    /** No number is safe to continue from with new events: they would be mistaken for duplicates, or leave gaps. */
+    private OutOfSequenceException incompleteError() {
+        return new OutOfSequenceException("events " + (events.acknowledged() + 1) + " to " + recoveredHighest + " of producer " + producer
+            + " may be only partly stored; resend them unchanged, or use a new producer name", events.acknowledged());
     }
 
     /** Writes an event. Completes with true once it is durable, or with false if it is a duplicate. */
     public Future<Boolean> write(long sequence, StreamRecord<byte[]> record) {
-        if (sequence < 1 || sequence > NumberedWriter.MAX_SEQUENCE) {
+        return submit(sequence, List.of(record), false).map(areNew -> areNew.get(0));
+    }
+
+    /** Writes consecutive events to their segments in parallel. Completes with the result of {@link #write} for each. */
+    public Future<List<Boolean>> writeBatch(long sequence, List<StreamRecord<byte[]>> records) {
+        return records.isEmpty() ? Future.succeededFuture(List.of()) : submit(sequence, records, true);
+    }
+
+    private Future<List<Boolean>> submit(long sequence, List<StreamRecord<byte[]>> records, boolean isBatched) {
+        long maxSequence = NumberedWriter.MAX_SEQUENCE - records.size() + 1;
+        if (sequence < 1 || sequence > maxSequence) {
             return Future.failedFuture(new IllegalArgumentException(
-                    "sequence must be between 1 and " + NumberedWriter.MAX_SEQUENCE + ", got " + sequence));
+                    "sequence must be between 1 and " + maxSequence + ", got " + sequence));
         }
-        if (!record.isTombstone() && record.value().length > EventFrames.MAX_EVENT) {
-            return Future.failedFuture(new IllegalArgumentException(
+        List<NumberedEvent> batch = new ArrayList<>(records.size());
+        for (StreamRecord<byte[]> record : records) {
+            if (!record.isTombstone() && record.value().length > EventFrames.MAX_EVENT) {
+                return Future.failedFuture(new IllegalArgumentException(
                     "event size must be at most 8 MiB for a numbered writer, got " + record.value().length + " bytes"));
+            }
+            batch.add(new NumberedEvent(record, keylessPosition, isBatched));
         }
         if (closeFuture != null) {
             return Future.failedFuture(ClientLoop.closedError());
         }
-        NumberedEvent event = new NumberedEvent(record, keylessPosition);
         Future<Void> opened = open();
         if (!opened.isComplete()) {
-            OverloadedException error = events.checkCapacity(waitingBytes, event);
+            OverloadedException error = events.checkCapacity(waitingBytes, batch);
             if (error != null) {
                 return Future.failedFuture(error);
             }
-            waitingBytes += event.event.heldBytes();
+            waitingBytes += EventSequence.heldBytes(batch);
         }
-        return opened.compose(done -> accept(sequence, event));
+        return opened.compose(done -> accept(sequence, batch));
     }
 
-    private Future<Boolean> accept(long sequence, NumberedEvent event) {
+    private Future<List<Boolean>> accept(long sequence, List<NumberedEvent> batch) {
         HeadraceException error = terminalError;
         if (error != null) {
             return Future.failedFuture(error);
         }
-        IllegalArgumentException rejection = event.event.applyFormat(stream, format, EventFrames.MAX_EVENT);
+for (NumberedEvent event : batch) {
+IllegalArgumentException rejection = event.event.applyFormat(stream, format, EventFrames.MAX_EVENT);
         if (rejection != null) {
             return Future.failedFuture(rejection);
-        }
+}        }
         long before = events.accepted();
-        Future<Boolean> stored = events.accept(sequence, event);
+        Future<List<Boolean>> stored = events.accept(sequence, batch);
         // A gap error includes the last sequence number, so it also depends on cached state.
-        if (sequence <= events.stored() || sequence > before + 1) {
+        if (sequence + batch.size() - 1 <= events.acknowledged() || sequence > before + 1) {
             return checkStream().compose(checked -> stored);
         }
         if (events.accepted() > before) {
@@ -180,7 +207,7 @@ public final class IdempotentProducer {
                     .compose(drained -> streamCheck)
                     .compose(checked -> {
                         fail(ClientLoop.closedError());
-                        return entry.close(events.stored());
+                        return sender.closeSession();
                     });
         }
         return closeFuture;
@@ -206,9 +233,9 @@ public final class IdempotentProducer {
                     .compose(claimed -> streams.format(stream))
                     .compose(found -> {
                         format = found;
-                        return fencer.recoverLastSequence();
+                        return fencer.recover();
                     })
-                    .onSuccess(events::beginAfter)
+                    .onSuccess(recovered -> { recoveredHighest = recovered.highest(); events.beginAfter(recovered); })
                     .onFailure(cause -> fail(ClientErrors.of(cause)))
                     .onComplete(done -> timeout.cancel())
                     .mapEmpty();

@@ -42,36 +42,40 @@ final class ProducerEntry {
      *
      * @param generation incremented each time a writer claims the producer; less than 2^30
      * @param isOpen whether events after the recorded sequence number may exist
-     * @param epoch the stream epoch whose segments may hold such events
+     * @param epoch the stream epoch whose segments may hold such events; less than 2^30
+     * @param isParallel whether such events may have gaps, and may also be in later epochs
      */
-    record Session(int generation, boolean isOpen, int epoch) {
+    record Session(int generation, boolean isOpen, int epoch, boolean isParallel) {
+        /** Version 0.2 reads this bit as part of an epoch that does not exist, so it fails instead of skipping gaps. */
+        private static final int PARALLEL_BIT = 1 << 30;
+
         private static final int GENERATION_SHIFT = 33;
         private static final int OPEN_SHIFT = 32;
         private static final int MAX_GENERATION = (1 << 30) - 1;
 
         static Session of(long value) {
             return value == ABSENT
-                    ? new Session(0, false, 0)
-                    : new Session((int) (value >>> GENERATION_SHIFT), ((value >>> OPEN_SHIFT) & 1) == 1, (int) value);
+                    ? new Session(0, false, 0, false)
+                    : new Session((int) (value >>> GENERATION_SHIFT), ((value >>> OPEN_SHIFT) & 1) == 1, (int) value & ~PARALLEL_BIT, (value & PARALLEL_BIT) != 0);
         }
 
-        /** Encodes the session as {@code 30 bits generation | 1 bit open | 32 bits epoch}. */
+        /** Encodes the session as {@code 30 bits generation | 1 bit open | 1 bit zero | 1 bit parallel | 30 bits epoch}. */
         long toValue() {
             return ((long) generation << GENERATION_SHIFT)
                     | (isOpen ? 1L << OPEN_SHIFT : 0)
-                    | Integer.toUnsignedLong(epoch);
+                    | (isParallel ? PARALLEL_BIT : 0) | Integer.toUnsignedLong(epoch);
         }
 
         Session nextGeneration() {
-            return new Session(generation == MAX_GENERATION ? 1 : generation + 1, isOpen, epoch);
+            return new Session(generation == MAX_GENERATION ? 1 : generation + 1, isOpen, epoch, isParallel);
         }
 
-        Session opened(int newEpoch) {
-            return new Session(generation, true, newEpoch);
+        Session opened(int newEpoch, boolean parallel) {
+            return new Session(generation, true, newEpoch, parallel);
         }
 
         Session closed() {
-            return new Session(generation, false, epoch);
+            return new Session(generation, false, epoch, false);
         }
     }
 

@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.producer;
 
+import io.headrace.client.StreamSegment;
+import java.util.stream.Stream;
+import java.util.HashMap;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
@@ -28,7 +31,7 @@ final class ProducerFencer {
     private final ProducerEntry entry;
     private final List<Binding> bindings = new ArrayList<>();
 
-    /** @param entry the producer entry, which must be claimed before {@link #recoverLastSequence} is called */
+    /** @param entry the producer entry, which must be claimed before {@link #recover} is called */
     ProducerFencer(LoopResources resources, StreamName stream, ProducerEntry entry) {
         this.resources = resources;
         this.stream = stream;
@@ -36,28 +39,36 @@ final class ProducerFencer {
     }
 
     /**
-     * Recovers the last stored sequence number. Fails if another writer has since claimed the producer, because that
+     * Determines which events are stored. Fails if another writer has since claimed the producer, because that
      * writer may have bound the segments first.
      */
-    Future<Long> recoverLastSequence() {
+    Future<RecoveredSequence> recover() {
         Session session = entry.session();
-        return session.isOpen()
-                ? segmentsOf(session.epoch()).compose(this::maxSequence).compose(number -> entry.checkNotFenced()
-                        .map(checked -> Math.max(entry.number(), number)))
-                : Future.succeededFuture(entry.number());
+        if (!session.isOpen()) {
+            return Future.succeededFuture(RecoveredSequence.upTo(entry.number()));
+        }
+        return segmentsOf(session).compose(this::bindAll).compose(found -> entry.checkNotFenced()
+            .map(session.isParallel() ? found : RecoveredSequence.upTo(found.highest())));
+    }
+
+    /** Fetches the segments that a session may have written to. */
+    private Future<List<StreamSegment>> segmentsOf(Session session) {
+        StreamMetadataCalls streams = resources.streams();
+        return streams.head(stream).compose(head -> streams.segmentsBetween(stream, head, Map.of())).compose(all -> {
+            Stream<Integer> later = all.stream().map(SegmentName::epochOf).filter(epoch -> session.isParallel() && epoch > session.epoch());
+            List<Future<List<StreamSegment>>> epochs = Stream.concat(Stream.of(session.epoch()), later).distinct()
+                .map(epoch -> segmentsOf(epoch, all)).toList();
+            return Future.all(epochs).map(done -> epochs.stream().flatMap(epoch -> epoch.result().stream()).distinct().toList());
+        });
     }
 
     /**
-     * Fetches the segment IDs of an epoch. The controller's response is intended for transactions: its IDs contain the
+     * Fetches the segments of an epoch. The controller's response is intended for transactions: its IDs contain the
      * requested epoch rather than each segment's creation epoch.
      */
-    private Future<List<Long>> segmentsOf(int epoch) {
-        StreamMetadataCalls streams = resources.streams();
-        return streams.epochSegments(stream, epoch).compose(reported -> streams.head(stream)
-                .compose(head -> streams.segmentsBetween(stream, head, Map.of()))
-                .map(all -> reported.stream()
-                        .map(segment -> originalId(segment.id(), all))
-                        .toList()));
+    private Future<List<StreamSegment>> segmentsOf(int epoch, List<Long> all) {
+        return resources.streams().epochSegments(stream, epoch).map(reported -> reported.stream()
+            .map(segment -> new StreamSegment(originalId(segment.id(), all), segment.low(), segment.high())).toList());
     }
 
     /**
@@ -71,10 +82,15 @@ final class ProducerFencer {
                 .orElse(reported);
     }
 
-    private Future<Long> maxSequence(List<Long> segments) {
-        segments.forEach(id -> bindings.add(new Binding(id)));
-        return Future.all(bindings.stream().map(Binding::bind).toList())
-                .map(all -> all.<Long>list().stream().reduce(SegmentAppender.NO_NUMBER, Math::max));
+    private Future<RecoveredSequence> bindAll(List<StreamSegment> segments) {
+        segments.forEach(segment -> bindings.add(new Binding(segment.id())));
+        return Future.all(bindings.stream().map(Binding::bind).toList()).map(all -> {
+            Map<StreamSegment, Long> lastBySegment = new HashMap<>();
+            for (int i = 0; i < segments.size(); i++) {
+                lastBySegment.put(segments.get(i), all.resultAt(i));
+            }
+            return new RecoveredSequence(entry.number(), lastBySegment);
+        });
     }
 
     /** Fails all pending bindings. */

@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.producer;
 
+import java.util.LinkedHashSet;
+import java.util.HashSet;
+import java.util.Set;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.SealedException;
 import io.headrace.client.StreamName;
@@ -23,16 +26,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes a producer's events to segments by key. The sender switches to a different segment only when all earlier
- * events are stored. The stored sequence therefore has no gaps, and ends with the producer's highest sequence number in
- * any segment.
+ * Routes a producer's events to segments by key. The package documentation describes serial and parallel sessions.
  *
  * <p>Before writing to a new epoch, the sender records that epoch and the current sequence number in the
  * {@link ProducerEntry}, so recovery does not depend on older segments.
  *
  * <pre>
- *  OUTDATED ──all sent events stored──► CHANGING ──► SENDING ──stream scaled──► OUTDATED
- *  SENDING, OUTDATED ──segment sealed──► CHANGING ──► SENDING
+ *  OUTDATED ──nothing in flight──► CHANGING ──► SENDING
+ *  SENDING ──stream scaled, segment sealed, session must change──► OUTDATED
  *  SENDING, OUTDATED ──suspend──► CHANGING ──► OUTDATED
  *  any ──close──► CLOSED
  * </pre>
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProducerSender implements SegmentWriter.Owner {
     private enum State {
-        /** The cached segments may be stale, so sending is paused. */
+        /** The cached segments or the session may be stale, so sending is paused. */
         OUTDATED,
         /** Sending is paused while the producer entry is updated. */
         CHANGING,
@@ -55,16 +56,23 @@ final class ProducerSender implements SegmentWriter.Owner {
     private final StreamName stream;
     private final ProducerEntry entry;
     private final EventSequence events;
+private final SendWindow<SegmentWriter> window;
     private final Consumer<HeadraceException> failureHandler;
 
     private State state = State.OUTDATED;
     private KeyRangeMap<SegmentWriter> routes = new KeyRangeMap<>();
 
-    /** The writer for the segment that received all in-flight events. */
-    private @Nullable SegmentWriter current;
+    /** The segments in {@link #routes} that turned out to be sealed. */
+    private final Set<Long> sealed = new HashSet<>();
 
-    /** The last sent sequence number. */
-    private long sent;
+    /** Whether a batch has spanned segments. */
+    private boolean wantsParallel;
+
+    /** Whether the stored sequence number is being written to the entry. */
+    private boolean isRecording;
+
+    /** If gaps kept the session from changing, the sequence number at which they end. */
+    private long gapsEnd = Long.MAX_VALUE;
 
     ProducerSender(
             LoopResources resources,
@@ -76,31 +84,54 @@ final class ProducerSender implements SegmentWriter.Owner {
         this.stream = stream;
         this.entry = entry;
         this.events = events;
+this.window = new SendWindow<>(events);
         this.failureHandler = failureHandler;
     }
 
-    /** Sends as many accepted events as currently possible. */
+    /** Acknowledges and sends as many events as currently possible. */
     void send() {
-        if (state == State.OUTDATED && sent <= events.stored() && events.stored() < events.accepted()) {
+        if (state == State.SENDING || state == State.OUTDATED) {
+            acknowledgeStored();
+        }
+        if (state == State.SENDING) {
+            fillWindow();
+        }
+        if (state == State.OUTDATED && window.isEmpty() && !isRecording && events.stored() < events.accepted()) {
             disconnect();
-            transitionAfter(withRetries(() -> switchSegments(null)), State.SENDING);
+            transitionAfter(withRetries(this::switchSegments), State.SENDING);
         }
-        while (state == State.SENDING && sent < events.accepted()) {
-            PendingEvent next = events.get(sent + 1);
-            SegmentWriter writer = routes.ownerAt(next.position());
-            if (writer != current) {
-                if (sent > events.stored()) {
-                    break;
-                }
-                current = writer;
-                writer.beginAfter(sent);
-            }
-            writer.add(next);
-            sent++;
+    }
+
+    private void fillWindow() {
+        Set<SegmentWriter> used = new LinkedHashSet<>();
+        boolean needsParallel = window.fill(routes::ownerAt, entry.session().isParallel(), (writer, event) -> {
+            writer.add(event);
+            used.add(writer);
+        });
+        wantsParallel |= needsParallel;
+        if (needsParallel || window.sent() >= gapsEnd) {
+            state = State.OUTDATED;
         }
-        if (current != null) {
-            current.sendPending();
+        used.forEach(SegmentWriter::sendPending);
+    }
+
+    private void acknowledgeStored() {
+        long stored = events.stored();
+        if (!entry.session().isParallel()) {
+            events.acknowledge(stored);
+        } else if (!isRecording && stored > events.acknowledged()) {
+            isRecording = true;
+            withRetries(() -> entry.recordSequence(stored)).onComplete(recorded -> {
+                isRecording = false;
+                events.acknowledge(stored);
+                send();
+            }, cause -> fail(ClientErrors.of(cause)));
         }
+    }
+
+    /** Closes the session, unless the next writer needs it to find gaps. All events must be acknowledged. */
+    Future<Void> closeSession() {
+        return events.hasGaps() ? Future.succeededFuture() : entry.close(events.stored());
     }
 
     /**
@@ -128,7 +159,7 @@ final class ProducerSender implements SegmentWriter.Owner {
             return false;
         }
         disconnect();
-        transitionAfter(withRetries(() -> entry.close(events.stored())), State.OUTDATED);
+        transitionAfter(withRetries(this::closeSession), State.OUTDATED);
         return true;
     }
 
@@ -141,7 +172,6 @@ final class ProducerSender implements SegmentWriter.Owner {
     private void disconnect() {
         routes.values().forEach(SegmentWriter::close);
         routes = new KeyRangeMap<>();
-        current = null;
     }
 
     /** Pauses sending until {@code update} completes, then enters state {@code next}. */
@@ -168,26 +198,28 @@ final class ProducerSender implements SegmentWriter.Owner {
                                 state == State.CLOSED ? Future.failedFuture(ClientLoop.closedError()) : call.get());
     }
 
-    /** Switches to the stream's current segments. Fails if the controller still lists {@code previous} as current. */
-    private Future<Void> switchSegments(@Nullable SegmentWriter previous) {
+    /** Switches to the stream's current segments. Fails if the controller still lists a sealed one as current. */
+    private Future<Void> switchSegments() {
         return resources.streams().currentSegments(stream).compose(segments -> {
             if (segments.isEmpty()) {
                 return Future.failedFuture(new SealedException("stream " + stream + " is sealed"));
             }
-            if (previous != null && segments.stream().anyMatch(segment -> segment.id() == previous.segmentId())) {
+            if (segments.stream().anyMatch(segment -> sealed.contains(segment.id()))) {
                 return Future.failedFuture(new UnavailableException("stream " + stream + " is being scaled"));
             }
             int epoch = segments.stream()
                     .mapToInt(segment -> SegmentName.epochOf(segment.id()))
                     .max()
                     .getAsInt();
-            Session next = entry.session().opened(epoch);
+            gapsEnd = events.hasGaps() ? events.highestStored() : Long.MAX_VALUE;
+Session next = events.hasGaps() ? entry.session() : entry.session().opened(epoch, wantsParallel);
             Future<Void> recorded =
                     next.equals(entry.session()) ? Future.succeededFuture() : entry.recordSequence(events.stored());
             return recorded.compose(done -> entry.updateSession(next)).onSuccess(updated -> {
                 disconnect();
                 routes = KeyRangeMap.of(segments, segment -> writer(segment.id()));
-                sent = events.stored();
+                sealed.clear();
+window.rewind();
             });
         });
     }
@@ -197,16 +229,13 @@ final class ProducerSender implements SegmentWriter.Owner {
         return new SegmentWriter(resources, segmentId, name, entry.writerId(name), this);
     }
 
-    /** Handles a sealed or deleted segment by rerouting its unstored events to the segments that now own their keys. */
-    private Future<Void> rerouteFrom(SegmentWriter writer) {
+    /** Fetches the last sequence number in a sealed or deleted segment. */
+    private Future<Long> finalSequenceOf(SegmentWriter writer) {
         return withRetries(() -> entry.lastSequenceIn(writer.segmentId()))
                 .recover(cause -> cause instanceof TruncatedException && !writer.isInDoubt()
                         ? Future.succeededFuture(SegmentAppender.NO_NUMBER)
                         : Future.failedFuture(cause))
-                .compose(last -> onSetUp(last).compose(checked -> {
-                    events.acknowledge(last);
-                    return withRetries(() -> switchSegments(writer));
-                }));
+                .compose(last -> onSetUp(last).map(last));
     }
 
     /**
@@ -217,12 +246,13 @@ final class ProducerSender implements SegmentWriter.Owner {
     public Future<Void> onSetUp(long lastNumber) {
         return entry.checkNotFenced()
                 .compose(checked ->
-                        lastNumber > sent ? Future.failedFuture(entry.fencedError()) : Future.succeededFuture());
+                        lastNumber > Math.max(window.sent(), events.highestStored()) ? Future.failedFuture(entry.fencedError()) : Future.succeededFuture());
     }
 
     @Override
     public void onDurable(List<PendingEvent> stored) {
-        events.acknowledge(events.stored() + stored.size());
+        PendingEvent last = stored.get(stored.size() - 1);
+if (state != State.CLOSED) { window.onStored(routes.ownerAt(last.position()), last.sequence()); }
     }
 
     @Override
@@ -232,7 +262,11 @@ final class ProducerSender implements SegmentWriter.Owner {
 
     @Override
     public void onSealed(SegmentWriter writer) {
-        transitionAfter(rerouteFrom(writer), State.SENDING);
+        if (state == State.SENDING) { state = State.OUTDATED; }
+sealed.add(writer.segmentId());
+finalSequenceOf(writer).onComplete(last -> {
+  if (state != State.CLOSED) { window.onSealed(writer, last); send(); }
+}, cause -> fail(ClientErrors.of(cause)));
     }
 
     @Override

@@ -88,6 +88,9 @@ public final class PendingEvent {
     /** Accessed only on the event loop. */
     private long acceptedNanos;
 
+    /** The event number that a producer has assigned, or 0 if the segment writer assigns it. */
+    private long sequence;
+
     /** The link used by {@link PendingEventQueue}. */
     private @Nullable PendingEvent next;
 
@@ -232,6 +235,11 @@ public final class PendingEvent {
     public void markAccepted(long nanos) {
         acceptedNanos = nanos;
     }
+
+    /** Returns the producer's sequence number, or 0 if the event has none. */
+    public long sequence() { return sequence; }
+
+    public void setSequence(long number) { sequence = number; }
 
     void link(@Nullable PendingEvent event) {
         next = event;

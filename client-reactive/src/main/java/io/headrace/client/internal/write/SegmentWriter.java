@@ -154,11 +154,6 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         return Math.max(appender.writeOffset(), largeOffset);
     }
 
-    /** Continues event numbering after {@code number}. The writer must be idle. */
-    public void beginAfter(long number) {
-        appender.beginAfter(number);
-    }
-
     public void add(PendingEvent event) {
         unsent.add(event);
         unsentBytes += event.storedBytes();
@@ -219,13 +214,22 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         while (largeAppender == null && canSendBlock() && appender.ensureReady()) {
             PendingEvent first = unsent.element();
             if (!first.isLarge()) {
-                appender.append(nextBlock());
+                append(nextBlock());
             } else if (appender.inFlight() == 0) {
                 appendLargeEvent(first);
             } else {
                 return;
             }
         }
+    }
+
+    private void append(Block block) {
+        long sequence = block.events.get(block.eventCount() - 1).sequence();
+        if (sequence > 0) {
+            // The store keeps only the number of a block's last event, so the others need not be consecutive.
+            appender.beginAfter(sequence - block.eventCount());
+        }
+        appender.append(block);
     }
 
     private boolean canSendBlock() {

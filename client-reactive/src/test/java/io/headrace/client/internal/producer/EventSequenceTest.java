@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.producer;
 
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.OutOfSequenceException;
@@ -15,17 +16,17 @@ final class EventSequenceTest {
     private final EventSequence events = new EventSequence(1000);
 
     private Future<Boolean> accept(long number) {
-        return events.accept(number, new NumberedEvent(StreamRecord.of(new byte[10]), 0));
+        return events.accept(number, List.of(new NumberedEvent(StreamRecord.of(new byte[10]), 0, false))).map(areNew -> areNew.get(0));
     }
 
     @Test
     void detectsDuplicateSequenceNumbers() {
-        events.beginAfter(5);
+        events.beginAfter(RecoveredSequence.upTo(5));
         assertThat(accept(5).result()).isFalse();
         Future<Boolean> first = accept(6);
         Future<Boolean> duplicate = accept(6);
         Future<Boolean> second = accept(7);
-        events.acknowledge(6);
+        events.markStored(6);events.acknowledge(6);
         assertThat(first.result()).isTrue();
         assertThat(duplicate.result()).isFalse();
         assertThat(second.isComplete()).isFalse();
@@ -43,8 +44,8 @@ final class EventSequenceTest {
 
     @Test
     void limitsBytesInFlightButAcceptsOneOversizedEvent() {
-        NumberedEvent large = new NumberedEvent(StreamRecord.of(new byte[2000]), 0);
-        assertThat(events.accept(1, large).isComplete()).isFalse();
+        NumberedEvent large = new NumberedEvent(StreamRecord.of(new byte[2000]), 0, false);
+        assertThat(events.accept(1, List.of(large)).isComplete()).isFalse();
         assertThat(accept(2).cause()).isInstanceOf(OverloadedException.class);
         events.acknowledge(1);
         assertThat(accept(2).isComplete()).isFalse();

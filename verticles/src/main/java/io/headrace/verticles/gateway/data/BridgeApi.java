@@ -50,7 +50,7 @@ final class BridgeApi {
 
     private static final Set<String> APPEND_FIELDS = Set.of("stream", "events", "producer", "sequence");
     private static final Set<String> JOIN_FIELDS = Set.of(
-            "address", "group", "reader", "streams", "sessionTimeout", "maxAttempts", "onFailure", "deadLetterStream");
+            "address", "group", "reader", "streams", "from", "sessionTimeout", "maxAttempts", "onFailure", "deadLetterStream");
 
     private final HeadraceClient client;
     private final Context context;
@@ -160,45 +160,22 @@ final class BridgeApi {
         if (request.hasProducer()) {
             return appendNumbered(new ProducerRegistry.Name(stream, request.producer()), request.sequence(), events);
         }
-        return published(events.stream()
-                .map(event -> publisher
-                        .publish(stream, event)
-                        .map(pointer -> EventJson.putPointer(new JsonObject(), pointer)))
-                .toList());
+        return publisher.publishBatch(stream, events).map(pointers -> published(pointers.stream().map(pointer -> EventJson.putPointer(new JsonObject(), pointer)).toList()));
     }
 
-    /** Each request takes over the producer, because another bridge may have handled the previous one. */
-    private Future<JsonObject> appendNumbered(
-            ProducerRegistry.Name producer, long firstSequence, List<StreamRecord<byte[]>> events) {
-        ProducerRegistry.Owner owner = new RequestOwner();
-        List<Future<JsonObject>> results = new ArrayList<>();
-        for (StreamRecord<byte[]> event : events) {
-            long sequence = firstSequence + results.size();
-            JsonObject result = JsonObject.of("sequence", sequence);
-            results.add(producers
-                    .publish(producer, owner, sequence, event)
-                    .map(isNew -> isNew ? result : result.put("duplicate", true)));
-        }
-        return published(results)
-                // An earlier attempt of the same request may still be running on another bridge.
-                .recover(cause -> Future.failedFuture(
-                        cause instanceof ConflictException
-                                ? new ProblemException(
-                                        503,
-                                        "producer " + producer.producer()
-                                                + " was taken over by a concurrent request; retry")
-                                : cause))
-                .andThen(done -> producers.releaseAll(owner, List.of(producer)));
+    private Future<JsonObject> appendNumbered(ProducerRegistry.Name producer, long first, List<StreamRecord<byte[]>> events) {
+        return producers.publishRequest(producer, first, events).map(areNew -> {
+            List<JsonObject> results = new ArrayList<>();
+            for (boolean isNew : areNew) {
+                JsonObject result = JsonObject.of("sequence", first + results.size());
+                results.add(isNew ? result : result.put("duplicate", true));
+            }
+            return published(results);
+        });
     }
 
-    /** A request submits all its events at once, so it has nothing to stop when it is taken over. */
-    private static final class RequestOwner implements ProducerRegistry.Owner {
-        @Override
-        public void onTakenOver(ProducerRegistry.Name name) {}
-    }
-
-    private static Future<JsonObject> published(List<Future<JsonObject>> results) {
-        return Future.join(results).map(all -> JsonObject.of("op", "published", "events", new JsonArray(all.list())));
+    private static JsonObject published(List<JsonObject> results) {
+        return JsonObject.of("op", "published", "events", new JsonArray(new ArrayList<>(results)));
     }
 
     private Future<JsonObject> join(JsonBody body) {
@@ -212,7 +189,7 @@ final class BridgeApi {
         ConsumerOptions consumerOptions = request.consumerOptions();
         Reader reader =
                 new Reader(request.group(), Objects.requireNonNullElse(request.reader(), "bus-" + UUID.randomUUID()));
-        return memberships.prepare(reader, request.streams()).map(prepared -> {
+        return memberships.prepare(reader, request.streams(), request.startsAtTail()).map(prepared -> {
             if (isClosed) {
                 throw stoppedError();
             }

@@ -79,7 +79,7 @@ public final class DataApi {
         router.filter("/v1/*", RequestPathValidator::check);
         router.get(SOCKET, Operation.USE_API).handler(api::upgrade);
         RequestBodyReader bodyReader = new RequestBodyReader(api.budget, options.maxMessageBytes());
-        new EventRoutes(api.publisher, api.reader, bodyReader, options).mount(router);
+        new EventRoutes(api.publisher, api.producers, api.reader, bodyReader, options).mount(router);
         new SegmentRoutes(client, api.context).mount(router);
         new StreamMaintenanceRoutes(client, api.context, bodyReader).mount(router);
         new DeadLetterRoutes(client, api.context, api.largeEvents, bodyReader).mount(router);

@@ -1,6 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.client.EventPointer;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.ArrayList;
+import java.util.List;
 import io.headrace.client.DamagedDataException;
 import io.headrace.client.Event;
 import io.headrace.verticles.gateway.HttpResponses;
@@ -30,12 +36,23 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     /** @param json null if the filter rejects the event */
     record Entry(Event<byte[]> event, @Nullable JsonObject json) {}
 
+    /**
+     * How a page uses the times at which the server received its events.
+     *
+     * @param isSorted whether events are sorted by time. They then have no positions, which follow the read order.
+     */
+    record Timing(Function<List<EventPointer>, Future<Map<EventPointer, Instant>>> lookup, boolean isShown, boolean isSorted) {}
+
+    private record Row(EventPointer pointer, JsonObject json) {}
+
     private final RoutingContext request;
     private final int limit;
     private final EventFilter filter;
     private final boolean isCompact;
     private final Function<StreamCursor, String> positionFormat;
-    private final JsonArray events = new JsonArray();
+    private final List<Row> events = new ArrayList<>();
+private @Nullable Timing timing;
+private boolean isResponding;
     private @Nullable String start;
     private @Nullable Event<byte[]> last;
     private long characters;
@@ -64,6 +81,9 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
         this.positionFormat = positionFormat;
     }
 
+/** Must be called before {@link #start}. */
+void setTiming(Timing newTiming) { timing = newTiming; }
+
     /** @param from the start position, or null if the events are not contiguous, so that no position continues the page */
     void start(@Nullable String from, Flowable<Event<byte[]>> source, LargeEventFetcher largeEvents) {
         if (request.response().closed()) {
@@ -78,9 +98,9 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     }
 
     private JsonObject encode(Event<byte[]> event) {
-        return isCompact
-                ? EventJson.compact(event)
-                : EventJson.withPointer(event).put(EventJson.POSITION, positionAfter(event));
+if (isCompact) { return EventJson.compact(event); }
+JsonObject json = EventJson.withPointer(event);
+return timing != null && timing.isSorted ? json : json.put(EventJson.POSITION, positionAfter(event));
     }
 
     private String positionAfter(Event<byte[]> event) {
@@ -99,17 +119,18 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
 
     @Override
     public boolean isFull() {
-        return false;
+        return isResponding;
     }
 
     @Override
     public Future<Void> onEvent(Entry entry) {
+if (isResponding) { return Future.succeededFuture(); }
         // Keep only the position, because a large value is no longer covered by a reservation.
         last = entry.event.map(value -> new byte[0]);
         scannedEvents++;
         scannedBytes += entry.event.pointer().length();
         if (entry.json != null) {
-            events.add(entry.json);
+            events.add(new Row(entry.event.pointer(), entry.json));
             characters += lengthOf(entry);
         }
         boolean isComplete = events.size() == limit
@@ -129,13 +150,32 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
         if (cause instanceof DamagedDataException && !events.isEmpty()) {
             // Deliver the intact events first; the request for the next page will fail.
             var unused = respond(false);
-        } else {
+        } else if (!isResponding) {
             request.fail(HttpErrorMapper.map(cause));
         }
     }
 
     private Future<Void> respond(boolean isCaughtUp) {
-        JsonObject page = new JsonObject().put("events", events);
+        if (isResponding) { return Future.succeededFuture(); }
+        isResponding = true;
+        return timing == null ? send(isCaughtUp) : applyTimes(timing).onFailure(cause -> request.fail(HttpErrorMapper.map(cause))).compose(applied -> send(isCaughtUp));
+    }
+
+    private Future<?> applyTimes(Timing use) {
+        return use.lookup.apply(events.stream().map(Row::pointer).toList()).map(times -> {
+            if (use.isSorted) {
+                events.sort(Comparator.comparing(row -> times.getOrDefault(row.pointer, Instant.EPOCH)));
+            }
+            for (Row row : events) {
+                Instant time = times.get(row.pointer);
+                if (use.isShown && time != null) { row.json.put(EventJson.RECEIVED, time.toEpochMilli()); }
+            }
+            return times;
+        });
+    }
+
+    private Future<Void> send(boolean isCaughtUp) {
+        JsonObject page = new JsonObject().put("events", new JsonArray(events.stream().map(Row::json).toList()));
         if (start != null) {
             page.put("next", last == null ? start : positionAfter(last)).put(ReadRequest.CAUGHT_UP, isCaughtUp);
         }

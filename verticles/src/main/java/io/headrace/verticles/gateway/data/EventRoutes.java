@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.client.NumberedWriter;
+import java.util.List;
 import io.headrace.client.EventPointer;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamName;
@@ -11,7 +13,7 @@ import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.JsonBody;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.QueryParameters;
-import io.headrace.verticles.gateway.data.NdjsonPublisher.Published;
+import io.headrace.verticles.gateway.data.NdjsonPublisher.BatchTarget;
 import io.headrace.verticles.gateway.data.NdjsonPublisher.RecordParser;
 import io.headrace.verticles.gateway.data.format.EventJson;
 import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
@@ -28,14 +30,17 @@ final class EventRoutes {
 
     private static final int MAX_EVENTS = 1_000;
     private static final int DEFAULT_EVENTS = 100;
+private static final List<String> KEY_PARAMETERS = List.of("key", "keyBase64", "routingKey", "keyField", "routingKeyField");
 
     private final GatewayPublisher publisher;
+private final ProducerRegistry producers;
     private final GatewayReader reader;
     private final RequestBodyReader bodyReader;
     private final DataOptions options;
 
-    EventRoutes(GatewayPublisher publisher, GatewayReader reader, RequestBodyReader bodyReader, DataOptions options) {
+    EventRoutes(GatewayPublisher publisher, ProducerRegistry producers, GatewayReader reader, RequestBodyReader bodyReader, DataOptions options) {
         this.publisher = publisher;
+this.producers = producers;
         this.reader = reader;
         this.bodyReader = bodyReader;
         this.options = options;
@@ -62,50 +67,65 @@ final class EventRoutes {
         StreamName stream = stream(context);
         String type = context.request().getHeader("Content-Type");
         RecordParser parser = parser(context);
-        Future<Published> published = type != null && type.startsWith("application/x-ndjson")
+        BatchTarget target = target(context, stream);
+Future<PublishResult> published = type != null && type.startsWith("application/x-ndjson")
                 ? bodyReader.read(
                         context,
                         NdjsonPublisher.LINES_PER_BATCH,
-                        body -> NdjsonPublisher.publish(publisher, stream, parser, body.getBytes()))
-                : bodyReader.read(context, body -> publishSingle(stream, parser, body.getBytes()));
-        published.map(EventRoutes::toJson).onComplete(done -> respond(context, done));
+                        body -> NdjsonPublisher.publish(publisher, stream, target, parser, body.getBytes()))
+                : bodyReader.read(context, body -> publishSingle(target, parser, body.getBytes()));
+        published.map(result -> result.addTo(new JsonObject())).onComplete(done -> respond(context, done));
     }
 
-    private static JsonObject toJson(Published published) {
-        JsonObject json = new JsonObject().put("events", published.events());
-        EventPointer last = published.last();
-        return last == null ? json : EventJson.putPointer(json, last);
+    private BatchTarget target(RoutingContext context, StreamName stream) {
+        boolean hasProducer = context.queryParams().contains("producer");
+        if (hasProducer != context.queryParams().contains("sequence")) {
+            throw ProblemException.badField("sequence", "and producer must be specified together");
+        }
+        if (!hasProducer) {
+            return (index, batch) -> publisher.publishBatch(stream, batch).map(PublishResult::of);
+        }
+        ProducerRegistry.Name name = new ProducerRegistry.Name(stream, QueryParameters.get(context, "producer", ""));
+        long first = QueryParameters.positive(context, "sequence", NumberedWriter.MAX_SEQUENCE, 1);
+        return (index, batch) -> producers.publishRequest(name, first + index, batch).map(areNew -> PublishResult.numbered(first + index, areNew));
     }
 
-    private Future<Published> publishSingle(StreamName stream, RecordParser parser, byte[] body) {
+    private static Future<PublishResult> publishSingle(BatchTarget target, RecordParser parser, byte[] body) {
         StreamRecord<byte[]> record;
         try {
             record = parser.parse(body);
         } catch (IllegalArgumentException e) {
             throw ProblemException.badRequest("request body " + e.getMessage());
         }
-        return publisher.publish(stream, record).map(pointer -> new Published(1, pointer));
+        return target.publish(0, List.of(record));
     }
 
     private static RecordParser parser(RoutingContext context) {
-        String key = QueryParameters.get(context, "routingKey", "");
-        String field = QueryParameters.get(context, "routingKeyField", "");
-        if (!key.isEmpty() && !field.isEmpty()) {
-            throw ProblemException.badField("routingKeyField", "cannot be combined with routingKey");
+        List<String> sources = KEY_PARAMETERS.stream().filter(name -> !QueryParameters.get(context, name, "").isEmpty()).toList();
+        if (sources.size() > 1) {
+            throw ProblemException.badField(sources.get(1), "cannot be combined with " + sources.get(0));
         }
         if (usesEnvelope(context)) {
-            if (!key.isEmpty() || !field.isEmpty()) {
-                throw ProblemException.badField("envelope", "cannot be combined with routingKey or routingKeyField");
+            if (!sources.isEmpty()) {
+                throw ProblemException.badField("envelope", "cannot be combined with " + sources.get(0));
             }
             return EventJson::parseEnvelope;
         }
-        if (!field.isEmpty()) {
-            JsonKeyExtractor keys = new JsonKeyExtractor(field);
-            return event -> StreamRecord.of(event).withKey(keys.extract(event));
+        if (sources.isEmpty()) {
+            return StreamRecord::of;
         }
-        return key.isEmpty()
-                ? StreamRecord::of
-                : event -> StreamRecord.of(event).withKey(key);
+        String value = QueryParameters.get(context, sources.get(0), "");
+        return switch (sources.get(0)) {
+            case "keyField", "routingKeyField" -> {
+                JsonKeyExtractor keys = new JsonKeyExtractor(value);
+                yield event -> StreamRecord.of(event).withKey(keys.extract(event));
+            }
+            case "keyBase64" -> {
+                byte[] key = ByteParameters.get(context, "key");
+                yield event -> StreamRecord.of(event).withKey(key);
+            }
+            default -> event -> StreamRecord.of(event).withKey(value);
+        };
     }
 
     /** Returns whether events are JSON objects that contain the value and its metadata. */
@@ -149,30 +169,18 @@ final class EventRoutes {
     private void readPage(RoutingContext context) {
         String from = QueryParameters.get(context, ReadRequest.FROM, "earliest");
         ReadRequest request = readRequest(context, from);
-        int limit = parseLimit(QueryParameters.get(context, "limit", Integer.toString(DEFAULT_EVENTS)));
+        boolean isLast = request.last() > 0;
+        // The last events end at the tail, so by default the page must not end earlier.
+        int limit = (int) QueryParameters.positive(context, "limit", MAX_EVENTS, isLast ? MAX_EVENTS + 1 : DEFAULT_EVENTS);
         EventPage page = new EventPage(context, limit, request.filter(), batchesPositions(context), reader::format);
-        reader.resolve(request)
-                .compose(resolved -> reader.tail(request.stream()).onSuccess(tail -> {
-                    ReadFrom start = resolved instanceof ReadFrom.Latest ? ReadFrom.cut(tail) : resolved;
-                    page.start(
-                            start instanceof ReadFrom.Cut cut ? ReadPositionFormat.format(cut.cut()) : from,
-                            reader.read(request.stream(), start, tail),
-                            reader.largeEvents());
-                }))
-                .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
-    }
-
-    private static int parseLimit(String text) {
-        try {
-            int limit = Integer.parseInt(text);
-            if (limit >= 1 && limit <= MAX_EVENTS) {
-                return limit;
-            }
-        } catch (NumberFormatException e) {
-            // Rejected below.
+        boolean showsTimes = selects(context, EventJson.RECEIVED, "true", "false");
+        if (isLast || showsTimes) {
+            page.setTiming(new EventPage.Timing(pointers -> reader.receiveTimes(request.stream(), pointers), showsTimes, isLast));
         }
-        throw ProblemException.badField(
-                "limit", "must be an integer between 1 and " + MAX_EVENTS + ", got \"" + text + "\"");
+        reader.resolvePage(request).onSuccess(bounds -> page.start(
+                bounds.start() instanceof ReadFrom.Cut cut ? ReadPositionFormat.format(cut.cut()) : from,
+                reader.read(request.stream(), bounds.start(), bounds.tail()), reader.largeEvents()))
+            .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
     }
 
     private static void respond(RoutingContext context, AsyncResult<JsonObject> done) {

@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.reactivex.rxjava3.core.Single;
+import java.util.function.Function;
+import java.util.List;
 import io.headrace.client.EventPointer;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
@@ -59,11 +62,20 @@ final class GatewayPublisher {
 
     /** Publishes an event. The future completes on the event loop once the event is durable. */
     Future<EventPointer> publish(StreamName stream, StreamRecord<byte[]> event) {
+        return withWriter(stream, writer -> writer.writeRecord(event));
+    }
+
+    /** Publishes several events, and returns to the event loop only once, when all are durable. */
+    Future<List<EventPointer>> publishBatch(StreamName stream, List<StreamRecord<byte[]>> events) {
+        return withWriter(stream, writer -> writer.writeBatch(events));
+    }
+
+    private <R> Future<R> withWriter(StreamName stream, Function<EventWriter<byte[]>, Single<R>> write) {
         CachedWriter cached = writers.computeIfAbsent(
                 stream, name -> new CachedWriter(client.writer(name, Serializers.bytes(), options)));
         cached.inFlight++;
         closeEldest();
-        return RxFutureAdapter.toFuture(context, cached.writer.writeRecord(event))
+        return RxFutureAdapter.toFuture(context, write.apply(cached.writer))
                 .onComplete(done -> cached.inFlight--)
                 .onFailure(failure -> {
                     if (!(failure instanceof OverloadedException || failure instanceof IllegalArgumentException)) {

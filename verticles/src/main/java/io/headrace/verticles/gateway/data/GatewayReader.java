@@ -1,6 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.client.EventPointer;
+import java.time.Instant;
+import java.util.Map;
+import java.util.List;
+import io.headrace.codecs.flow.ByteBudget;
+import io.vertx.core.Promise;
 import io.headrace.client.Event;
 import io.headrace.client.EventReader;
 import io.headrace.client.HeadraceClient;
@@ -27,6 +33,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads streams for the pages and subscriptions of one event loop, to which it is confined. */
 final class GatewayReader implements FeedEnvironment {
+/** The approximate memory of a search for the last events. */
+private static final long SEARCH_BYTES = 1 << 20;
+
+/** Makes searches take turns when many subscribers connect at once. */
+private final ByteBudget searchBudget = new ByteBudget(8 * SEARCH_BYTES);
+
     private final HeadraceClient client;
     private final Context context;
     private final LargeEventFetcher largeEvents;
@@ -65,14 +77,37 @@ final class GatewayReader implements FeedEnvironment {
         return resolve(request).compose(subscription::start).onFailure(subscription::fail);
     }
 
-    /** Checks that the stream supports the request's filter, and resolves a time to a stream cut. */
-    Future<ReadFrom> resolve(ReadRequest request) {
+    /** Checks that the stream supports the request's filter, and resolves a time or count to a stream cut. */
+    private Future<ReadFrom> resolve(ReadRequest request) {
+if (request.last() > 0) { return findLast(request).map(PageBounds::start); }
         return checkFilter(request)
                 .compose(checked -> request.from() instanceof ReadFrom.Time
                         ? RxFutureAdapter.toFuture(
                                 context,
                                 reader(request.stream(), request.from()).start().map(ReadFrom::cut))
                         : Future.succeededFuture(request.from()));
+    }
+
+    /** The part of a stream from which a page is read. */
+    record PageBounds(ReadFrom start, StreamCut tail) {}
+
+    Future<PageBounds> resolvePage(ReadRequest request) {
+        return request.last() > 0 ? findLast(request) : resolve(request).compose(start -> tail(request.stream())
+            .map(tail -> new PageBounds(start instanceof ReadFrom.Latest ? ReadFrom.cut(tail) : start, tail)));
+    }
+
+    private Future<PageBounds> findLast(ReadRequest request) {
+        Promise<Void> admitted = Promise.promise();
+        searchBudget.reserve(SEARCH_BYTES, admitted::complete);
+        return admitted.future().compose(reserved -> checkFilter(request)).compose(checked -> tail(request.stream())).compose(tail -> {
+            LastEventsSearch search = new LastEventsSearch(client.administration(), reader(request.stream(), ReadFrom.earliest()), request, tail);
+            return RxFutureAdapter.toFuture(context, search.run()).map(start -> new PageBounds(ReadFrom.cut(start), tail));
+        }).andThen(done -> searchBudget.release(SEARCH_BYTES));
+    }
+
+    /** See {@link ReceiveTimeLookup#of}. */
+    Future<Map<EventPointer, Instant>> receiveTimes(StreamName stream, List<EventPointer> pointers) {
+        return RxFutureAdapter.toFuture(context, ReceiveTimeLookup.of(client.administration(), stream, pointers));
     }
 
     private Future<Void> checkFilter(ReadRequest request) {

@@ -31,24 +31,25 @@ final class NdjsonPublisher {
         StreamRecord<byte[]> parse(byte[] input);
     }
 
-    /** @param last the pointer of the last event, or null if the body had no events */
-    record Published(int events, @Nullable EventPointer last) {}
+    /** Stores the events of one request. */
+    interface BatchTarget {
+        /** Stores a batch that {@code index} events of the request precede. */
+        Future<PublishResult> publish(int index, List<StreamRecord<byte[]>> batch);
+    }
 
-    private final GatewayPublisher publisher;
-    private final StreamName stream;
+    private final BatchTarget target;
     private final RecordParser parser;
     private final EventLineReader lines;
-    private final Promise<Published> done = Promise.promise();
+    private final Promise<PublishResult> done = Promise.promise();
 
     /** The next line to publish, or null at the end. */
     private byte @Nullable [] line;
 
-    /** Number of leading events that are durable. */
-    private int stored;
+    /** The leading events that are durable. */
+    private PublishResult stored = PublishResult.EMPTY;
 
-    private NdjsonPublisher(GatewayPublisher publisher, StreamName stream, RecordParser parser, byte[] body) {
-        this.publisher = publisher;
-        this.stream = stream;
+    private NdjsonPublisher(BatchTarget target, RecordParser parser, byte[] body) {
+        this.target = target;
         this.parser = parser;
         this.lines = EventLineReader.of(body);
         this.line = next(lines);
@@ -57,7 +58,7 @@ final class NdjsonPublisher {
     /**
      * Publishes all lines, or none if any line is invalid. Completes once all are durable.
      */
-    static Future<Published> publish(GatewayPublisher publisher, StreamName stream, RecordParser parser, byte[] body) {
+    static Future<PublishResult> publish(GatewayPublisher publisher, StreamName stream, BatchTarget target, RecordParser parser, byte[] body) {
         EventLineReader lines = EventLineReader.of(body);
         long firstWithMetadata = 0;
         for (byte[] line = next(lines); line != null; line = next(lines)) {
@@ -74,7 +75,7 @@ final class NdjsonPublisher {
                         "line " + lines.lineNumber() + " " + e.getMessage() + "; no events were stored");
             }
         }
-        NdjsonPublisher publishing = new NdjsonPublisher(publisher, stream, parser, body);
+        NdjsonPublisher publishing = new NdjsonPublisher(target, parser, body);
         return checkFormat(publisher, stream, firstWithMetadata).compose(checked -> {
             publishing.publishBatch();
             return publishing.done.future();
@@ -82,7 +83,7 @@ final class NdjsonPublisher {
     }
 
     /**
-     * Checks the format in advance, because the writer would reject only that line and store the others.
+     * Checks the format in advance, because the writer would store the lines before the rejected one.
      *
      * @param line the number of a line that needs a stream of records, or 0
      */
@@ -109,30 +110,26 @@ final class NdjsonPublisher {
 
     /** Publishes the next batch of lines, and continues once it is durable. */
     private void publishBatch() {
-        List<Future<EventPointer>> writes = new ArrayList<>();
-        for (byte[] next = line; next != null && writes.size() < LINES_PER_BATCH; next = line) {
-            writes.add(publisher.publish(stream, parser.parse(next)));
+        List<StreamRecord<byte[]>> batch = new ArrayList<>();
+        for (byte[] next = line; next != null && batch.size() < LINES_PER_BATCH; next = line) {
+            batch.add(parser.parse(next));
             line = next(lines);
         }
-        Future.join(writes).onComplete(result -> {
-            stored += (int) writes.stream().takeWhile(Future::succeeded).count();
-            if (result.failed()) {
-                done.fail(withStoredCount(result.cause()));
-            } else if (line == null) {
-                done.complete(new Published(
-                        stored,
-                        writes.isEmpty() ? null : writes.get(writes.size() - 1).result()));
-            } else {
-                publishBatch();
-            }
-        });
+        if (batch.isEmpty()) {
+            done.complete(stored);
+            return;
+        }
+        Future.succeededFuture(batch).compose(events -> target.publish(stored.events(), events)).onComplete(result -> {
+            stored = stored.followedBy(result);
+            publishBatch();
+        }, cause -> done.fail(withStoredCount(cause)));
     }
 
     private Throwable withStoredCount(Throwable cause) {
-        return stored > 0 && HttpErrorMapper.map(cause) instanceof ProblemException problem
+        return stored.events() > 0 && HttpErrorMapper.map(cause) instanceof ProblemException problem
                 ? new ProblemException(
                         problem.status(),
-                        problem.getMessage() + "; the first " + stored
+                        problem.getMessage() + "; the first " + stored.events()
                                 + " events were stored, but later ones may not have been")
                 : cause;
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import java.util.List;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.NotFoundException;
@@ -35,7 +36,12 @@ final class ProducerRegistry {
     /** Number of {@link #tick} calls before an idle writer is closed. */
     private static final int IDLE_TICKS = 3;
 
-    private static final long UNKNOWN = -1;
+    /** Owns the producers of HTTP and event bus requests, which have nothing to stop when they are taken over. */
+    private static final Owner REQUESTS = new RequestOwner();
+
+    private static final class RequestOwner implements Owner {
+        @Override public void onTakenOver(Name name) {}
+    }
 
     /** Identifies a producer on a stream. */
     record Name(StreamName stream, String producer) {
@@ -60,11 +66,21 @@ final class ProducerRegistry {
         @Nullable
         Owner owner;
 
-        /** The highest sequence number that the owner has seen stored or has submitted; initially {@link #UNKNOWN}. */
-        long last = UNKNOWN;
+        /** The highest sequence number that the owner has seen stored or has submitted. */
+        long last;
+
+        /** The number of writers opened so far, which identifies the current one. */
+        long writers;
+
+        /** The first writer that confirmed the owner's place in the sequence, or 0 if none has. */
+        long confirmedBy;
 
         int inFlight;
         int idleTicks;
+
+void confirm() { if (confirmedBy == 0) { confirmedBy = writers; } }
+
+void forgetSequence() { last = 0; confirmedBy = 0; }
 
         void closeWriter() {
             if (writer != null) {
@@ -93,6 +109,7 @@ final class ProducerRegistry {
         return withWriter(name, state, NumberedWriter::last).map(last -> {
             if (state.owner == owner) {
                 state.last = Math.max(state.last, last);
+state.confirm();
             }
             return last;
         });
@@ -100,23 +117,55 @@ final class ProducerRegistry {
 
     /** Publishes an event. Completes with true once it is durable, or with false if it is a duplicate. */
     Future<Boolean> publish(Name name, Owner owner, long sequence, StreamRecord<byte[]> event) {
+        return write(name, owner, sequence, 1, writer -> writer.writeRecord(sequence, event).map(isNew -> List.of(isNew))).map(areNew -> areNew.get(0));
+    }
+
+    /** Publishes consecutive events; see {@link NumberedWriter#writeBatch}. */
+    Future<List<Boolean>> publishBatch(Name name, Owner owner, long first, List<StreamRecord<byte[]>> events) {
+        return write(name, owner, first, events.size(), writer -> writer.writeBatch(first, events));
+    }
+
+    private Future<List<Boolean>> write(Name name, Owner owner, long first, int count, Function<NumberedWriter<byte[]>, Single<List<Boolean>>> operation) {
         ProducerState state = acquire(name, owner);
-        boolean isFirstTime = state.last != UNKNOWN && sequence > state.last;
-        if (isFirstTime) {
-            state.last = sequence;
-        }
-        return withWriter(name, state, writer -> writer.writeRecord(sequence, event))
-                .compose(isNew -> {
-                    if (isNew && state.owner == owner) {
-                        state.last = Math.max(state.last, sequence);
-                    }
-                    if (isNew || !isFirstTime) {
-                        return Future.succeededFuture(isNew);
-                    }
-                    // A connection on another node has stored this sequence number.
-                    owner.onTakenOver(name);
-                    return Future.failedFuture(name.takenOver());
-                });
+        long submitted = state.last;
+        state.last = Math.max(submitted, first + count - 1);
+        Future<List<Boolean>> written = withWriter(name, state, operation);
+        boolean isReopened = state.confirmedBy != 0 && state.confirmedBy != state.writers;
+        return written.compose(areNew -> {
+            int duplicate = areNew.lastIndexOf(false);
+            if (isReopened && duplicate >= 0 && first + duplicate > submitted) {
+                // A connection elsewhere stored this sequence number while the owner had no writer to be fenced.
+                owner.onTakenOver(name);
+                return Future.failedFuture(name.takenOver());
+            }
+            if (state.owner == owner && areNew.contains(true)) {
+                state.confirm();
+            }
+            return Future.succeededFuture(areNew);
+        });
+    }
+
+    /**
+     * Publishes a batch that belongs to no connection. Consecutive requests share a writer. That writer is outdated if
+     * another event loop or node has handled a request in between, in which case the batch is repeated with a new one.
+     */
+    Future<List<Boolean>> publishRequest(Name name, long first, List<StreamRecord<byte[]>> events) {
+        ProducerState state = acquire(name, REQUESTS);
+        NumberedWriter<byte[]> reused = state.writer;
+        Function<NumberedWriter<byte[]>, Single<List<Boolean>>> operation = writer -> writer.writeBatch(first, events);
+        return withWriter(name, state, operation).recover(cause -> {
+            boolean mayBeOutdated = cause instanceof OutOfSequenceException || cause instanceof ConflictException || cause instanceof NotFoundException;
+            if (reused == null || !mayBeOutdated) {
+                return Future.failedFuture(cause);
+            }
+            if (state.writer == reused) {
+                state.closeWriter();
+            }
+            return withWriter(name, acquire(name, REQUESTS), operation);
+        })
+        // An earlier attempt of the same request may still be running elsewhere.
+        .recover(cause -> Future.failedFuture(cause instanceof ConflictException
+            ? new ProblemException(503, "producer " + name.producer + " was taken over by a concurrent request; retry") : cause));
     }
 
     private <R> Future<R> withWriter(
@@ -125,6 +174,7 @@ final class ProducerRegistry {
         if (writer == null) {
             writer = client.numberedWriter(name.stream, name.producer, Serializers.bytes(), options);
             state.writer = writer;
+state.writers++;
         }
         NumberedWriter<byte[]> activeWriter = writer;
         state.inFlight++;
@@ -162,7 +212,7 @@ final class ProducerRegistry {
                 state.closeWriter();
             }
             state.owner = owner;
-            state.last = UNKNOWN;
+            state.forgetSequence();
         }
         return state;
     }
@@ -186,7 +236,7 @@ final class ProducerRegistry {
         state.writer = null;
         if (failure instanceof NotFoundException) {
             // Sequence numbers restart if the stream is recreated.
-            state.last = UNKNOWN;
+            state.forgetSequence();
         } else if (failure instanceof ConflictException && state.owner != null) {
             // The producer was taken over on another node.
             state.owner.onTakenOver(name);
@@ -217,7 +267,7 @@ final class ProducerRegistry {
                 return false;
             }
             candidate.closeWriter();
-            return candidate.owner == null;
+            return candidate.owner == null || candidate.owner == REQUESTS;
         });
     }
 

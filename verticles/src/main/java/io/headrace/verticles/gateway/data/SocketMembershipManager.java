@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.client.StreamCut;
+import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.core.Single;
 import io.headrace.client.ConflictException;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.GroupReader;
@@ -36,17 +39,21 @@ final class SocketMembershipManager {
      * leave repeatedly.
      *
      * @param streams the streams to create the group with if it does not exist
+     * @param startsAtTail whether a new group skips the existing events
      */
-    Future<Void> prepare(Reader reader, List<StreamName> streams) {
+    Future<Void> prepare(Reader reader, List<StreamName> streams, boolean startsAtTail) {
         Completable created =
-                streams.isEmpty() ? group(reader).configuration().ignoreElement() : createGroup(reader, streams);
+                streams.isEmpty() ? group(reader).configuration().ignoreElement() : configure(streams, startsAtTail).flatMapCompletable(desired -> createGroup(reader, desired));
         return RxFutureAdapter.toFuture(context, created.toSingleDefault(true)).mapEmpty();
     }
 
+    private Single<ReaderGroupConfiguration> configure(List<StreamName> streams, boolean startsAtTail) {
+        ReaderGroupConfiguration fromHead = ReaderGroupConfiguration.of(streams.toArray(StreamName[]::new)).withRetention(Retention.BY_CHECKPOINT);
+        return startsAtTail ? Flowable.fromIterable(streams).concatMapSingle(client.administration()::tail).toMap(StreamCut::stream).map(fromHead::from) : Single.just(fromHead);
+    }
+
     /** Creates the group. Accepts an existing group with the same streams, regardless of its other settings. */
-    private Completable createGroup(Reader reader, List<StreamName> streams) {
-        ReaderGroupConfiguration desired =
-                ReaderGroupConfiguration.of(streams.toArray(StreamName[]::new)).withRetention(Retention.BY_CHECKPOINT);
+    private Completable createGroup(Reader reader, ReaderGroupConfiguration desired) {
         return client.readerGroups(reader.group.scope())
                 .create(reader.group.name(), desired)
                 .ignoreElement()

@@ -91,7 +91,7 @@ final class SocketSubscriptionHandler {
         Reader reader = new Reader(message.group(), name == null ? "socket-" + UUID.randomUUID() : name);
         // The group may already exist with different streams.
         Future<Void> preparing = memberships
-                .prepare(reader, message.streams())
+                .prepare(reader, message.streams(), message.startsAtTail())
                 .compose(prepared -> RxFutureAdapter.toFuture(
                         context,
                         client.readerGroups(reader.group().scope())

@@ -32,6 +32,7 @@ public final class EventJson {
     public static final String BASE64 = "base64";
     public static final String POSITION = "position";
     public static final String POINTER = "pointer";
+public static final String RECEIVED = "received";
 
     private static final String KEY = "key";
     private static final String KEY_BASE64 = "keyBase64";
@@ -45,7 +46,7 @@ public final class EventJson {
 
     /** Includes the fields that only reads produce, so that their output can be written again. */
     private static final Set<String> ENVELOPE_FIELDS = Set.of(
-            TEXT, BASE64, KEY, KEY_BASE64, TIMESTAMP, HEADERS, TOMBSTONE, POINTER, POSITION, SEGMENT, OFFSET, SIZE);
+            TEXT, BASE64, KEY, KEY_BASE64, TIMESTAMP, HEADERS, TOMBSTONE, POINTER, POSITION, SEGMENT, OFFSET, SIZE, RECEIVED);
 
     private static final Set<String> HEADER_FIELDS = Set.of(NAME, TEXT, BASE64);
 
@@ -236,14 +237,16 @@ public final class EventJson {
 
     /** Encodes text as UTF-8, or returns null if it contains an unpaired surrogate. */
     public static byte @Nullable [] encodeUtf8(String text) {
-        try {
-            ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-            byte[] bytes = new byte[encoded.remaining()];
-            encoded.get(bytes);
-            return bytes;
-        } catch (CharacterCodingException e) {
-            return null;
+        // Unlike a CharsetEncoder, getBytes is vectorized, but it silently replaces unpaired surrogates.
+        int index = 0;
+        while (index < text.length()) {
+            int codePoint = text.codePointAt(index);
+            if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
+                return null;
+            }
+            index += Character.charCount(codePoint);
         }
+        return text.getBytes(StandardCharsets.UTF_8);
     }
 
     /** Decodes bytes as UTF-8, or returns null if they are not valid UTF-8. */

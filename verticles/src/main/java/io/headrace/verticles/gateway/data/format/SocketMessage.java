@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data.format;
 
+import java.util.Set;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.FailurePolicy;
 import io.headrace.client.NumberedWriter;
@@ -25,6 +26,9 @@ public final class SocketMessage {
     public static final String DELIVERY = "delivery";
 
     private static final String DEAD_LETTER_STREAM = "deadLetterStream";
+private static final String EVENTS = "events";
+private static final Set<String> BATCH_FIELDS = Set.of("op", "id", "stream", EVENTS, "producer", "sequence", "transaction");
+private static final int MAX_BATCH_EVENTS = 1_000;
     private static final int MAX_ID_LENGTH = 64;
     private static final int MIN_SESSION_SECONDS = 2;
     private static final int MAX_SESSION_SECONDS = 600;
@@ -126,6 +130,20 @@ public final class SocketMessage {
         return EventJson.parse(body, event);
     }
 
+    public boolean isBatch() { return body.has(EVENTS); }
+
+    /** Returns the events of a batch. */
+    public List<StreamRecord<byte[]>> records() {
+        List<JsonBody> envelopes = body.allowOnly(BATCH_FIELDS).objects(EVENTS);
+        if (event != null && event.length > 0) {
+            throw body.badField(EVENTS, "cannot be combined with a binary payload");
+        }
+        if (envelopes.isEmpty() || envelopes.size() > MAX_BATCH_EVENTS) {
+            throw body.badField(EVENTS, "must have 1 to " + MAX_BATCH_EVENTS + " elements, got " + envelopes.size());
+        }
+        return envelopes.stream().map(EventJson::parseEnvelope).toList();
+    }
+
     public boolean hasProducer() {
         boolean isPresent = body.has("producer");
         if (isPresent != body.has("sequence")) {
@@ -192,6 +210,15 @@ public final class SocketMessage {
     public List<StreamName> streams() {
         SortedSet<String> names = body.texts("streams");
         return names.stream().map(name -> stream("streams", name)).toList();
+    }
+
+    /** Returns whether a group that this request creates starts after the existing events. */
+    public boolean startsAtTail() {
+        String from = body.textOr(ReadRequest.FROM, "earliest");
+        if (!from.equals("earliest") && !from.equals("latest")) {
+            throw body.badField(ReadRequest.FROM, "must be earliest or latest, got \"" + from + "\"");
+        }
+        return from.equals("latest");
     }
 
     /** Returns the options of a group member. */
