@@ -1,9 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import io.headrace.client.internal.write.BatchWrite;
-import java.util.List;
 import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.write.BatchWrite;
 import io.headrace.client.internal.write.SingleWrite;
 import io.headrace.client.internal.write.StreamWriter;
 import io.headrace.client.internal.write.TransactionWriter;
@@ -11,6 +10,7 @@ import io.headrace.client.internal.write.WriteSubscriber;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import java.time.Instant;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;

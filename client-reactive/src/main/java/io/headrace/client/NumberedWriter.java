@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
-import java.util.List;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.producer.IdempotentProducer;
@@ -9,6 +8,7 @@ import io.headrace.client.internal.write.PendingEvent;
 import io.headrace.codecs.name.Names;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
+import java.util.List;
 
 /**
  * An idempotent writer. The application assigns consecutive sequence numbers starting at 1, and each event is stored
@@ -101,7 +101,13 @@ public final class NumberedWriter<T> {
      */
     public Single<List<Boolean>> writeBatch(long sequence, List<StreamRecord<T>> records) {
         List<StreamRecord<T>> batch = List.copyOf(records);
-        return resources.loop().single(() -> writer.writeBatch(sequence, batch.stream().map(record -> PendingEvent.serialize(record, serializer)).toList()));
+        return resources
+                .loop()
+                .single(() -> writer.writeBatch(
+                        sequence,
+                        batch.stream()
+                                .map(record -> PendingEvent.serialize(record, serializer))
+                                .toList()));
     }
 
     /**

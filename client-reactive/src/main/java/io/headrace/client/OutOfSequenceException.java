@@ -3,7 +3,7 @@ package io.headrace.client;
 
 /**
  * Indicates that an event passed to a {@link NumberedWriter} does not have the expected sequence number. The event was
- * not written.
+ * not written. Also reported by {@link NumberedWriter#last} while an interrupted batch must be resent.
  */
 public final class OutOfSequenceException extends HeadraceException {
     private static final long serialVersionUID = 1L;

@@ -85,7 +85,7 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
         }
         Route route = router.route(method, path)
                 .handler(context -> HttpAuthHandler.onRouteEntered(context, actionOf(context, operation)));
-return path.startsWith("/v1/") ? route.handler(new QueryValidator(method, path)) : route;
+        return path.startsWith("/v1/") ? route.handler(new QueryValidator(method, path)) : route;
     }
 
     /** Adds a handler that rejects authorized requests or passes them on to the routes that are added later. */

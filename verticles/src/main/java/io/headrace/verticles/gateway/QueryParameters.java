@@ -19,10 +19,14 @@ public final class QueryParameters {
      */
     public static long positive(RoutingContext context, String name, long max, long defaultValue) {
         String text = context.queryParams().get(name);
-        if (text == null) { return defaultValue; }
+        if (text == null) {
+            return defaultValue;
+        }
         try {
             long value = Long.parseLong(text);
-            if (value >= 1 && value <= max) { return value; }
+            if (value >= 1 && value <= max) {
+                return value;
+            }
         } catch (NumberFormatException e) {
             // Rejected below.
         }

@@ -1,18 +1,19 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
-import io.vertx.ext.web.RoutingContext;
+import io.vertx.core.Handler;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.vertx.core.http.HttpMethod;
-import io.vertx.core.Handler;
+import io.vertx.ext.web.RoutingContext;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import java.util.Locale;
-import java.util.TreeSet;
-import java.util.Set;
-import java.util.HashMap;
-import java.util.Map;
+
 /**
  * Rejects unknown and repeated query parameters, which would otherwise be ignored. A route accepts the parameters that
  * {@code openapi.json} lists for it. Immutable.
@@ -37,8 +38,10 @@ final class QueryValidator implements Handler<RoutingContext> {
             String route = path.replace('{', ':').replace("}", "");
             for (String method : item.fieldNames()) {
                 if (item.getValue(method) instanceof JsonObject operation) {
-                    byRoute.put(method.toUpperCase(Locale.ROOT) + " " + route,
-                        Stream.concat(namesIn(item), namesIn(operation)).collect(Collectors.toCollection(TreeSet::new)));
+                    byRoute.put(
+                            method.toUpperCase(Locale.ROOT) + " " + route,
+                            Stream.concat(namesIn(item), namesIn(operation))
+                                    .collect(Collectors.toCollection(TreeSet::new)));
                 }
             }
         }
@@ -46,16 +49,22 @@ final class QueryValidator implements Handler<RoutingContext> {
     }
 
     private static Stream<String> namesIn(JsonObject item) {
-        return item.getJsonArray("parameters", new JsonArray()).stream().map(JsonObject.class::cast)
-            .filter(parameter -> "query".equals(parameter.getString("in"))).map(parameter -> parameter.getString("name"));
+        return item.getJsonArray("parameters", new JsonArray()).stream()
+                .map(JsonObject.class::cast)
+                .filter(parameter -> "query".equals(parameter.getString("in")))
+                .map(parameter -> parameter.getString("name"));
     }
 
     @Override
     public void handle(RoutingContext context) {
         for (String name : context.queryParams().names()) {
             if (!known.contains(name)) {
-                throw ProblemException.badField(name, "is not a known query parameter; "
-                    + (known.isEmpty() ? "this request takes none" : "expected one of " + String.join(", ", known)));
+                throw ProblemException.badField(
+                        name,
+                        "is not a known query parameter; "
+                                + (known.isEmpty()
+                                        ? "this request takes none"
+                                        : "expected one of " + String.join(", ", known)));
             }
             if (context.queryParams().getAll(name).size() > 1) {
                 throw ProblemException.badField(name, "must be specified only once");

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.producer;
 
-import java.util.Collections;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.OverloadedException;
@@ -10,6 +9,7 @@ import io.headrace.client.internal.write.PendingEvent;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -28,14 +28,16 @@ final class EventSequence {
         private boolean isStored;
 
         NumberedEvent(StreamRecord<byte[]> record, double keylessPosition, boolean isBatched) {
-this.isBatched = isBatched;
+            this.isBatched = isBatched;
             event = PendingEvent.of(record, keylessPosition, this);
             event.markAccepted(System.nanoTime());
         }
 
-boolean isStored() { return isStored; }
+        boolean isStored() {
+            return isStored;
+        }
 
-@Override
+        @Override
         public void onDurable(long heldBytes) {
             acknowledged.tryComplete();
         }
@@ -48,10 +50,10 @@ boolean isStored() { return isStored; }
 
     private final long maxBytes;
     private final NavigableMap<Long, NumberedEvent> pending = new TreeMap<>();
-private RecoveredSequence recovered = RecoveredSequence.upTo(0);
-private long acknowledged;
-private long stored;
-private long highestStored;
+    private RecoveredSequence recovered = RecoveredSequence.upTo(0);
+    private long acknowledged;
+    private long stored;
+    private long highestStored;
     private long accepted;
     private long heldBytes;
 
@@ -69,12 +71,18 @@ private long highestStored;
     }
 
     /** Returns the last acknowledged sequence number, which is at most {@link #stored}. */
-    long acknowledged() { return acknowledged; }
+    long acknowledged() {
+        return acknowledged;
+    }
 
-    long highestStored() { return highestStored; }
+    long highestStored() {
+        return highestStored;
+    }
 
     /** Returns whether an event is stored although an earlier one may not be. */
-    boolean hasGaps() { return highestStored > stored; }
+    boolean hasGaps() {
+        return highestStored > stored;
+    }
 
     /** Returns the sequence number up to which all events are stored. */
     long stored() {
@@ -104,7 +112,9 @@ private long highestStored;
         List<Boolean> areNew = new ArrayList<>(Collections.nCopies(known, false));
         added.forEach(numbered -> areNew.add(add(numbered)));
         NumberedEvent last = pending.get(first + batch.size() - 1);
-        return last == null ? Future.succeededFuture(areNew) : last.acknowledged.future().map(areNew);
+        return last == null
+                ? Future.succeededFuture(areNew)
+                : last.acknowledged.future().map(areNew);
     }
 
     /** Adds the next event. Returns false if a previous writer has stored it. */

@@ -1,11 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.producer;
 
-import io.headrace.client.OutOfSequenceException;
-import java.util.ArrayList;
-import java.util.List;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NumberedWriter;
+import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.OverloadedException;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
@@ -20,6 +18,8 @@ import io.headrace.client.internal.producer.EventSequence.NumberedEvent;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
 import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -57,10 +57,10 @@ public final class IdempotentProducer {
     /** Valid once the writer has opened. */
     private StreamFormat format = StreamFormat.VALUES;
 
-/** The highest sequence number that previous writers have stored. */
-private long recoveredHighest;
+    /** The highest sequence number that previous writers have stored. */
+    private long recoveredHighest;
 
-private @Nullable Future<Void> openFuture;
+    private @Nullable Future<Void> openFuture;
 
     /** The total size of events submitted before the writer opened. Their processing is deferred until then. */
     private long waitingBytes;
@@ -98,15 +98,18 @@ private @Nullable Future<Void> openFuture;
 
     /** Completes with the last stored sequence number once all accepted events are stored. */
     public Future<Long> lastSequence() {
-        return open().compose(opened -> events.awaitDrained())
-                .compose(drained -> checkStream().compose(checked -> events.acknowledged() < recoveredHighest
-                   ? Future.failedFuture(incompleteError()) : Future.succeededFuture(events.acknowledged())));
+        return open().compose(opened -> events.awaitDrained()).compose(drained -> checkStream()
+                .compose(checked -> events.acknowledged() < recoveredHighest
+                        ? Future.failedFuture(incompleteError())
+                        : Future.succeededFuture(events.acknowledged())));
     }
 
     /** No number is safe to continue from with new events: they would be mistaken for duplicates, or leave gaps. */
     private OutOfSequenceException incompleteError() {
-        return new OutOfSequenceException("events " + (events.acknowledged() + 1) + " to " + recoveredHighest + " of producer " + producer
-            + " may be only partly stored; resend them unchanged, or use a new producer name", events.acknowledged());
+        return new OutOfSequenceException(
+                "events " + (events.acknowledged() + 1) + " to " + recoveredHighest + " of producer " + producer
+                        + " may be only partly stored; resend them unchanged, or use a new producer name",
+                events.acknowledged());
     }
 
     /** Writes an event. Completes with true once it is durable, or with false if it is a duplicate. */
@@ -128,8 +131,9 @@ private @Nullable Future<Void> openFuture;
         List<NumberedEvent> batch = new ArrayList<>(records.size());
         for (StreamRecord<byte[]> record : records) {
             if (!record.isTombstone() && record.value().length > EventFrames.MAX_EVENT) {
-                return Future.failedFuture(new IllegalArgumentException(
-                    "event size must be at most 8 MiB for a numbered writer, got " + record.value().length + " bytes"));
+                return Future.failedFuture(
+                        new IllegalArgumentException("event size must be at most 8 MiB for a numbered writer, got "
+                                + record.value().length + " bytes"));
             }
             batch.add(new NumberedEvent(record, keylessPosition, isBatched));
         }
@@ -152,11 +156,12 @@ private @Nullable Future<Void> openFuture;
         if (error != null) {
             return Future.failedFuture(error);
         }
-for (NumberedEvent event : batch) {
-IllegalArgumentException rejection = event.event.applyFormat(stream, format, EventFrames.MAX_EVENT);
-        if (rejection != null) {
-            return Future.failedFuture(rejection);
-}        }
+        for (NumberedEvent event : batch) {
+            IllegalArgumentException rejection = event.event.applyFormat(stream, format, EventFrames.MAX_EVENT);
+            if (rejection != null) {
+                return Future.failedFuture(rejection);
+            }
+        }
         long before = events.accepted();
         Future<List<Boolean>> stored = events.accept(sequence, batch);
         // A gap error includes the last sequence number, so it also depends on cached state.
@@ -235,7 +240,10 @@ IllegalArgumentException rejection = event.event.applyFormat(stream, format, Eve
                         format = found;
                         return fencer.recover();
                     })
-                    .onSuccess(recovered -> { recoveredHighest = recovered.highest(); events.beginAfter(recovered); })
+                    .onSuccess(recovered -> {
+                        recoveredHighest = recovered.highest();
+                        events.beginAfter(recovered);
+                    })
                     .onFailure(cause -> fail(ClientErrors.of(cause)))
                     .onComplete(done -> timeout.cancel())
                     .mapEmpty();

@@ -56,14 +56,19 @@ final class ProducerEntry {
         static Session of(long value) {
             return value == ABSENT
                     ? new Session(0, false, 0, false)
-                    : new Session((int) (value >>> GENERATION_SHIFT), ((value >>> OPEN_SHIFT) & 1) == 1, (int) value & ~PARALLEL_BIT, (value & PARALLEL_BIT) != 0);
+                    : new Session(
+                            (int) (value >>> GENERATION_SHIFT),
+                            ((value >>> OPEN_SHIFT) & 1) == 1,
+                            (int) value & ~PARALLEL_BIT,
+                            (value & PARALLEL_BIT) != 0);
         }
 
         /** Encodes the session as {@code 30 bits generation | 1 bit open | 1 bit zero | 1 bit parallel | 30 bits epoch}. */
         long toValue() {
             return ((long) generation << GENERATION_SHIFT)
                     | (isOpen ? 1L << OPEN_SHIFT : 0)
-                    | (isParallel ? PARALLEL_BIT : 0) | Integer.toUnsignedLong(epoch);
+                    | (isParallel ? PARALLEL_BIT : 0)
+                    | Integer.toUnsignedLong(epoch);
         }
 
         Session nextGeneration() {

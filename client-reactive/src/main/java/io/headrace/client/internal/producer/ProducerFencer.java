@@ -1,11 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.producer;
 
-import io.headrace.client.StreamSegment;
-import java.util.stream.Stream;
-import java.util.HashMap;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamSegment;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
@@ -21,8 +19,10 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Fences a producer's previous writers and recovers its last stored sequence number. Confined to the event loop. */
 final class ProducerFencer {
@@ -48,18 +48,27 @@ final class ProducerFencer {
             return Future.succeededFuture(RecoveredSequence.upTo(entry.number()));
         }
         return segmentsOf(session).compose(this::bindAll).compose(found -> entry.checkNotFenced()
-            .map(session.isParallel() ? found : RecoveredSequence.upTo(found.highest())));
+                .map(session.isParallel() ? found : RecoveredSequence.upTo(found.highest())));
     }
 
     /** Fetches the segments that a session may have written to. */
     private Future<List<StreamSegment>> segmentsOf(Session session) {
         StreamMetadataCalls streams = resources.streams();
-        return streams.head(stream).compose(head -> streams.segmentsBetween(stream, head, Map.of())).compose(all -> {
-            Stream<Integer> later = all.stream().map(SegmentName::epochOf).filter(epoch -> session.isParallel() && epoch > session.epoch());
-            List<Future<List<StreamSegment>>> epochs = Stream.concat(Stream.of(session.epoch()), later).distinct()
-                .map(epoch -> segmentsOf(epoch, all)).toList();
-            return Future.all(epochs).map(done -> epochs.stream().flatMap(epoch -> epoch.result().stream()).distinct().toList());
-        });
+        return streams.head(stream)
+                .compose(head -> streams.segmentsBetween(stream, head, Map.of()))
+                .compose(all -> {
+                    Stream<Integer> later = all.stream()
+                            .map(SegmentName::epochOf)
+                            .filter(epoch -> session.isParallel() && epoch > session.epoch());
+                    List<Future<List<StreamSegment>>> epochs = Stream.concat(Stream.of(session.epoch()), later)
+                            .distinct()
+                            .map(epoch -> segmentsOf(epoch, all))
+                            .toList();
+                    return Future.all(epochs).map(done -> epochs.stream()
+                            .flatMap(epoch -> epoch.result().stream())
+                            .distinct()
+                            .toList());
+                });
     }
 
     /**
@@ -68,7 +77,8 @@ final class ProducerFencer {
      */
     private Future<List<StreamSegment>> segmentsOf(int epoch, List<Long> all) {
         return resources.streams().epochSegments(stream, epoch).map(reported -> reported.stream()
-            .map(segment -> new StreamSegment(originalId(segment.id(), all), segment.low(), segment.high())).toList());
+                .map(segment -> new StreamSegment(originalId(segment.id(), all), segment.low(), segment.high()))
+                .toList());
     }
 
     /**

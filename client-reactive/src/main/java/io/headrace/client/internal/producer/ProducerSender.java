@@ -1,9 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.producer;
 
-import java.util.LinkedHashSet;
-import java.util.HashSet;
-import java.util.Set;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.SealedException;
 import io.headrace.client.StreamName;
@@ -20,10 +17,12 @@ import io.headrace.client.internal.write.SegmentAppender;
 import io.headrace.client.internal.write.SegmentWriter;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Routes a producer's events to segments by key. The package documentation describes serial and parallel sessions.
@@ -56,7 +55,7 @@ final class ProducerSender implements SegmentWriter.Owner {
     private final StreamName stream;
     private final ProducerEntry entry;
     private final EventSequence events;
-private final SendWindow<SegmentWriter> window;
+    private final SendWindow<SegmentWriter> window;
     private final Consumer<HeadraceException> failureHandler;
 
     private State state = State.OUTDATED;
@@ -84,7 +83,7 @@ private final SendWindow<SegmentWriter> window;
         this.stream = stream;
         this.entry = entry;
         this.events = events;
-this.window = new SendWindow<>(events);
+        this.window = new SendWindow<>(events);
         this.failureHandler = failureHandler;
     }
 
@@ -121,11 +120,14 @@ this.window = new SendWindow<>(events);
             events.acknowledge(stored);
         } else if (!isRecording && stored > events.acknowledged()) {
             isRecording = true;
-            withRetries(() -> entry.recordSequence(stored)).onComplete(recorded -> {
-                isRecording = false;
-                events.acknowledge(stored);
-                send();
-            }, cause -> fail(ClientErrors.of(cause)));
+            withRetries(() -> entry.recordSequence(stored))
+                    .onComplete(
+                            recorded -> {
+                                isRecording = false;
+                                events.acknowledge(stored);
+                                send();
+                            },
+                            cause -> fail(ClientErrors.of(cause)));
         }
     }
 
@@ -212,14 +214,14 @@ this.window = new SendWindow<>(events);
                     .max()
                     .getAsInt();
             gapsEnd = events.hasGaps() ? events.highestStored() : Long.MAX_VALUE;
-Session next = events.hasGaps() ? entry.session() : entry.session().opened(epoch, wantsParallel);
+            Session next = events.hasGaps() ? entry.session() : entry.session().opened(epoch, wantsParallel);
             Future<Void> recorded =
                     next.equals(entry.session()) ? Future.succeededFuture() : entry.recordSequence(events.stored());
             return recorded.compose(done -> entry.updateSession(next)).onSuccess(updated -> {
                 disconnect();
                 routes = KeyRangeMap.of(segments, segment -> writer(segment.id()));
                 sealed.clear();
-window.rewind();
+                window.rewind();
             });
         });
     }
@@ -245,14 +247,17 @@ window.rewind();
     @Override
     public Future<Void> onSetUp(long lastNumber) {
         return entry.checkNotFenced()
-                .compose(checked ->
-                        lastNumber > Math.max(window.sent(), events.highestStored()) ? Future.failedFuture(entry.fencedError()) : Future.succeededFuture());
+                .compose(checked -> lastNumber > Math.max(window.sent(), events.highestStored())
+                        ? Future.failedFuture(entry.fencedError())
+                        : Future.succeededFuture());
     }
 
     @Override
     public void onDurable(List<PendingEvent> stored) {
         PendingEvent last = stored.get(stored.size() - 1);
-if (state != State.CLOSED) { window.onStored(routes.ownerAt(last.position()), last.sequence()); }
+        if (state != State.CLOSED) {
+            window.onStored(routes.ownerAt(last.position()), last.sequence());
+        }
     }
 
     @Override
@@ -262,11 +267,19 @@ if (state != State.CLOSED) { window.onStored(routes.ownerAt(last.position()), la
 
     @Override
     public void onSealed(SegmentWriter writer) {
-        if (state == State.SENDING) { state = State.OUTDATED; }
-sealed.add(writer.segmentId());
-finalSequenceOf(writer).onComplete(last -> {
-  if (state != State.CLOSED) { window.onSealed(writer, last); send(); }
-}, cause -> fail(ClientErrors.of(cause)));
+        if (state == State.SENDING) {
+            state = State.OUTDATED;
+        }
+        sealed.add(writer.segmentId());
+        finalSequenceOf(writer)
+                .onComplete(
+                        last -> {
+                            if (state != State.CLOSED) {
+                                window.onSealed(writer, last);
+                                send();
+                            }
+                        },
+                        cause -> fail(ClientErrors.of(cause)));
     }
 
     @Override

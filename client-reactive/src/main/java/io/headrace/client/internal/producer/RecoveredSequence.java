@@ -3,6 +3,7 @@ package io.headrace.client.internal.producer;
 
 import io.headrace.client.StreamSegment;
 import java.util.Map;
+
 /**
  * What a producer's previous writers have stored.
  *
@@ -10,14 +11,23 @@ import java.util.Map;
  * @param lastBySegment the last sequence number in each segment that may hold later events
  */
 record RecoveredSequence(long prefix, Map<StreamSegment, Long> lastBySegment) {
-    static RecoveredSequence upTo(long prefix) { return new RecoveredSequence(prefix, Map.of()); }
+    static RecoveredSequence upTo(long prefix) {
+        return new RecoveredSequence(prefix, Map.of());
+    }
 
     /** Returns the highest stored sequence number. */
-    long highest() { return lastBySegment.values().stream().reduce(prefix, Math::max); }
+    long highest() {
+        return lastBySegment.values().stream().reduce(prefix, Math::max);
+    }
 
     /** Returns whether an event after the prefix is stored, given its position in the key space. */
     boolean contains(long sequence, double position) {
-        return lastBySegment.entrySet().stream().anyMatch(last -> sequence <= last.getValue()
-            && last.getKey().low() <= position && position < last.getKey().high());
+        return lastBySegment.entrySet().stream()
+                .anyMatch(last -> sequence <= last.getValue() && covers(last.getKey(), position));
+    }
+
+    /** Must agree with routing, which assigns a position on a boundary to the lower segment. */
+    private static boolean covers(StreamSegment segment, double position) {
+        return position <= segment.high() && (position > segment.low() || segment.low() == 0);
     }
 }

@@ -1,14 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.producer;
 
+import io.headrace.client.internal.producer.EventSequence.NumberedEvent;
 import io.headrace.client.internal.write.PendingEvent;
-import java.util.function.DoubleFunction;
-import java.util.function.BiConsumer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
-import io.headrace.client.internal.producer.EventSequence.NumberedEvent;
+import java.util.function.BiConsumer;
+import java.util.function.DoubleFunction;
 
 /**
  * Decides which of a producer's events may be sent, and tracks those in flight. Confined to the event loop.
@@ -23,15 +23,23 @@ final class SendWindow<S> {
 
     private long sent;
 
-    SendWindow(EventSequence events) { this.events = events; }
+    SendWindow(EventSequence events) {
+        this.events = events;
+    }
 
     /** Returns the sequence number up to which all events have been sent or were already stored. */
-    long sent() { return sent; }
+    long sent() {
+        return sent;
+    }
 
-    boolean isEmpty() { return inFlight.isEmpty(); }
+    boolean isEmpty() {
+        return inFlight.isEmpty();
+    }
 
     /** Continues at the first event that is not stored. The window must be empty. */
-    void rewind() { sent = events.stored(); }
+    void rewind() {
+        sent = events.stored();
+    }
 
     /**
      * Passes all events that may be sent now to {@code sender}.

@@ -237,9 +237,13 @@ public final class PendingEvent {
     }
 
     /** Returns the producer's sequence number, or 0 if the event has none. */
-    public long sequence() { return sequence; }
+    public long sequence() {
+        return sequence;
+    }
 
-    public void setSequence(long number) { sequence = number; }
+    public void setSequence(long number) {
+        sequence = number;
+    }
 
     void link(@Nullable PendingEvent event) {
         next = event;

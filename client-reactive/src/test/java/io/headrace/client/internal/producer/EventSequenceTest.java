@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.producer;
 
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.OutOfSequenceException;
@@ -10,13 +9,15 @@ import io.headrace.client.StreamRecord;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.producer.EventSequence.NumberedEvent;
 import io.vertx.core.Future;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class EventSequenceTest {
     private final EventSequence events = new EventSequence(1000);
 
     private Future<Boolean> accept(long number) {
-        return events.accept(number, List.of(new NumberedEvent(StreamRecord.of(new byte[10]), 0, false))).map(areNew -> areNew.get(0));
+        return events.accept(number, List.of(new NumberedEvent(StreamRecord.of(new byte[10]), 0, false)))
+                .map(areNew -> areNew.get(0));
     }
 
     @Test
@@ -26,7 +27,8 @@ final class EventSequenceTest {
         Future<Boolean> first = accept(6);
         Future<Boolean> duplicate = accept(6);
         Future<Boolean> second = accept(7);
-        events.markStored(6);events.acknowledge(6);
+        events.markStored(6);
+        events.acknowledge(6);
         assertThat(first.result()).isTrue();
         assertThat(duplicate.result()).isFalse();
         assertThat(second.isComplete()).isFalse();

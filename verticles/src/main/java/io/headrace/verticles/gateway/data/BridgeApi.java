@@ -2,7 +2,6 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.Checkpoint;
-import io.headrace.client.ConflictException;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.StreamName;
@@ -50,7 +49,15 @@ final class BridgeApi {
 
     private static final Set<String> APPEND_FIELDS = Set.of("stream", "events", "producer", "sequence");
     private static final Set<String> JOIN_FIELDS = Set.of(
-            "address", "group", "reader", "streams", "from", "sessionTimeout", "maxAttempts", "onFailure", "deadLetterStream");
+            "address",
+            "group",
+            "reader",
+            "streams",
+            "from",
+            "sessionTimeout",
+            "maxAttempts",
+            "onFailure",
+            "deadLetterStream");
 
     private final HeadraceClient client;
     private final Context context;
@@ -160,10 +167,15 @@ final class BridgeApi {
         if (request.hasProducer()) {
             return appendNumbered(new ProducerRegistry.Name(stream, request.producer()), request.sequence(), events);
         }
-        return publisher.publishBatch(stream, events).map(pointers -> published(pointers.stream().map(pointer -> EventJson.putPointer(new JsonObject(), pointer)).toList()));
+        return publisher
+                .publishBatch(stream, events)
+                .map(pointers -> published(pointers.stream()
+                        .map(pointer -> EventJson.putPointer(new JsonObject(), pointer))
+                        .toList()));
     }
 
-    private Future<JsonObject> appendNumbered(ProducerRegistry.Name producer, long first, List<StreamRecord<byte[]>> events) {
+    private Future<JsonObject> appendNumbered(
+            ProducerRegistry.Name producer, long first, List<StreamRecord<byte[]>> events) {
         return producers.publishRequest(producer, first, events).map(areNew -> {
             List<JsonObject> results = new ArrayList<>();
             for (boolean isNew : areNew) {
@@ -189,25 +201,29 @@ final class BridgeApi {
         ConsumerOptions consumerOptions = request.consumerOptions();
         Reader reader =
                 new Reader(request.group(), Objects.requireNonNullElse(request.reader(), "bus-" + UUID.randomUUID()));
-        return memberships.prepare(reader, request.streams(), request.startsAtTail()).map(prepared -> {
-            if (isClosed) {
-                throw stoppedError();
-            }
-            if (members.size() >= MAX_MEMBERS) {
-                throw new ProblemException(429, "the bridge has reached its limit of " + MAX_MEMBERS + " members");
-            }
-            BridgeMember member = new BridgeMember(context, address, reader.name(), consumerOptions.sessionTimeout());
-            member.attach(memberships.join(
-                    reader,
-                    consumerOptions,
-                    reader.name(),
-                    member,
-                    stream -> {},
-                    Long.MAX_VALUE,
-                    () -> members.remove(member)));
-            members.add(member);
-            return JsonObject.of("op", "joined", "reader", reader.name());
-        });
+        return memberships
+                .prepare(reader, request.streams(), request.startsAtTail())
+                .map(prepared -> {
+                    if (isClosed) {
+                        throw stoppedError();
+                    }
+                    if (members.size() >= MAX_MEMBERS) {
+                        throw new ProblemException(
+                                429, "the bridge has reached its limit of " + MAX_MEMBERS + " members");
+                    }
+                    BridgeMember member =
+                            new BridgeMember(context, address, reader.name(), consumerOptions.sessionTimeout());
+                    member.attach(memberships.join(
+                            reader,
+                            consumerOptions,
+                            reader.name(),
+                            member,
+                            stream -> {},
+                            Long.MAX_VALUE,
+                            () -> members.remove(member)));
+                    members.add(member);
+                    return JsonObject.of("op", "joined", "reader", reader.name());
+                });
     }
 
     private Future<JsonObject> checkpoint(JsonBody body) {

@@ -1,14 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
-import io.headrace.client.EventPointer;
-import java.time.Instant;
-import java.util.Comparator;
-import java.util.Map;
-import java.util.ArrayList;
-import java.util.List;
 import io.headrace.client.DamagedDataException;
 import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.data.format.EventFilter;
 import io.headrace.verticles.gateway.data.format.EventJson;
@@ -21,6 +16,11 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +41,10 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
      *
      * @param isSorted whether events are sorted by time. They then have no positions, which follow the read order.
      */
-    record Timing(Function<List<EventPointer>, Future<Map<EventPointer, Instant>>> lookup, boolean isShown, boolean isSorted) {}
+    record Timing(
+            Function<List<EventPointer>, Future<Map<EventPointer, Instant>>> lookup,
+            boolean isShown,
+            boolean isSorted) {}
 
     private record Row(EventPointer pointer, JsonObject json) {}
 
@@ -51,8 +54,8 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     private final boolean isCompact;
     private final Function<StreamCursor, String> positionFormat;
     private final List<Row> events = new ArrayList<>();
-private @Nullable Timing timing;
-private boolean isResponding;
+    private @Nullable Timing timing;
+    private boolean isResponding;
     private @Nullable String start;
     private @Nullable Event<byte[]> last;
     private long characters;
@@ -81,8 +84,10 @@ private boolean isResponding;
         this.positionFormat = positionFormat;
     }
 
-/** Must be called before {@link #start}. */
-void setTiming(Timing newTiming) { timing = newTiming; }
+    /** Must be called before {@link #start}. */
+    void setTiming(Timing newTiming) {
+        timing = newTiming;
+    }
 
     /** @param from the start position, or null if the events are not contiguous, so that no position continues the page */
     void start(@Nullable String from, Flowable<Event<byte[]>> source, LargeEventFetcher largeEvents) {
@@ -98,9 +103,11 @@ void setTiming(Timing newTiming) { timing = newTiming; }
     }
 
     private JsonObject encode(Event<byte[]> event) {
-if (isCompact) { return EventJson.compact(event); }
-JsonObject json = EventJson.withPointer(event);
-return timing != null && timing.isSorted ? json : json.put(EventJson.POSITION, positionAfter(event));
+        if (isCompact) {
+            return EventJson.compact(event);
+        }
+        JsonObject json = EventJson.withPointer(event);
+        return timing != null && timing.isSorted ? json : json.put(EventJson.POSITION, positionAfter(event));
     }
 
     private String positionAfter(Event<byte[]> event) {
@@ -124,7 +131,9 @@ return timing != null && timing.isSorted ? json : json.put(EventJson.POSITION, p
 
     @Override
     public Future<Void> onEvent(Entry entry) {
-if (isResponding) { return Future.succeededFuture(); }
+        if (isResponding) {
+            return Future.succeededFuture();
+        }
         // Keep only the position, because a large value is no longer covered by a reservation.
         last = entry.event.map(value -> new byte[0]);
         scannedEvents++;
@@ -156,9 +165,15 @@ if (isResponding) { return Future.succeededFuture(); }
     }
 
     private Future<Void> respond(boolean isCaughtUp) {
-        if (isResponding) { return Future.succeededFuture(); }
+        if (isResponding) {
+            return Future.succeededFuture();
+        }
         isResponding = true;
-        return timing == null ? send(isCaughtUp) : applyTimes(timing).onFailure(cause -> request.fail(HttpErrorMapper.map(cause))).compose(applied -> send(isCaughtUp));
+        return timing == null
+                ? send(isCaughtUp)
+                : applyTimes(timing)
+                        .onFailure(cause -> request.fail(HttpErrorMapper.map(cause)))
+                        .compose(applied -> send(isCaughtUp));
     }
 
     private Future<?> applyTimes(Timing use) {
@@ -168,14 +183,17 @@ if (isResponding) { return Future.succeededFuture(); }
             }
             for (Row row : events) {
                 Instant time = times.get(row.pointer);
-                if (use.isShown && time != null) { row.json.put(EventJson.RECEIVED, time.toEpochMilli()); }
+                if (use.isShown && time != null) {
+                    row.json.put(EventJson.RECEIVED, time.toEpochMilli());
+                }
             }
             return times;
         });
     }
 
     private Future<Void> send(boolean isCaughtUp) {
-        JsonObject page = new JsonObject().put("events", new JsonArray(events.stream().map(Row::json).toList()));
+        JsonObject page = new JsonObject()
+                .put("events", new JsonArray(events.stream().map(Row::json).toList()));
         if (start != null) {
             page.put("next", last == null ? start : positionAfter(last)).put(ReadRequest.CAUGHT_UP, isCaughtUp);
         }

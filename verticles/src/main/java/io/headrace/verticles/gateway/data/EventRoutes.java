@@ -2,8 +2,6 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.NumberedWriter;
-import java.util.List;
-import io.headrace.client.EventPointer;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
@@ -22,6 +20,7 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** HTTP routes that publish events and read them from a given position. */
@@ -30,17 +29,23 @@ final class EventRoutes {
 
     private static final int MAX_EVENTS = 1_000;
     private static final int DEFAULT_EVENTS = 100;
-private static final List<String> KEY_PARAMETERS = List.of("key", "keyBase64", "routingKey", "keyField", "routingKeyField");
+    private static final List<String> KEY_PARAMETERS =
+            List.of("key", "keyBase64", "routingKey", "keyField", "routingKeyField");
 
     private final GatewayPublisher publisher;
-private final ProducerRegistry producers;
+    private final ProducerRegistry producers;
     private final GatewayReader reader;
     private final RequestBodyReader bodyReader;
     private final DataOptions options;
 
-    EventRoutes(GatewayPublisher publisher, ProducerRegistry producers, GatewayReader reader, RequestBodyReader bodyReader, DataOptions options) {
+    EventRoutes(
+            GatewayPublisher publisher,
+            ProducerRegistry producers,
+            GatewayReader reader,
+            RequestBodyReader bodyReader,
+            DataOptions options) {
         this.publisher = publisher;
-this.producers = producers;
+        this.producers = producers;
         this.reader = reader;
         this.bodyReader = bodyReader;
         this.options = options;
@@ -68,7 +73,7 @@ this.producers = producers;
         String type = context.request().getHeader("Content-Type");
         RecordParser parser = parser(context);
         BatchTarget target = target(context, stream);
-Future<PublishResult> published = type != null && type.startsWith("application/x-ndjson")
+        Future<PublishResult> published = type != null && type.startsWith("application/x-ndjson")
                 ? bodyReader.read(
                         context,
                         NdjsonPublisher.LINES_PER_BATCH,
@@ -87,7 +92,9 @@ Future<PublishResult> published = type != null && type.startsWith("application/x
         }
         ProducerRegistry.Name name = new ProducerRegistry.Name(stream, QueryParameters.get(context, "producer", ""));
         long first = QueryParameters.positive(context, "sequence", NumberedWriter.MAX_SEQUENCE, 1);
-        return (index, batch) -> producers.publishRequest(name, first + index, batch).map(areNew -> PublishResult.numbered(first + index, areNew));
+        return (index, batch) -> producers
+                .publishRequest(name, first + index, batch)
+                .map(areNew -> PublishResult.numbered(first + index, areNew));
     }
 
     private static Future<PublishResult> publishSingle(BatchTarget target, RecordParser parser, byte[] body) {
@@ -101,7 +108,9 @@ Future<PublishResult> published = type != null && type.startsWith("application/x
     }
 
     private static RecordParser parser(RoutingContext context) {
-        List<String> sources = KEY_PARAMETERS.stream().filter(name -> !QueryParameters.get(context, name, "").isEmpty()).toList();
+        List<String> sources = KEY_PARAMETERS.stream()
+                .filter(name -> !QueryParameters.get(context, name, "").isEmpty())
+                .toList();
         if (sources.size() > 1) {
             throw ProblemException.badField(sources.get(1), "cannot be combined with " + sources.get(0));
         }
@@ -171,16 +180,20 @@ Future<PublishResult> published = type != null && type.startsWith("application/x
         ReadRequest request = readRequest(context, from);
         boolean isLast = request.last() > 0;
         // The last events end at the tail, so by default the page must not end earlier.
-        int limit = (int) QueryParameters.positive(context, "limit", MAX_EVENTS, isLast ? MAX_EVENTS + 1 : DEFAULT_EVENTS);
+        int limit =
+                (int) QueryParameters.positive(context, "limit", MAX_EVENTS, isLast ? MAX_EVENTS + 1 : DEFAULT_EVENTS);
         EventPage page = new EventPage(context, limit, request.filter(), batchesPositions(context), reader::format);
         boolean showsTimes = selects(context, EventJson.RECEIVED, "true", "false");
         if (isLast || showsTimes) {
-            page.setTiming(new EventPage.Timing(pointers -> reader.receiveTimes(request.stream(), pointers), showsTimes, isLast));
+            page.setTiming(new EventPage.Timing(
+                    pointers -> reader.receiveTimes(request.stream(), pointers), showsTimes, isLast));
         }
-        reader.resolvePage(request).onSuccess(bounds -> page.start(
-                bounds.start() instanceof ReadFrom.Cut cut ? ReadPositionFormat.format(cut.cut()) : from,
-                reader.read(request.stream(), bounds.start(), bounds.tail()), reader.largeEvents()))
-            .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
+        reader.resolvePage(request)
+                .onSuccess(bounds -> page.start(
+                        bounds.start() instanceof ReadFrom.Cut cut ? ReadPositionFormat.format(cut.cut()) : from,
+                        reader.read(request.stream(), bounds.start(), bounds.tail()),
+                        reader.largeEvents()))
+                .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
     }
 
     private static void respond(RoutingContext context, AsyncResult<JsonObject> done) {

@@ -1,9 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
-import io.reactivex.rxjava3.core.Single;
-import java.util.function.Function;
-import java.util.List;
 import io.headrace.client.EventPointer;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
@@ -16,13 +13,16 @@ import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriterOptions;
 import io.headrace.verticles.gateway.ResponseDeadline;
+import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Function;
 
 /**
  * Publishes events for all connections, using one writer per stream. Per-connection writers would leave writer state in

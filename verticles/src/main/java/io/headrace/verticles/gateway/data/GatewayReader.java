@@ -1,13 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
-import io.headrace.client.EventPointer;
-import java.time.Instant;
-import java.util.Map;
-import java.util.List;
-import io.headrace.codecs.flow.ByteBudget;
-import io.vertx.core.Promise;
 import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
 import io.headrace.client.EventReader;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReadFrom;
@@ -15,6 +10,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
 import io.headrace.verticles.gateway.data.format.ReadRequest;
@@ -27,22 +23,30 @@ import io.headrace.verticles.vertx.VertxInternals;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reads streams for the pages and subscriptions of one event loop, to which it is confined. */
 final class GatewayReader implements FeedEnvironment {
-/** The approximate memory of a search for the last events. */
-private static final long SEARCH_BYTES = 1 << 20;
+    /** The approximate memory of a search for the last events. */
+    private static final long SEARCH_BYTES = 1 << 20;
 
-/** Makes searches take turns when many subscribers connect at once. */
-private final ByteBudget searchBudget = new ByteBudget(8 * SEARCH_BYTES);
+    /** The limit on running and waiting searches, which can outlive their connections. */
+    private static final int MAX_SEARCHES = 1_024;
+
+    /** Makes searches take turns when many subscribers connect at once. */
+    private final ByteBudget searchBudget = new ByteBudget(8 * SEARCH_BYTES);
 
     private final HeadraceClient client;
     private final Context context;
     private final LargeEventFetcher largeEvents;
     private final SubscriptionHub hub;
+    private int searches;
     private volatile BooleanSupplier hasOlderNodes = () -> false;
 
     /** @param maxBytes see {@link SubscriptionHub} */
@@ -79,7 +83,9 @@ private final ByteBudget searchBudget = new ByteBudget(8 * SEARCH_BYTES);
 
     /** Checks that the stream supports the request's filter, and resolves a time or count to a stream cut. */
     private Future<ReadFrom> resolve(ReadRequest request) {
-if (request.last() > 0) { return findLast(request).map(PageBounds::start); }
+        if (request.last() > 0) {
+            return findLast(request).map(PageBounds::start);
+        }
         return checkFilter(request)
                 .compose(checked -> request.from() instanceof ReadFrom.Time
                         ? RxFutureAdapter.toFuture(
@@ -92,17 +98,34 @@ if (request.last() > 0) { return findLast(request).map(PageBounds::start); }
     record PageBounds(ReadFrom start, StreamCut tail) {}
 
     Future<PageBounds> resolvePage(ReadRequest request) {
-        return request.last() > 0 ? findLast(request) : resolve(request).compose(start -> tail(request.stream())
-            .map(tail -> new PageBounds(start instanceof ReadFrom.Latest ? ReadFrom.cut(tail) : start, tail)));
+        return request.last() > 0
+                ? findLast(request)
+                : resolve(request).compose(start -> tail(request.stream())
+                        .map(tail ->
+                                new PageBounds(start instanceof ReadFrom.Latest ? ReadFrom.cut(tail) : start, tail)));
     }
 
     private Future<PageBounds> findLast(ReadRequest request) {
+        if (searches == MAX_SEARCHES) {
+            return Future.failedFuture(new ProblemException(
+                    503, "limit of " + MAX_SEARCHES + " pending searches for the last events reached; retry later"));
+        }
+        searches++;
         Promise<Void> admitted = Promise.promise();
         searchBudget.reserve(SEARCH_BYTES, admitted::complete);
-        return admitted.future().compose(reserved -> checkFilter(request)).compose(checked -> tail(request.stream())).compose(tail -> {
-            LastEventsSearch search = new LastEventsSearch(client.administration(), reader(request.stream(), ReadFrom.earliest()), request, tail);
-            return RxFutureAdapter.toFuture(context, search.run()).map(start -> new PageBounds(ReadFrom.cut(start), tail));
-        }).andThen(done -> searchBudget.release(SEARCH_BYTES));
+        return admitted.future()
+                .compose(reserved -> checkFilter(request))
+                .compose(checked -> tail(request.stream()))
+                .compose(tail -> {
+                    LastEventsSearch search = new LastEventsSearch(
+                            client.administration(), reader(request.stream(), ReadFrom.earliest()), request, tail);
+                    return RxFutureAdapter.toFuture(context, search.run())
+                            .map(start -> new PageBounds(ReadFrom.cut(start), tail));
+                })
+                .andThen(done -> {
+                    searches--;
+                    searchBudget.release(SEARCH_BYTES);
+                });
     }
 
     /** See {@link ReceiveTimeLookup#of}. */

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
-import io.headrace.client.EventPointer;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
@@ -58,7 +57,8 @@ final class NdjsonPublisher {
     /**
      * Publishes all lines, or none if any line is invalid. Completes once all are durable.
      */
-    static Future<PublishResult> publish(GatewayPublisher publisher, StreamName stream, BatchTarget target, RecordParser parser, byte[] body) {
+    static Future<PublishResult> publish(
+            GatewayPublisher publisher, StreamName stream, BatchTarget target, RecordParser parser, byte[] body) {
         EventLineReader lines = EventLineReader.of(body);
         long firstWithMetadata = 0;
         for (byte[] line = next(lines); line != null; line = next(lines)) {
@@ -119,10 +119,14 @@ final class NdjsonPublisher {
             done.complete(stored);
             return;
         }
-        Future.succeededFuture(batch).compose(events -> target.publish(stored.events(), events)).onComplete(result -> {
-            stored = stored.followedBy(result);
-            publishBatch();
-        }, cause -> done.fail(withStoredCount(cause)));
+        Future.succeededFuture(batch)
+                .compose(events -> target.publish(stored.events(), events))
+                .onComplete(
+                        result -> {
+                            stored = stored.followedBy(result);
+                            publishBatch();
+                        },
+                        cause -> done.fail(withStoredCount(cause)));
     }
 
     private Throwable withStoredCount(Throwable cause) {

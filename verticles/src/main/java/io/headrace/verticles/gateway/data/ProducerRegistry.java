@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
-import java.util.List;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.NotFoundException;
@@ -20,6 +19,7 @@ import io.vertx.core.Promise;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +40,8 @@ final class ProducerRegistry {
     private static final Owner REQUESTS = new RequestOwner();
 
     private static final class RequestOwner implements Owner {
-        @Override public void onTakenOver(Name name) {}
+        @Override
+        public void onTakenOver(Name name) {}
     }
 
     /** Identifies a producer on a stream. */
@@ -78,9 +79,16 @@ final class ProducerRegistry {
         int inFlight;
         int idleTicks;
 
-void confirm() { if (confirmedBy == 0) { confirmedBy = writers; } }
+        void confirm() {
+            if (confirmedBy == 0) {
+                confirmedBy = writers;
+            }
+        }
 
-void forgetSequence() { last = 0; confirmedBy = 0; }
+        void forgetSequence() {
+            last = 0;
+            confirmedBy = 0;
+        }
 
         void closeWriter() {
             if (writer != null) {
@@ -109,7 +117,7 @@ void forgetSequence() { last = 0; confirmedBy = 0; }
         return withWriter(name, state, NumberedWriter::last).map(last -> {
             if (state.owner == owner) {
                 state.last = Math.max(state.last, last);
-state.confirm();
+                state.confirm();
             }
             return last;
         });
@@ -117,7 +125,9 @@ state.confirm();
 
     /** Publishes an event. Completes with true once it is durable, or with false if it is a duplicate. */
     Future<Boolean> publish(Name name, Owner owner, long sequence, StreamRecord<byte[]> event) {
-        return write(name, owner, sequence, 1, writer -> writer.writeRecord(sequence, event).map(isNew -> List.of(isNew))).map(areNew -> areNew.get(0));
+        return write(name, owner, sequence, 1, writer -> writer.writeRecord(sequence, event)
+                        .map(isNew -> List.of(isNew)))
+                .map(areNew -> areNew.get(0));
     }
 
     /** Publishes consecutive events; see {@link NumberedWriter#writeBatch}. */
@@ -125,7 +135,12 @@ state.confirm();
         return write(name, owner, first, events.size(), writer -> writer.writeBatch(first, events));
     }
 
-    private Future<List<Boolean>> write(Name name, Owner owner, long first, int count, Function<NumberedWriter<byte[]>, Single<List<Boolean>>> operation) {
+    private Future<List<Boolean>> write(
+            Name name,
+            Owner owner,
+            long first,
+            int count,
+            Function<NumberedWriter<byte[]>, Single<List<Boolean>>> operation) {
         ProducerState state = acquire(name, owner);
         long submitted = state.last;
         state.last = Math.max(submitted, first + count - 1);
@@ -153,19 +168,26 @@ state.confirm();
         ProducerState state = acquire(name, REQUESTS);
         NumberedWriter<byte[]> reused = state.writer;
         Function<NumberedWriter<byte[]>, Single<List<Boolean>>> operation = writer -> writer.writeBatch(first, events);
-        return withWriter(name, state, operation).recover(cause -> {
-            boolean mayBeOutdated = cause instanceof OutOfSequenceException || cause instanceof ConflictException || cause instanceof NotFoundException;
-            if (reused == null || !mayBeOutdated) {
-                return Future.failedFuture(cause);
-            }
-            if (state.writer == reused) {
-                state.closeWriter();
-            }
-            return withWriter(name, acquire(name, REQUESTS), operation);
-        })
-        // An earlier attempt of the same request may still be running elsewhere.
-        .recover(cause -> Future.failedFuture(cause instanceof ConflictException
-            ? new ProblemException(503, "producer " + name.producer + " was taken over by a concurrent request; retry") : cause));
+        return withWriter(name, state, operation)
+                .recover(cause -> {
+                    boolean mayBeOutdated = cause instanceof OutOfSequenceException
+                            || cause instanceof ConflictException
+                            || cause instanceof NotFoundException;
+                    if (reused == null || !mayBeOutdated) {
+                        return Future.failedFuture(cause);
+                    }
+                    if (state.writer == reused) {
+                        state.closeWriter();
+                    }
+                    return withWriter(name, acquire(name, REQUESTS), operation);
+                })
+                // An earlier attempt of the same request may still be running elsewhere.
+                .recover(cause -> Future.failedFuture(
+                        cause instanceof ConflictException
+                                ? new ProblemException(
+                                        503,
+                                        "producer " + name.producer + " was taken over by a concurrent request; retry")
+                                : cause));
     }
 
     private <R> Future<R> withWriter(
@@ -174,7 +196,7 @@ state.confirm();
         if (writer == null) {
             writer = client.numberedWriter(name.stream, name.producer, Serializers.bytes(), options);
             state.writer = writer;
-state.writers++;
+            state.writers++;
         }
         NumberedWriter<byte[]> activeWriter = writer;
         state.inFlight++;

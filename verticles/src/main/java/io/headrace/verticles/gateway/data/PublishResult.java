@@ -1,12 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
-import io.headrace.verticles.gateway.data.format.EventJson;
 import io.headrace.client.EventPointer;
-import org.jspecify.annotations.Nullable;
+import io.headrace.verticles.gateway.data.format.EventJson;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The outcome of publishing consecutive events, with the same fields over HTTP and WebSocket.
  *

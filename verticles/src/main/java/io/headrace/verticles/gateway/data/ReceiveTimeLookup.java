@@ -1,19 +1,20 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
-import io.headrace.verticles.gateway.data.format.EventJson;
 import io.headrace.client.Administration;
 import io.headrace.client.EventPointer;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
+import io.headrace.verticles.gateway.data.format.EventJson;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.Map;
 import java.util.List;
+import java.util.Map;
+
 /**
  * Looks up when the server received events. Each step covers one time index entry of every segment, so the cost depends
  * on the number of entries rather than events. Steps run one after another on the client's event loops.
@@ -24,7 +25,10 @@ final class ReceiveTimeLookup {
     private final Map<Long, Deque<EventPointer>> remaining = new HashMap<>();
     private final Map<EventPointer, Instant> times = new HashMap<>();
 
-    private ReceiveTimeLookup(Administration admin, StreamName stream) { this.admin = admin; this.stream = stream; }
+    private ReceiveTimeLookup(Administration admin, StreamName stream) {
+        this.admin = admin;
+        this.stream = stream;
+    }
 
     /**
      * Emits the earliest possible receive time of each event, except for events that have since been deleted.
@@ -32,22 +36,30 @@ final class ReceiveTimeLookup {
      * @param pointers in ascending order within each segment
      */
     static Single<Map<EventPointer, Instant>> of(Administration admin, StreamName stream, List<EventPointer> pointers) {
-        if (pointers.isEmpty()) { return Single.just(Map.of()); }
+        if (pointers.isEmpty()) {
+            return Single.just(Map.of());
+        }
         ReceiveTimeLookup lookup = new ReceiveTimeLookup(admin, stream);
         for (EventPointer pointer : pointers) {
-            lookup.remaining.computeIfAbsent(EventJson.segmentOf(pointer).id(), id -> new ArrayDeque<>()).add(pointer);
+            lookup.remaining
+                    .computeIfAbsent(EventJson.segmentOf(pointer).id(), id -> new ArrayDeque<>())
+                    .add(pointer);
         }
-        return Completable.defer(lookup::step).repeatUntil(lookup.remaining::isEmpty).toSingleDefault(lookup.times);
+        return Completable.defer(lookup::step)
+                .repeatUntil(lookup.remaining::isEmpty)
+                .toSingleDefault(lookup.times);
     }
 
     private Completable step() {
         return admin.timesOf(new StreamCut(stream, nextOffsets(0)))
-            .flatMap(found -> admin.eventsFrom(stream, nextOffsets(1)).doOnSuccess(ends -> assign(found, ends))).ignoreElement();
+                .flatMap(found -> admin.eventsFrom(stream, nextOffsets(1)).doOnSuccess(ends -> assign(found, ends)))
+                .ignoreElement();
     }
 
     private Map<Long, Long> nextOffsets(int shift) {
         Map<Long, Long> offsets = new HashMap<>();
-        remaining.forEach((segment, pointers) -> offsets.put(segment, pointers.element().offset() + shift));
+        remaining.forEach(
+                (segment, pointers) -> offsets.put(segment, pointers.element().offset() + shift));
         return offsets;
     }
 
@@ -57,7 +69,9 @@ final class ReceiveTimeLookup {
             long end = entryEnds.getOrDefault(segment, Long.MAX_VALUE);
             do {
                 EventPointer pointer = pointers.remove();
-                if (time != null) { times.put(pointer, time); }
+                if (time != null) {
+                    times.put(pointer, time);
+                }
             } while (!pointers.isEmpty() && pointers.element().offset() < end);
         });
         remaining.values().removeIf(Deque::isEmpty);

@@ -1,9 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
-import io.headrace.client.StreamCut;
-import io.reactivex.rxjava3.core.Flowable;
-import io.reactivex.rxjava3.core.Single;
 import io.headrace.client.ConflictException;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.GroupReader;
@@ -12,8 +9,11 @@ import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.reactivex.rxjava3.core.Completable;
+import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.util.List;
@@ -42,14 +42,21 @@ final class SocketMembershipManager {
      * @param startsAtTail whether a new group skips the existing events
      */
     Future<Void> prepare(Reader reader, List<StreamName> streams, boolean startsAtTail) {
-        Completable created =
-                streams.isEmpty() ? group(reader).configuration().ignoreElement() : configure(streams, startsAtTail).flatMapCompletable(desired -> createGroup(reader, desired));
+        Completable created = streams.isEmpty()
+                ? group(reader).configuration().ignoreElement()
+                : configure(streams, startsAtTail).flatMapCompletable(desired -> createGroup(reader, desired));
         return RxFutureAdapter.toFuture(context, created.toSingleDefault(true)).mapEmpty();
     }
 
     private Single<ReaderGroupConfiguration> configure(List<StreamName> streams, boolean startsAtTail) {
-        ReaderGroupConfiguration fromHead = ReaderGroupConfiguration.of(streams.toArray(StreamName[]::new)).withRetention(Retention.BY_CHECKPOINT);
-        return startsAtTail ? Flowable.fromIterable(streams).concatMapSingle(client.administration()::tail).toMap(StreamCut::stream).map(fromHead::from) : Single.just(fromHead);
+        ReaderGroupConfiguration fromHead =
+                ReaderGroupConfiguration.of(streams.toArray(StreamName[]::new)).withRetention(Retention.BY_CHECKPOINT);
+        return startsAtTail
+                ? Flowable.fromIterable(streams)
+                        .concatMapSingle(client.administration()::tail)
+                        .toMap(StreamCut::stream)
+                        .map(fromHead::from)
+                : Single.just(fromHead);
     }
 
     /** Creates the group. Accepts an existing group with the same streams, regardless of its other settings. */

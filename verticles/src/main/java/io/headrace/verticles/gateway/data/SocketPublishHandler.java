@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
-import java.util.List;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.codecs.flow.ByteBudget;
@@ -14,6 +13,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -53,7 +53,11 @@ final class SocketPublishHandler implements ProducerRegistry.Owner {
 
     /** @param bytes the message size */
     void publish(String id, SocketMessage message, int bytes) {
-if (message.isBatch()) { publishBatch(id, message, bytes); } else { publishSingle(id, message, bytes); }
+        if (message.isBatch()) {
+            publishBatch(id, message, bytes);
+        } else {
+            publishSingle(id, message, bytes);
+        }
     }
 
     private void publishBatch(String id, SocketMessage message, int messageBytes) {
@@ -64,15 +68,21 @@ if (message.isBatch()) { publishBatch(id, message, bytes); } else { publishSingl
         if (message.hasTransaction()) {
             UUID transaction = message.transaction();
             transactions.checkOpen(transaction);
-            store(id, bytes, () -> Future.join(events.stream().map(event -> transactions.publish(transaction, event)).toList()).map(response.put("events", events.size())));
+            store(id, bytes, () -> Future.join(events.stream()
+                            .map(event -> transactions.publish(transaction, event))
+                            .toList())
+                    .map(response.put("events", events.size())));
         } else if (message.hasProducer()) {
             long first = message.sequence();
             Name name = claim(new Name(message.stream(), message.producer()));
             // The producer can be taken over while the batch waits for capacity.
-            store(id, bytes, () -> producers.publishBatch(claim(name), this, first, events).map(areNew -> PublishResult.numbered(first, areNew).addTo(response)));
+            store(id, bytes, () -> producers
+                    .publishBatch(claim(name), this, first, events)
+                    .map(areNew -> PublishResult.numbered(first, areNew).addTo(response)));
         } else {
             StreamName stream = message.stream();
-            store(id, bytes, () -> publisher.publishBatch(stream, events).map(pointers -> PublishResult.of(pointers).addTo(response)));
+            store(id, bytes, () -> publisher.publishBatch(stream, events).map(pointers -> PublishResult.of(pointers)
+                    .addTo(response)));
         }
     }
 

@@ -18,6 +18,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -90,6 +91,23 @@ final class ProducerRegistryTest {
                 .flatMap(deleted -> admin.createStream(NAME.stream(), StreamConfiguration.fixed(1)))
                 .ignoreElement()
                 .blockingAwait();
+    }
+
+    private List<Boolean> request(ProducerRegistry registry, int first, int count) throws Exception {
+        return callOnContext(() ->
+                registry.publishRequest(NAME, first, Collections.nCopies(count, StreamRecord.of(new byte[] {1}))));
+    }
+
+    @Test
+    void acceptsRequestsThatAlternateBetweenEventLoops() throws Exception {
+        ProducerRegistry other = new ProducerRegistry(client, context, 1 << 20);
+        assertThat(request(producers, 1, 2)).containsExactly(true, true);
+        assertThat(request(other, 2, 2)).containsExactly(false, true);
+        assertThat(request(producers, 4, 1)).containsExactly(true);
+        assertThat(request(other, 4, 2)).containsExactly(false, true);
+        assertThatThrownBy(() -> request(producers, 7, 1)).hasMessageContaining("expected sequence number 6");
+        recreateStream();
+        assertThat(request(producers, 1, 1)).containsExactly(true);
     }
 
     @Test

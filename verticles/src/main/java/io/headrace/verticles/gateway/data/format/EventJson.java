@@ -12,7 +12,6 @@ import io.headrace.verticles.gateway.ProblemException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -32,7 +31,7 @@ public final class EventJson {
     public static final String BASE64 = "base64";
     public static final String POSITION = "position";
     public static final String POINTER = "pointer";
-public static final String RECEIVED = "received";
+    public static final String RECEIVED = "received";
 
     private static final String KEY = "key";
     private static final String KEY_BASE64 = "keyBase64";
@@ -46,7 +45,19 @@ public static final String RECEIVED = "received";
 
     /** Includes the fields that only reads produce, so that their output can be written again. */
     private static final Set<String> ENVELOPE_FIELDS = Set.of(
-            TEXT, BASE64, KEY, KEY_BASE64, TIMESTAMP, HEADERS, TOMBSTONE, POINTER, POSITION, SEGMENT, OFFSET, SIZE, RECEIVED);
+            TEXT,
+            BASE64,
+            KEY,
+            KEY_BASE64,
+            TIMESTAMP,
+            HEADERS,
+            TOMBSTONE,
+            POINTER,
+            POSITION,
+            SEGMENT,
+            OFFSET,
+            SIZE,
+            RECEIVED);
 
     private static final Set<String> HEADER_FIELDS = Set.of(NAME, TEXT, BASE64);
 

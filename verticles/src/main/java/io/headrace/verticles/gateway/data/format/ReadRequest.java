@@ -16,11 +16,13 @@ public record ReadRequest(StreamName stream, ReadFrom from, EventFilter filter, 
     public static final String FROM = "from";
     public static final String CAUGHT_UP = "caughtUp";
 
-private static final String LAST = "last:";
-private static final int MAX_LAST = 1_000;
+    private static final String LAST = "last:";
+    private static final int MAX_LAST = 1_000;
 
-/** Creates a request that starts at {@code from}. */
-public ReadRequest(StreamName stream, ReadFrom from, EventFilter filter, boolean wantsCaughtUp) { this(stream, from, filter, wantsCaughtUp, 0); }
+    /** Creates a request that starts at {@code from}. */
+    public ReadRequest(StreamName stream, ReadFrom from, EventFilter filter, boolean wantsCaughtUp) {
+        this(stream, from, filter, wantsCaughtUp, 0);
+    }
 
     /**
      * Reads the options from the fields of a message or query.
@@ -30,19 +32,22 @@ public ReadRequest(StreamName stream, ReadFrom from, EventFilter filter, boolean
     public static ReadRequest parse(StreamName stream, JsonBody fields, String defaultFrom) {
         try {
             String text = fields.textOr(FROM, defaultFrom);
-int last = text.startsWith(LAST) ? parseCount(text.substring(LAST.length())) : 0;
-ReadFrom from = last > 0 ? ReadFrom.latest() : ReadPositionFormat.parse(stream, text);
+            int last = text.startsWith(LAST) ? parseCount(text.substring(LAST.length())) : 0;
+            ReadFrom from = last > 0 ? ReadFrom.latest() : ReadPositionFormat.parse(stream, text);
             return new ReadRequest(stream, from, EventFilter.parse(fields), fields.flag(CAUGHT_UP), last);
         } catch (IllegalArgumentException e) {
             throw ProblemException.badField(FROM, "is invalid: " + e.getMessage());
         }
     }
 
-private static int parseCount(String text) {
- int count = text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : 0;
- if (count < 1 || count > MAX_LAST) { throw new IllegalArgumentException("last:N requires a number between 1 and " + MAX_LAST + ", got \"" + text + "\""); }
- return count;
-}
+    private static int parseCount(String text) {
+        int count = text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : 0;
+        if (count < 1 || count > MAX_LAST) {
+            throw new IllegalArgumentException(
+                    "last:N requires a number between 1 and " + MAX_LAST + ", got \"" + text + "\"");
+        }
+        return count;
+    }
 
     /** Returns whether the start is reported as a stream cut, from which a peer can resume before its first event. */
     public boolean reportsStart() {

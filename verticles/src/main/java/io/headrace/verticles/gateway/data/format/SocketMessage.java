@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data.format;
 
-import java.util.Set;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.FailurePolicy;
 import io.headrace.client.NumberedWriter;
@@ -16,6 +15,7 @@ import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +26,10 @@ public final class SocketMessage {
     public static final String DELIVERY = "delivery";
 
     private static final String DEAD_LETTER_STREAM = "deadLetterStream";
-private static final String EVENTS = "events";
-private static final Set<String> BATCH_FIELDS = Set.of("op", "id", "stream", EVENTS, "producer", "sequence", "transaction");
-private static final int MAX_BATCH_EVENTS = 1_000;
+    private static final String EVENTS = "events";
+    private static final Set<String> BATCH_FIELDS =
+            Set.of("op", "id", "stream", EVENTS, "producer", "sequence", "transaction");
+    private static final int MAX_BATCH_EVENTS = 1_000;
     private static final int MAX_ID_LENGTH = 64;
     private static final int MIN_SESSION_SECONDS = 2;
     private static final int MAX_SESSION_SECONDS = 600;
@@ -130,7 +131,9 @@ private static final int MAX_BATCH_EVENTS = 1_000;
         return EventJson.parse(body, event);
     }
 
-    public boolean isBatch() { return body.has(EVENTS); }
+    public boolean isBatch() {
+        return body.has(EVENTS);
+    }
 
     /** Returns the events of a batch. */
     public List<StreamRecord<byte[]>> records() {

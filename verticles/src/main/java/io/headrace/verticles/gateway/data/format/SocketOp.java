@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * neither may change.
  */
 public enum SocketOp {
-    PUBLISH(1, "publish", "stream key keyBase64 timestamp headers tombstone producer sequence transaction text base64 events"),
+    PUBLISH(
+            1,
+            "publish",
+            "stream key keyBase64 timestamp headers tombstone producer sequence transaction text base64 events"),
     SUBSCRIBE(2, "subscribe", "stream from permits key keyBase64 header caughtUp"),
     PERMIT(3, "permit", "permits"),
     UNSUBSCRIBE(4, "unsubscribe", ""),
@@ -23,7 +26,10 @@ public enum SocketOp {
     ABORT(8, "abort", "transaction"),
     RESUME(9, "resume", "stream transaction lease"),
     STATUS(10, "status", "stream transaction"),
-    JOIN(11, "join", "group reader streams from takeover permits sessionTimeout maxAttempts onFailure deadLetterStream"),
+    JOIN(
+            11,
+            "join",
+            "group reader streams from takeover permits sessionTimeout maxAttempts onFailure deadLetterStream"),
     ACKNOWLEDGE(12, "acknowledge", "position"),
     ACK(13, "ack", "delivery"),
     NACK(14, "nack", "delivery error"),

@@ -111,7 +111,11 @@ public final class SocketMessageTest {
         message.id();
         switch (message.op()) {
             case PUBLISH -> {
-                message.record();
+                if (message.isBatch()) {
+                    message.records();
+                } else {
+                    message.record();
+                }
                 if (message.hasTransaction()) {
                     message.transaction();
                 } else {
