@@ -84,8 +84,8 @@ final class HostilePeersIT {
     /** Existing connections are unaffected, and closing one frees capacity. */
     @Test
     void rejectsConnectionsAboveLimit() throws Exception {
-        try (ServerProcess server =
-                ServerProcess.standalone(temporary, temporary.resolve("data"), "--connections", "3")) {
+        try (ServerProcess server = ServerProcess.standalone(
+                temporary, temporary.resolve("data"), "--connections", "3", "--http-connections", "3")) {
             ReadyLine addresses = server.awaitReady();
             try (ReconnectingWriter bystander = new ReconnectingWriter(addresses::store, 1)) {
                 awaitProgress(bystander, server);

@@ -82,8 +82,8 @@ final class ManySocketsIT {
     void boundsMemoryOfIdleAndSlowSubscribers() throws Exception {
         Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
         assumeTrue(Files.isExecutable(jcmd) && Files.exists(Path.of("/proc/self/status")), "requires jcmd and Linux");
-        try (ServerProcess server = ServerProcess.standalone(
-                JAVA_OPTIONS, temporary, temporary.resolve("data"), "--connections", "6000", "--cache-mib", "64")) {
+        try (ServerProcess server =
+                ServerProcess.standalone(JAVA_OPTIONS, temporary, temporary.resolve("data"), "--cache-mib", "64")) {
             ReadyLine addresses = server.awaitReady();
             try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://" + addresses.controller()));
                     Writer writer = new Writer(client)) {

@@ -11,34 +11,33 @@ import io.vertx.ext.web.RoutingContext;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
  * Serves JVM diagnostics at {@code /debug/process}, {@code /debug/threads} and {@code /debug/heap} to local,
- * non-browser clients. Handles one request at a time because some diagnostics pause the JVM. Runs on the HTTP
- * listener's event loop.
+ * non-browser clients. Handles one request at a time because some diagnostics pause the JVM. Thread-safe.
  */
 public final class DebugRoutes {
     private static final List<String> BROWSER_AND_PROXY_HEADERS =
             List.of("Origin", "Sec-Fetch-Site", "Forwarded", "X-Forwarded-For", "X-Real-IP");
 
     private final Vertx vertx;
-    private boolean isBusy;
+    private final AtomicBoolean isBusy = new AtomicBoolean();
 
-    private DebugRoutes(Vertx vertx) {
+    public DebugRoutes(Vertx vertx) {
         this.vertx = vertx;
     }
 
     /** Adds the routes. */
-    public static void mount(ApiRouter router, Vertx vertx, String version) {
-        DebugRoutes routes = new DebugRoutes(vertx);
-        routes.serve(
+    public void mount(ApiRouter router, String version) {
+        serve(
                 router,
                 "process",
                 "application/json",
                 () -> JvmDiagnostics.process(version).encodePrettily() + "\n");
-        routes.serve(router, "threads", "text/plain; charset=utf-8", JvmDiagnostics::threads);
-        routes.serve(router, "heap", "text/plain; charset=utf-8", JvmDiagnostics::heap);
+        serve(router, "threads", "text/plain; charset=utf-8", JvmDiagnostics::threads);
+        serve(router, "heap", "text/plain; charset=utf-8", JvmDiagnostics::heap);
     }
 
     private void serve(ApiRouter router, String name, String type, Supplier<String> text) {
@@ -46,7 +45,7 @@ public final class DebugRoutes {
             if (!isLocal(context.request())) {
                 HttpResponses.problem(
                         context.request(), 403, "debug endpoints are available only to local, non-browser clients");
-            } else if (isBusy) {
+            } else if (!isBusy.compareAndSet(false, true)) {
                 HttpResponses.problem(context.request(), 503, "another debug request is in progress; retry shortly");
             } else {
                 respond(context, type, text);
@@ -55,9 +54,9 @@ public final class DebugRoutes {
     }
 
     private void respond(RoutingContext context, String type, Supplier<String> text) {
-        isBusy = true;
+
         vertx.executeBlocking(text::get)
-                .onComplete(done -> isBusy = false)
+                .onComplete(done -> isBusy.set(false))
                 .onSuccess(body -> context.response()
                         .putHeader("Content-Type", type)
                         .putHeader("Cache-Control", "no-store")

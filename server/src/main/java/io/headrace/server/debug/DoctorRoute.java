@@ -18,8 +18,7 @@ import java.util.function.Supplier;
 
 /**
  * Serves {@code GET /v1/doctor} with the {@code headrace doctor} findings for this server's machine, disk and cluster.
- * The checks write to disk and contact other processes, so results are cached for ten seconds. Confined to one event
- * loop.
+ * The checks write to disk and contact other processes, so results are cached for ten seconds. Thread-safe.
  */
 public final class DoctorRoute {
     private static final long CACHE_TTL_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -30,26 +29,31 @@ public final class DoctorRoute {
     private Future<JsonObject> latest = Future.failedFuture("checks have not run yet");
     private long lastRunNanos;
 
-    private DoctorRoute(Vertx vertx, Settings settings, Supplier<List<ReportedProblem>> problems) {
+    /** Creates the route; for {@code problems} see {@link Doctor#examineRunningServer}. */
+    public DoctorRoute(Vertx vertx, Settings settings, Supplier<List<ReportedProblem>> problems) {
         this.problems = problems;
         this.vertx = vertx;
         this.doctor = new Doctor(settings, Optional.empty());
     }
 
-    /** Adds the route; for {@code problems} see {@link Doctor#examineRunningServer}. */
-    public static void mount(
-            ApiRouter router, Vertx vertx, Settings settings, Supplier<List<ReportedProblem>> problems) {
-        router.get("/v1/doctor", Operation.ADMINISTER).handler(new DoctorRoute(vertx, settings, problems)::handle);
+    /** Adds the route. */
+    public void mount(ApiRouter router) {
+        router.get("/v1/doctor", Operation.ADMINISTER).handler(this::handle);
     }
 
-    private void handle(RoutingContext context) {
+    private synchronized Future<JsonObject> findings() {
         long now = System.nanoTime();
         if (latest.failed() || (latest.isComplete() && now - lastRunNanos > CACHE_TTL_NANOS)) {
             lastRunNanos = now;
             latest = vertx.executeBlocking(
                     () -> doctor.examineRunningServer(problems.get()).toJson(SecretMasker::mask), false);
         }
-        latest.onSuccess(json -> HttpResponses.json(context.request(), 200, json))
+        return latest;
+    }
+
+    private void handle(RoutingContext context) {
+        Future.fromCompletionStage(findings().toCompletionStage(), vertx.getOrCreateContext())
+                .onSuccess(json -> HttpResponses.json(context.request(), 200, json))
                 .onFailure(context::fail);
     }
 }

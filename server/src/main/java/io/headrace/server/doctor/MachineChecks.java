@@ -32,7 +32,10 @@ final class MachineChecks {
         checkDirectMemory(Server.cacheBytes(settings), directBytes, findings);
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             checkTotalMemory(Runtime.getRuntime().maxMemory() + directBytes, system.getTotalMemorySize(), findings);
-            checkOpenFiles(system.getMaxFileDescriptorCount(), settings.get(Settings.CONNECTIONS), findings);
+            checkOpenFiles(
+                    system.getMaxFileDescriptorCount(),
+                    2L * settings.get(Settings.CONNECTIONS) + settings.get(Settings.HTTP_CONNECTIONS),
+                    findings);
         }
     }
 
@@ -77,10 +80,10 @@ final class MachineChecks {
         }
     }
 
-    /** @param connections the connection limit per listener */
-    static void checkOpenFiles(long limit, int connections, Findings findings) {
+    /** @param connections the sum of the connection limits of the controller, the segment store and HTTP */
+    static void checkOpenFiles(long limit, long connections, Findings findings) {
         String found = "the open file limit is " + limit;
-        long needed = STORAGE_FILES + (long) PORTS * connections;
+        long needed = STORAGE_FILES + connections;
         if (limit < STORAGE_FILES) {
             findings.problem(
                     "open files", found, "raise the limit to at least " + needed + " with ulimit -n or LimitNOFILE=");
@@ -89,7 +92,8 @@ final class MachineChecks {
                     "open files",
                     found,
                     "raise the limit to at least " + needed + " with ulimit -n or LimitNOFILE=, or lower --"
-                            + Settings.CONNECTIONS.name() + " to " + (limit - STORAGE_FILES) / PORTS);
+                            + Settings.CONNECTIONS.name() + " and --" + Settings.HTTP_CONNECTIONS.name() + " to "
+                            + (limit - STORAGE_FILES) / PORTS);
         } else {
             findings.ok("open files", found);
         }

@@ -114,7 +114,14 @@ public final class ClusterNode {
         this.storage = new ClusterStorage(settings, started, zooKeeper, sessionMillis, certificate);
         this.security =
                 started.add("access control", ServerSecurity.ofNode(settings, certificate), ServerSecurity::close);
-        this.listeners = new Listeners(settings, listenerConfig, started, PreboundPorts.none(), security);
+        PreboundPorts ports = PreboundPorts.none();
+        this.listeners = new Listeners(
+                settings,
+                listenerConfig,
+                started,
+                ports,
+                security,
+                Listeners.createGatewayVertx(settings, started, ports));
         this.advertised = new AdvertisedAddresses(listenerConfig);
     }
 
@@ -252,10 +259,7 @@ public final class ClusterNode {
         int storePort = roles.contains(Role.STORE) ? listeners.startStore(vertx, wire, Server.EVENT_LOOPS) : 0;
         int controllerPort = roles.contains(Role.CONTROLLER) ? startController(vertx, all, metrics) : 0;
         int httpPort = listeners.startHttp(
-                vertx,
-                health::report,
-                metrics.metrics(),
-                gatewayRoutes(vertx, id, all, controllerPort, metrics, integrity));
+                health::report, metrics.metrics(), gatewayRoutes(vertx, id, all, controllerPort, metrics, integrity));
         return new NodeInfo(
                 id,
                 roles.contains(Role.STORE) ? advertised.store(storePort) : disabledEndpoint(),
@@ -305,13 +309,14 @@ public final class ClusterNode {
             return router -> {};
         }
         gatewayClient = Optional.of(client);
-        Listeners.Routes routes = listeners.gatewayRoutes(vertx, client, all.streams, all.state::hasOlderNodes);
+        Listeners.Routes routes = listeners.gatewayRoutes(client, all.streams, all.state::hasOlderNodes);
+        DoctorRoute doctor = new DoctorRoute(listeners.gatewayVertx(), settings, List::of);
         return router -> {
             routes.mount(router);
             integrity.mount(router);
-            NodeRelay.mount(router, vertx, node, all.state::httpOf, security);
-            DoctorRoute.mount(router, vertx, settings, List::of);
-            WeightRoute.mount(router, vertx, zooKeeper);
+            NodeRelay.mount(router, listeners.gatewayVertx(), node, all.state::httpOf, security);
+            doctor.mount(router);
+            WeightRoute.mount(router, listeners.gatewayVertx(), zooKeeper);
         };
     }
 

@@ -4,7 +4,6 @@ package io.headrace.server.node;
 import io.headrace.security.Operation;
 import io.headrace.server.metrics.MetricHistory;
 import io.headrace.server.metrics.Metrics;
-import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
@@ -18,11 +17,12 @@ import java.util.concurrent.TimeUnit;
 final class HistoryRoute {
     private HistoryRoute() {}
 
-    /** Registers the route and starts sampling. */
-    static void mount(ApiRouter router, Vertx vertx, Metrics metrics) {
+    /** Starts sampling, and returns the route for all gateway instances. */
+    static Listeners.Routes start(Vertx vertx, Metrics metrics) {
         MetricHistory history = new MetricHistory(metrics);
         sample(vertx, history);
-        router.get("/metrics/history", Operation.MONITOR).handler(context -> handle(vertx, context, history));
+        return router ->
+                router.get("/metrics/history", Operation.MONITOR).handler(context -> handle(vertx, context, history));
     }
 
     private static void sample(Vertx vertx, MetricHistory history) {

@@ -8,9 +8,13 @@ import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.server.Await;
+import io.headrace.server.FatalErrorHandler;
+import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.StartedComponents;
 import io.headrace.server.audit.AuditWriter;
+import io.headrace.server.cli.Version;
+import io.headrace.server.debug.DebugRoutes;
 import io.headrace.server.metrics.Metric;
 import io.headrace.server.metrics.Metrics;
 import io.headrace.server.ports.HostHeaderValidator;
@@ -24,21 +28,24 @@ import io.headrace.verticles.control.EndpointDirectory;
 import io.headrace.verticles.gateway.AdminApi;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.ConsoleRoutes;
+import io.headrace.verticles.gateway.CorsPolicy;
+import io.headrace.verticles.gateway.GatewaySecurity;
+import io.headrace.verticles.gateway.GatewayVerticle;
 import io.headrace.verticles.gateway.LogoutStore;
 import io.headrace.verticles.gateway.ResponseDeadline;
 import io.headrace.verticles.gateway.TableLogoutStore;
 import io.headrace.verticles.gateway.data.DataApi;
 import io.headrace.verticles.gateway.data.DataOptions;
+import io.headrace.verticles.gateway.data.GatewayResources;
 import io.headrace.verticles.host.PartitionRouter;
+import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.wire.WireNode;
 import io.headrace.verticles.wire.WireOptions;
 import io.headrace.verticles.wire.WireVerticle;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpServer;
 import io.vertx.ext.web.Router;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -72,6 +79,8 @@ public final class Listeners {
     private final StartedComponents started;
     private final PreboundPorts ports;
     private final ServerSecurity security;
+    private final GatewayResources gateway;
+    private final Vertx gatewayVertx;
     private LogoutStore logouts = LogoutStore.UNAVAILABLE;
 
     /** @param ports the pre-bound ports; the caller enables accepting on all of them except the HTTP port */
@@ -80,12 +89,35 @@ public final class Listeners {
             ListenerConfig config,
             StartedComponents started,
             PreboundPorts ports,
-            ServerSecurity security) {
+            ServerSecurity security,
+            Vertx gatewayVertx) {
         this.security = security;
         this.settings = settings;
         this.config = config;
         this.started = started;
         this.ports = ports;
+        this.gateway = gatewayResources(settings);
+        this.gatewayVertx = gatewayVertx;
+    }
+
+    /** Creates the gateway's event loops. Call before starting partitions, which send replies to them until they stop. */
+    static Vertx createGatewayVertx(Settings settings, StartedComponents started, PreboundPorts ports) {
+        Vertx vertx = ports.createVertx(Server.vertxOptions()
+                .setEventLoopPoolSize(gatewayResources(settings).instances()));
+        vertx.exceptionHandler(cause -> FatalErrorHandler.handle("a gateway event loop", cause));
+        return started.add(
+                "gateway event loops",
+                vertx,
+                loops -> Await.result("closing the gateway event loops", loops.close(), CLOSE_TIMEOUT));
+    }
+
+    private static GatewayResources gatewayResources(Settings settings) {
+        return new GatewayResources(dataOptions(settings), Runtime.getRuntime().availableProcessors());
+    }
+
+    /** Returns the Vert.x instance of the HTTP routes. It is separate so that fan-out does not delay partitions. */
+    Vertx gatewayVertx() {
+        return gatewayVertx;
     }
 
     /** Creates the state shared by all segment store connections. */
@@ -158,7 +190,7 @@ public final class Listeners {
         return URI.create((security.tls().isEnabled() ? "tls://" : "tcp://") + new Endpoint(host, control.port()));
     }
 
-    /** Additional HTTP routes to serve alongside {@code /health}. */
+    /** Additional HTTP routes to serve alongside {@code /health}. Mounted once per gateway instance, on its event loop. */
     interface Routes {
         void mount(ApiRouter router);
     }
@@ -168,7 +200,8 @@ public final class Listeners {
      * it.
      */
     HeadraceClient createInternalClient(URI controller) {
-        ClientOptions options = ClientOptions.of(controller).withLoops(1).withDeadline(ResponseDeadline.CALL_TIMEOUT);
+        ClientOptions options =
+                ClientOptions.of(controller).withLoops(gateway.instances()).withDeadline(ResponseDeadline.CALL_TIMEOUT);
         if (security.internalCredentials().isPresent()) {
             options = options.withCredentials(security.internalCredentials().get());
         }
@@ -199,58 +232,68 @@ public final class Listeners {
      * the client.
      */
     Routes gatewayRoutes(
-            Vertx vertx,
-            HeadraceClient client,
-            PartitionRouter<StreamCommand, StreamReply> streams,
-            BooleanSupplier hasOlderNodes) {
+            HeadraceClient client, PartitionRouter<StreamCommand, StreamReply> streams, BooleanSupplier hasOlderNodes) {
         return router -> {
-            DataApi.mount(router, vertx, client, dataOptions()).setOlderNodeCheck(hasOlderNodes);
-            AdminApi.mount(router, vertx, streams);
+            DataApi.mount(router, gatewayVertx, client, gateway).setOlderNodeCheck(hasOlderNodes);
+            AdminApi.mount(router, gatewayVertx, streams);
             ConsoleRoutes.mount(router);
         };
     }
 
-    private DataOptions dataOptions() {
+    private static DataOptions dataOptions(Settings settings) {
         return DataOptions.DEFAULT
                 .withMaxMessageBytes(settings.get(Settings.HTTP_MESSAGE_KIB) << 10)
                 .withOrigins(settings.get(Settings.HTTP_ORIGINS));
     }
 
     /** Starts the HTTP listener with {@code /health}, {@code /metrics} and {@code extraRoutes}, and returns the bound port. */
-    int startHttp(Vertx vertx, Supplier<HealthServer.Report> report, Metrics metrics, Routes extraRoutes)
+    int startHttp(Supplier<HealthServer.Report> report, Metrics metrics, Routes extraRoutes)
             throws InterruptedException {
         started.add("metrics", metrics, Metrics::close);
         HttpCounters counters = new HttpCounters();
         metrics.add(counters::addTo);
         security.audit().ifPresent(log -> metrics.add(to -> to.add(Metric.AUDIT_DROPPED, log.dropped())));
-        HttpServer server = listen(Settings.HTTP_PORT, () -> {
-            Promise<HttpServer> listening = Promise.promise();
-            vertx.getOrCreateContext().runOnContext(ignored -> {
-                Router filters = Router.router(vertx);
-                filters.route().handler(counters::count);
-                HostHeaderValidator.mount(filters, settings, config);
-                ResponseDeadline.mount(filters, () -> report.get().problem());
-                ApiRouter router = new ApiRouter(filters, vertx, security.access(), logouts);
-                extraRoutes.mount(router);
-                HistoryRoute.mount(router, vertx, metrics);
-                HealthServer.listen(
-                                vertx,
-                                security.tls()
-                                        .configure(HealthServer.options(
-                                                config.bind(), settings.get(Settings.HTTP_PORT), dataOptions())),
-                                settings.get(Settings.CONNECTIONS),
-                                router,
-                                report,
-                                metrics::text)
-                        .onComplete(listening);
-            });
-            return listening.future();
+        CorsPolicy cors = new CorsPolicy(dataOptions(settings).origins());
+        GatewaySecurity gatewaySecurity = new GatewaySecurity(gatewayVertx, security.access(), logouts);
+        Routes history = HistoryRoute.start(gatewayVertx, metrics);
+        DebugRoutes debug = new DebugRoutes(gatewayVertx);
+        return deployGateway(cors, () -> {
+            Router filters = Router.router(gatewayVertx);
+            filters.route().handler(counters::count);
+            HostHeaderValidator.mount(filters, settings, config);
+            cors.mount(filters);
+            ResponseDeadline.mount(filters, () -> report.get().problem());
+            ApiRouter router = new ApiRouter(filters, gatewayVertx, gatewaySecurity);
+            extraRoutes.mount(router);
+            history.mount(router);
+            debug.mount(router, Version.current());
+            HealthServer.mount(router, gatewayVertx, report, metrics::text);
+            return router;
         });
+    }
+
+    private int deployGateway(CorsPolicy cors, Supplier<ApiRouter> routerFactory) throws InterruptedException {
+        var listener = new GatewayVerticle.SharedListener(
+                config.bind(),
+                settings.get(Settings.HTTP_PORT),
+                gateway.instances(),
+                dataOptions(settings).maxMessageBytes(),
+                security.tls(),
+                new ConnectionLimiter("HTTP", settings.get(Settings.HTTP_CONNECTIONS)),
+                cors);
+        Queue<GatewayVerticle> verticles = new ConcurrentLinkedQueue<>();
+        Supplier<GatewayVerticle> factory = () -> {
+            GatewayVerticle verticle = new GatewayVerticle(listener, routerFactory);
+            verticles.add(verticle);
+            return verticle;
+        };
+        deploy(
+                gatewayVertx,
+                Settings.HTTP_PORT,
+                () -> gatewayVertx.deployVerticle(factory, new DeploymentOptions().setInstances(gateway.instances())));
         // Accept HTTP clients before the server is ready, because monitoring polls /health during startup.
         ports.startAccepting(settings.get(Settings.HTTP_PORT));
-        security.tls().register(server::updateSSLOptions);
-        started.add("HTTP", server, s -> Await.result("closing the listener", s.close(), CLOSE_TIMEOUT));
-        return server.actualPort();
+        return verticles.element().port();
     }
 
     private void deploy(Vertx vertx, Setting<Integer> setting, Supplier<Future<String>> deployment)

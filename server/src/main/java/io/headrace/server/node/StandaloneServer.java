@@ -106,6 +106,7 @@ public final class StandaloneServer {
                 new RocksCheckpointStore(rows, chunks, RocksOptions.forThisProcess()),
                 RocksCheckpointStore::close);
 
+        Vertx gatewayVertx = Listeners.createGatewayVertx(settings, started, ports);
         PartitionHost host =
                 started.add("partitions", startHost(vertx), h -> Await.result("shutdown", h.close(), SHUTDOWN_TIMEOUT));
         PartitionRouter<SegmentCommand, SegmentReply> segments =
@@ -121,7 +122,7 @@ public final class StandaloneServer {
         // Set up the remaining components while the partitions recover.
         ServerSecurity security = started.add(
                 "access control", ServerSecurity.of(settings, listenerConfig, data.path()), ServerSecurity::close);
-        Listeners listeners = new Listeners(settings, listenerConfig, started, ports, security);
+        Listeners listeners = new Listeners(settings, listenerConfig, started, ports, security, gatewayVertx);
         WireNode node = listeners.createWireNode(segments);
         disk.setListener(lowOnSpace -> onDiskSpaceChanged(node, lowOnSpace, disk));
         vertx.setPeriodic(BACKPRESSURE_CHECK_MILLIS, id -> node.setWritesPaused(tier2.shouldPauseWriters(disk::isLow)));
@@ -155,11 +156,12 @@ public final class StandaloneServer {
         HeadraceClient client = listeners.createInternalClient(
                 listenerConfig.localControllerUri(controllerPort, security.advertisesTls()));
         listeners.monitorReaderGroups(streams, client, metrics.metrics());
-        Listeners.Routes gateway = listeners.gatewayRoutes(vertx, client, streams, () -> false);
-        int httpPort = listeners.startHttp(vertx, health::report, metrics.metrics(), router -> {
+        Listeners.Routes gateway = listeners.gatewayRoutes(client, streams, () -> false);
+        DoctorRoute doctor = new DoctorRoute(listeners.gatewayVertx(), settings, health::reportedProblems);
+        int httpPort = listeners.startHttp(health::report, metrics.metrics(), router -> {
             gateway.mount(router);
             integrity.mount(router);
-            DoctorRoute.mount(router, vertx, settings, health::reportedProblems);
+            doctor.mount(router);
         });
         opener.awaitServing(RECOVERY_TIMEOUT);
         tier2.awaitIdentity();

@@ -85,11 +85,11 @@ final class DoctorTest {
         assertFinding(Level.WARNING, "total memory", "a smaller -Xmx");
         MachineChecks.checkTotalMemory(2L << 30, 3L << 30, findings);
         assertFinding(Level.OK, "total memory", "3072 MiB");
-        MachineChecks.checkOpenFiles(1_024, 4_096, findings);
+        MachineChecks.checkOpenFiles(1_024, 12_288, findings);
         assertFinding(Level.PROBLEM, "open files", "raise the limit to at least 14336");
-        MachineChecks.checkOpenFiles(8_048, 4_096, findings);
-        assertFinding(Level.WARNING, "open files", "lower --connections to 2000");
-        MachineChecks.checkOpenFiles(65_536, 4_096, findings);
+        MachineChecks.checkOpenFiles(8_048, 12_288, findings);
+        assertFinding(Level.WARNING, "open files", "lower --connections and --http-connections to 2000");
+        MachineChecks.checkOpenFiles(65_536, 12_288, findings);
         assertFinding(Level.OK, "open files", "65536");
     }
 

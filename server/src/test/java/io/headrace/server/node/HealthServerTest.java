@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.security.AccessService;
 import io.headrace.verticles.gateway.ApiRouter;
-import io.headrace.verticles.gateway.data.DataOptions;
+import io.headrace.verticles.gateway.CorsPolicy;
+import io.headrace.verticles.gateway.GatewayVerticle;
+import io.headrace.verticles.net.ConnectionLimiter;
+import io.headrace.verticles.net.ListenerTls;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpServer;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import java.net.URI;
@@ -15,6 +17,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.WebSocket;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -48,15 +51,20 @@ final class HealthServerTest {
     void doesNotCountClosedWebSocketsAgainstConnectionLimit() throws Exception {
         Router router = Router.router(vertx);
         router.get("/socket").handler(context -> context.request().toWebSocket());
-        HttpServer server = HealthServer.listen(
-                        vertx,
-                        HealthServer.options("127.0.0.1", 0, DataOptions.DEFAULT),
-                        3,
-                        new ApiRouter(router, vertx, AccessService.OPEN),
-                        () -> new HealthServer.Report(true, new JsonObject()),
-                        () -> "")
-                .await(60, TimeUnit.SECONDS);
-        String address = "127.0.0.1:" + server.actualPort();
+        ApiRouter api = new ApiRouter(router, vertx, AccessService.OPEN);
+        HealthServer.mount(api, vertx, () -> new HealthServer.Report(true, new JsonObject()), () -> "");
+        GatewayVerticle gateway = new GatewayVerticle(
+                new GatewayVerticle.SharedListener(
+                        "127.0.0.1",
+                        0,
+                        1,
+                        1 << 20,
+                        ListenerTls.OFF,
+                        new ConnectionLimiter("HTTP", 3),
+                        new CorsPolicy(Set.of())),
+                () -> api);
+        vertx.deployVerticle(gateway).await(60, TimeUnit.SECONDS);
+        String address = "127.0.0.1:" + gateway.port();
         for (int i = 0; i < 6; i++) {
             connectAndClose(URI.create("ws://" + address + "/socket"));
         }

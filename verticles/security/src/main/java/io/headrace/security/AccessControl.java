@@ -76,6 +76,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
 
     private final StoreTokenManager tokens;
     private final SessionTokenManager sessions;
+    private final ReadTicketManager tickets;
     private final @Nullable IdentityProvider provider;
     private final Level requiredReaderLevel;
     private final AuditTrail audit;
@@ -94,6 +95,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
         files.add(quotas);
         passwords = new PasswordVerifier(accounts::content);
         sessions = new SessionTokenManager(keys::content, this::findUser);
+        tickets = new ReadTicketManager(keys::content, this::resolveBearer);
         tokens = new StoreTokenManager(
                 keys::content, options.tokenTtl(), options.requiredReaderLevel(), this::resolveBearer);
         if (options.provider().isPresent()) {
@@ -319,6 +321,20 @@ public final class AccessControl implements AccessService, AutoCloseable {
             return tokens.parse(storeToken);
         } catch (InvalidTokenException e) {
             return StoreToken.invalid(e);
+        }
+    }
+
+    @Override
+    public ReadTicket issueTicket(Principal issuer, Resource stream, long expiresMillis) {
+        return tickets.issue(issuer, stream, expiresMillis);
+    }
+
+    @Override
+    public CompletionStage<Principal> authenticateTicket(String ticket) {
+        try {
+            return CompletableFuture.completedFuture(tickets.verify(ticket));
+        } catch (LoginFailedException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 

@@ -96,6 +96,20 @@ public interface AccessService {
     /** Parses and verifies a delegation token. A token from another cluster grants no access. */
     StoreToken parseStoreToken(String storeToken);
 
+    /**
+     * Issues a ticket that is valid only while the issuer may read the stream. Without security, it is a placeholder.
+     *
+     * @param expiresMillis the expiry time in epoch milliseconds; capped at that of the issuer's credentials
+     */
+    default ReadTicket issueTicket(Principal issuer, Resource stream, long expiresMillis) {
+        return new ReadTicket(ReadTicket.PREFIX + "unsecured", expiresMillis);
+    }
+
+    /** Like {@link #authenticate(String)}, but for a {@link ReadTicket}, which that method does not accept. */
+    default CompletionStage<Principal> authenticateTicket(String ticket) {
+        return authenticate(null);
+    }
+
     /** Starts a browser session for a user who has logged in with a password, at the given time in epoch milliseconds. */
     default SessionToken startSession(Principal user, long nowMillis) {
         throw new UnsupportedOperationException("sessions require user accounts");

@@ -102,6 +102,9 @@ public final class Authorizer {
             return null;
         }
         List<Permission> required = requiredPermissions(action);
+        if (!isEligible(principal, action.operation())) {
+            return required.isEmpty() ? Permission.read(Resource.ROOT) : required.get(0);
+        }
         return switch (action.operation().rule()) {
             case CLUSTER -> required.get(0);
             case ANY_SEGMENT_ACCESS ->
@@ -115,6 +118,14 @@ public final class Authorizer {
                         .findFirst()
                         .orElse(null);
         };
+    }
+
+    /** Returns whether the kind of credential permits an operation. For example, a ticket must not prolong itself. */
+    private static boolean isEligible(Principal principal, Operation operation) {
+        if (principal instanceof ReadTicketManager.TicketHolder) {
+            return operation == Operation.READ_STREAM || !operation.requiresPermission();
+        }
+        return principal != AccessService.ANONYMOUS || operation.isPublic();
     }
 
     List<Permission> requiredPermissions(Action action) {

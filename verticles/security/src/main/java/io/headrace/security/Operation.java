@@ -8,8 +8,11 @@ import java.util.List;
  * enforces it, and the table in {@code docs/operations/security.md} is generated from it.
  */
 public enum Operation {
-    CONNECT(Target.SERVER, AccessRule.PUBLIC, "Discover controllers, probe health, load the console, log in or out"),
-    USE_API(Target.SERVER, AccessRule.AUTHENTICATED, "Open a WebSocket, search, or read the API specifications"),
+    CONNECT(
+            Target.SERVER,
+            AccessRule.PUBLIC,
+            "Discover controllers, probe health, load the console, open a WebSocket, log in or out"),
+    USE_API(Target.SERVER, AccessRule.AUTHENTICATED, "Send WebSocket requests, search, or read the API specifications"),
     MONITOR(Target.SERVER, AccessRule.READ, "Read `/health` and `/metrics`"),
     ADMINISTER(
             Target.SERVER, AccessRule.UPDATE, "Run diagnostics, verify storage, or query and report mirror progress"),
@@ -31,6 +34,7 @@ public enum Operation {
             Target.SCOPE, AccessRule.UPDATE_ROOT, "Delete a scope and its contents", "deleteScopeRecursive"),
     GET_STORE_TOKEN(Target.STREAM, AccessRule.ANY_SEGMENT_ACCESS, "Obtain a delegation token"),
     READ_STREAM(Target.STREAM, AccessRule.READ, "Read the events, watermarks or metadata of a stream"),
+    ISSUE_TICKET(Target.STREAM, AccessRule.READ, "Issue a read ticket for a stream"),
     WRITE_STREAM(Target.STREAM, AccessRule.UPDATE, "Write events, bytes, transactions, timestamps or dead letters"),
     CREATE_STREAM(Target.STREAM, AccessRule.UPDATE_SCOPE, "Create a stream", "createStream"),
     UPDATE_STREAM(Target.STREAM, AccessRule.UPDATE, "Configure a stream", "updateStream"),

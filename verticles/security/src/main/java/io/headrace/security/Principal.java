@@ -20,6 +20,11 @@ public interface Principal {
         return Long.MAX_VALUE;
     }
 
+    /** Returns whether {@link #expiresMillis} has passed, with no allowance for clock skew. */
+    default boolean isExpired() {
+        return System.currentTimeMillis() >= expiresMillis();
+    }
+
     /**
      * Returns the version of the password or claim rules used to authenticate, or an empty string if neither applies.
      * Delegation tokens become invalid when this version changes.

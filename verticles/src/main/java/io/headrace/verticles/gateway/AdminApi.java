@@ -50,6 +50,7 @@ public final class AdminApi {
         new TransactionRoutes(partitions).mount(this, router);
         new LoginRoutes(router.auth()).mount(this, router);
         new AccountRoutes().mount(this, router);
+        TicketRoutes.mount(this, router);
         router.rejectUnsupportedMethods("/v1/");
     }
 

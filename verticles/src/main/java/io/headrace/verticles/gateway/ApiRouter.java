@@ -4,6 +4,7 @@ package io.headrace.verticles.gateway;
 import io.headrace.security.AccessService;
 import io.headrace.security.Action;
 import io.headrace.security.Operation;
+import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -11,12 +12,14 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /**
  * Registers HTTP routes, each with its {@link Operation}. The target comes from the path parameters {@code :scope},
@@ -29,6 +32,7 @@ import java.util.TreeSet;
 public final class ApiRouter implements Handler<HttpServerRequest> {
     private final Router router;
     private final HttpAuthHandler auth;
+    private final List<Supplier<Future<?>>> shutdownHooks = new ArrayList<>();
     private final SortedMap<String, SortedSet<String>> methodsByPath = new TreeMap<>();
 
     /** Negative orders precede all other routes, including the authentication handler. */
@@ -36,13 +40,22 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
 
     /** Creates a router that serves no browser sessions. */
     public ApiRouter(Router router, Vertx vertx, AccessService access) {
-        this(router, vertx, access, LogoutStore.UNAVAILABLE);
+        this(router, vertx, new GatewaySecurity(vertx, access, LogoutStore.UNAVAILABLE));
     }
 
     /** @param router contains only the handlers that must run before authentication */
-    public ApiRouter(Router router, Vertx vertx, AccessService access, LogoutStore logouts) {
+    public ApiRouter(Router router, Vertx vertx, GatewaySecurity security) {
         this.router = router;
-        this.auth = HttpAuthHandler.mount(router, vertx, access, logouts);
+        this.auth = HttpAuthHandler.mount(router, vertx, security);
+    }
+
+    /** Adds a task that must complete before the server closes its connections. */
+    public void onShutdown(Supplier<Future<?>> hook) {
+        shutdownHooks.add(hook);
+    }
+
+    Future<?> shutDown() {
+        return Future.join(shutdownHooks.stream().<Future<?>>map(Supplier::get).toList());
     }
 
     public HttpAuthHandler auth() {

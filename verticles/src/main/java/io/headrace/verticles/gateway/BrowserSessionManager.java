@@ -2,7 +2,9 @@
 package io.headrace.verticles.gateway;
 
 import io.headrace.security.AccessService;
+import io.headrace.security.Level;
 import io.headrace.security.Principal;
+import io.headrace.security.Resource;
 import io.headrace.security.SessionToken;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -21,8 +23,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages browser sessions, whose cookies hold a {@link SessionToken} that every node can verify. Confined to one event
- * loop.
+ * Manages browser sessions, whose cookies hold a {@link SessionToken} that every node can verify. Thread-safe, so
+ * that a logout applies to all event loops at once. Futures complete on the caller's event loop.
  *
  * <p>Each session is checked against the {@link LogoutStore} at most once per second. While the store is unavailable,
  * this node accepts only sessions that it has started or checked before, so that the console can show the outage.
@@ -42,8 +44,8 @@ final class BrowserSessionManager {
     private record SessionCookie(String name, String value, SessionToken token) {}
 
     private static final class SessionState {
-        boolean verified;
-        boolean loggedOut;
+        volatile boolean verified;
+        volatile boolean loggedOut;
         long checkedNanos;
 
         @Nullable
@@ -51,6 +53,29 @@ final class BrowserSessionManager {
 
         @Nullable
         Future<Void> logout;
+    }
+
+    /** A user whose permissions end with the session. */
+    private record SessionUser(SessionToken token, SessionState state) implements Principal {
+        @Override
+        public String id() {
+            return token.principal().id();
+        }
+
+        @Override
+        public Level levelOf(Resource resource) {
+            return state.loggedOut ? Level.NONE : token.principal().levelOf(resource);
+        }
+
+        @Override
+        public long expiresMillis() {
+            return token.endMillis();
+        }
+
+        @Override
+        public String loginVersion() {
+            return token.principal().loginVersion();
+        }
     }
 
     private final Vertx vertx;
@@ -82,12 +107,7 @@ final class BrowserSessionManager {
      */
     void begin(HttpServerRequest request, Principal user) {
         long now = System.currentTimeMillis();
-        long hour = TimeUnit.MILLISECONDS.toHours(now);
-        if (hour != loginCountsHour) {
-            loginCountsHour = hour;
-            loginCounts.clear();
-        }
-        if (loginCounts.merge(user.id(), 1, Integer::sum) > MAX_LOGINS_PER_HOUR) {
+        if (countLogin(user, TimeUnit.MILLISECONDS.toHours(now)) > MAX_LOGINS_PER_HOUR) {
             throw new ProblemException(
                     429, "more than " + MAX_LOGINS_PER_HOUR + " logins in one hour; reuse the session cookie");
         }
@@ -99,6 +119,25 @@ final class BrowserSessionManager {
                 .addCookie(cookie(COOKIE_PREFIX + request.localAddress().port(), token.text()));
     }
 
+    private synchronized int countLogin(Principal user, long hour) {
+        if (hour != loginCountsHour) {
+            loginCountsHour = hour;
+            loginCounts.clear();
+        }
+        return loginCounts.merge(user.id(), 1, Integer::sum);
+    }
+
+    /** Looks for a logout on another node, if the principal of a long-lived request comes from a session. */
+    void recheck(Principal principal) {
+        if (principal instanceof SessionUser user) {
+            var unused = check(user.token(), user.state());
+        }
+    }
+
+    private Future<Void> onCallerLoop(Future<Void> shared) {
+        return Future.fromCompletionStage(shared.toCompletionStage(), vertx.getOrCreateContext());
+    }
+
     /** Returns the user of the request's session, if any. Fails with {@link ProblemException} if it cannot be checked. */
     Future<Optional<Principal>> resume(HttpServerRequest request) {
         for (SessionCookie session : sessionsOf(request)) {
@@ -107,7 +146,7 @@ final class BrowserSessionManager {
             if (state.loggedOut) {
                 continue;
             }
-            return check(token, state).otherwiseEmpty().map(checked -> {
+            return onCallerLoop(check(token, state)).otherwiseEmpty().map(checked -> {
                 if (state.loggedOut) {
                     return Optional.empty();
                 }
@@ -117,19 +156,21 @@ final class BrowserSessionManager {
                 if (!token.text().equals(session.value()) && !request.response().headWritten()) {
                     request.response().addCookie(cookie(session.name(), token.text()));
                 }
-                return Optional.of(token.principal());
+                return Optional.of(new SessionUser(token, state));
             });
         }
         return Future.succeededFuture(Optional.empty());
     }
 
-    private Future<Void> check(SessionToken token, SessionState state) {
+    private synchronized Future<Void> check(SessionToken token, SessionState state) {
         long now = System.nanoTime();
         Future<Void> check = state.check;
         if (check == null || (check.isComplete() && now - state.checkedNanos >= CHECK_INTERVAL_NANOS)) {
             Future<Void> lookup = Future.fromCompletionStage(logouts.contains(token.id()), vertx.getOrCreateContext())
                     .onSuccess(found -> {
-                        state.loggedOut |= found;
+                        if (found) {
+                            state.loggedOut = true;
+                        }
                         state.verified = true;
                     })
                     .mapEmpty();
@@ -146,16 +187,20 @@ final class BrowserSessionManager {
         List<Future<Void>> writes = new ArrayList<>();
         for (SessionCookie session : sessionsOf(request)) {
             request.response().addCookie(cookie(session.name(), "").setMaxAge(0));
-            SessionState state = stateOf(session.token());
-            state.loggedOut = true;
-            if (state.logout == null) {
-                Promise<Void> stored = Promise.promise();
-                state.logout = stored.future();
-                storeLogout(session.token(), stored);
-            }
-            writes.add(state.logout);
+            writes.add(onCallerLoop(logOut(session.token())));
         }
         return Future.all(writes).mapEmpty();
+    }
+
+    private synchronized Future<Void> logOut(SessionToken token) {
+        SessionState state = stateOf(token);
+        state.loggedOut = true;
+        if (state.logout == null) {
+            Promise<Void> stored = Promise.promise();
+            state.logout = stored.future();
+            storeLogout(token, stored);
+        }
+        return state.logout;
     }
 
     private void storeLogout(SessionToken token, Promise<Void> stored) {
@@ -169,7 +214,7 @@ final class BrowserSessionManager {
                 });
     }
 
-    private SessionState stateOf(SessionToken token) {
+    private synchronized SessionState stateOf(SessionToken token) {
         return states.computeIfAbsent(token.id(), id -> new SessionState());
     }
 

@@ -11,6 +11,7 @@ import io.headrace.security.Authorizer;
 import io.headrace.security.LoginFailedException;
 import io.headrace.security.Operation;
 import io.headrace.security.Principal;
+import io.headrace.security.ReadTicket;
 import io.headrace.verticles.net.ClientCertificateUser;
 import io.headrace.verticles.net.LogLimiter;
 import io.headrace.verticles.quota.QuotaManager;
@@ -21,7 +22,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
-import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,11 +44,12 @@ import org.slf4j.LoggerFactory;
  * API clients send credentials with each request. The console logs in once to create a session; the browser then sends
  * the session cookie with all requests, including event streams and WebSockets.
  *
- * <p>Long-lived requests are terminated when their permission is revoked. Confined to the gateway's event loop.
+ * <p>Long-lived requests are terminated when their permission is revoked or their credentials expire. Confined to
+ * the event loop of one gateway instance.
  */
 public final class HttpAuthHandler {
     private static final Logger LOG = LoggerFactory.getLogger(HttpAuthHandler.class);
-    private static final int LOG_LINES_PER_INTERVAL = 20;
+    private static final String BEARER = "Bearer ";
     private static final int REVOCATION_CHECK_MILLIS = 1_000;
     private static final int QUOTA_REFILL_MILLIS = 100;
     private static final String FORBIDDEN = "permission denied";
@@ -56,26 +58,27 @@ public final class HttpAuthHandler {
     private static final String ACTION = HttpAuthHandler.class.getName() + ".action";
 
     /** A long-lived operation that must end when its permission is revoked. */
-    private record PermissionWatch(Principal principal, Action action, Runnable onRevoked) {}
+    private record PermissionWatch(Supplier<Principal> principal, Predicate<Principal> isAllowed, Runnable onRevoked) {}
 
     private final AccessService access;
     private final Authorizer authorizer;
     private final QuotaManager quotas;
     private final BrowserSessionManager sessions;
     private final Set<PermissionWatch> watches = new HashSet<>();
-    private final LogLimiter log = new LogLimiter(LOG, LOG_LINES_PER_INTERVAL);
+    private final LogLimiter log;
 
-    private HttpAuthHandler(AccessService access, BrowserSessionManager sessions) {
-        this.sessions = sessions;
-        this.access = access;
-        this.authorizer = new Authorizer(access, denial -> log.warn("{}", denial));
-        this.quotas = new QuotaManager(access);
+    private HttpAuthHandler(GatewaySecurity security) {
+        this.sessions = security.sessions;
+        this.access = security.access;
+        this.authorizer = security.authorizer;
+        this.quotas = security.quotas;
+        this.log = security.log;
     }
 
     /** Registers the handler. Must be called before other routes are added, on the HTTP server's event loop. */
-    static HttpAuthHandler mount(Router router, Vertx vertx, AccessService access, LogoutStore logouts) {
-        HttpAuthHandler auth = new HttpAuthHandler(access, new BrowserSessionManager(vertx, access, logouts));
-        if (access != AccessService.OPEN) {
+    static HttpAuthHandler mount(Router router, Vertx vertx, GatewaySecurity security) {
+        HttpAuthHandler auth = new HttpAuthHandler(security);
+        if (auth.isEnabled()) {
             router.route().handler(auth::handle);
             vertx.setPeriodic(REVOCATION_CHECK_MILLIS, timer -> auth.checkRevocations());
             vertx.setPeriodic(QUOTA_REFILL_MILLIS, timer -> auth.quotas.refill());
@@ -83,7 +86,8 @@ public final class HttpAuthHandler {
         return auth;
     }
 
-    boolean isEnabled() {
+    /** Returns whether clients must authenticate. */
+    public boolean isEnabled() {
         return access != AccessService.OPEN;
     }
 
@@ -105,12 +109,7 @@ public final class HttpAuthHandler {
     /** Returns the action of the request's route. */
     public static Action actionOf(RoutingContext context) {
         Action action = context.get(ACTION);
-        if (action != null) {
-            return action;
-        }
-        // Browsers send CORS preflight requests without credentials.
-        return (context.request().method().equals(HttpMethod.OPTIONS) ? Operation.CONNECT : Operation.ADMINISTER)
-                .onServer();
+        return action == null ? Operation.ADMINISTER.onServer() : action;
     }
 
     /** Returns the principal of a request. With security enabled, public routes have {@link AccessService#ANONYMOUS}. */
@@ -150,7 +149,7 @@ public final class HttpAuthHandler {
     }
 
     /** See {@link Authorizer#isAllowed(Principal, Action)}. */
-    boolean isAllowed(Principal principal, Action action) {
+    public boolean isAllowed(Principal principal, Action action) {
         return authorizer.isAllowed(principal, action);
     }
 
@@ -202,14 +201,52 @@ public final class HttpAuthHandler {
     }
 
     private void handle(RoutingContext context) {
-        HttpServerRequest request = context.request();
         context.put(LOGIN, this).put(PRINCIPAL, AccessService.ANONYMOUS);
         if (actionOf(context).operation().isPublic()) {
             context.next();
-            return;
+        } else {
+            authenticateAndAuthorize(context, false);
         }
+    }
+
+    /**
+     * Authenticates a request to the WebSocket route. An upgrade without credentials continues as
+     * {@link AccessService#ANONYMOUS}, because a browser cannot add headers to it.
+     */
+    public void authenticateUpgrade(RoutingContext context) {
+        if (isEnabled()) {
+            authenticateAndAuthorize(context, context.request().canUpgradeToWebSocket());
+        } else {
+            context.next();
+        }
+    }
+
+    /**
+     * Authenticates a WebSocket by access token or ticket, and charges the connection to the principal's quota.
+     *
+     * @return the principal, or a failure with {@link ProblemException}; completes on {@code loop}
+     */
+    public Future<Principal> authenticateSocket(Context loop, Channel connection, Origin origin, String token) {
+        if (!isEnabled()) {
+            return Future.succeededFuture(AccessService.UNRESTRICTED);
+        }
+        return Future.fromCompletionStage(authenticateHeader(BEARER + token), loop)
+                .recover(failure -> Future.failedFuture(recordLoginFailure(
+                        origin, "a WebSocket", failure instanceof CompletionException ? failure.getCause() : failure)))
+                .map(principal -> {
+                    access.audit().add(AuditEvent.login(origin, principal));
+                    String quotaError = quotas.admit(connection, principal.id());
+                    if (!quotaError.isEmpty()) {
+                        throw new ProblemException(429, quotaError);
+                    }
+                    return principal;
+                });
+    }
+
+    private void authenticateAndAuthorize(RoutingContext context, boolean isOptional) {
+        HttpServerRequest request = context.request();
         CompletableFuture<Principal> authentication =
-                authenticateRequest(request).toCompletableFuture();
+                authenticateRequest(context, isOptional).toCompletableFuture();
         if (authentication.isDone()) {
             authorize(context, authentication);
             return;
@@ -279,18 +316,29 @@ public final class HttpAuthHandler {
         return context.response().ended() || context.response().closed();
     }
 
-    /** Authenticates by Authorization header, session cookie or client certificate, in that order of precedence. */
-    private CompletionStage<Principal> authenticateRequest(HttpServerRequest request) {
-        String header = request.getHeader(HttpHeaders.AUTHORIZATION);
-        String certificateUser = ClientCertificateUser.resolve(request.connection(), access);
-        if (header != null) {
-            return access.authenticate(header, certificateUser);
+    /** Authenticates by ticket parameter, Authorization header, session cookie or client certificate, in that order. */
+    private CompletionStage<Principal> authenticateRequest(RoutingContext context, boolean isOptional) {
+        HttpServerRequest request = context.request();
+        String ticket = actionOf(context).operation() == Operation.READ_STREAM ? request.getParam("ticket") : null;
+        if (ticket != null) {
+            return access.authenticateTicket(ticket);
         }
+        String header = request.getHeader(HttpHeaders.AUTHORIZATION);
+        if (header != null) {
+            return authenticateHeader(header);
+        }
+        String certificateUser = ClientCertificateUser.resolve(request.connection(), access);
         return sessions.resume(request)
                 .toCompletionStage()
-                .thenCompose(user -> user.isPresent()
-                        ? CompletableFuture.completedFuture(user.get())
+                .thenCompose(user -> user.isPresent() || (isOptional && certificateUser == null)
+                        ? CompletableFuture.completedFuture(user.orElse(AccessService.ANONYMOUS))
                         : access.authenticate(null, certificateUser));
+    }
+
+    private CompletionStage<Principal> authenticateHeader(String header) {
+        return header.startsWith(BEARER + ReadTicket.PREFIX)
+                ? access.authenticateTicket(header.substring(BEARER.length()))
+                : access.authenticate(header);
     }
 
     /** Ends the request's session, if any. */
@@ -306,6 +354,11 @@ public final class HttpAuthHandler {
             reject(context, e.getCause());
             return;
         }
+        if (principal == AccessService.ANONYMOUS
+                && actionOf(context).operation().isPublic()) {
+            context.next();
+            return;
+        }
         access.audit().add(AuditEvent.login(originOf(context), principal));
         Channel connection = Channels.of(context.request().connection());
         String quotaError = quotas.admit(connection, principal.id());
@@ -316,14 +369,25 @@ public final class HttpAuthHandler {
         Action action = actionOf(context);
         if (authorizer.authorize(originOf(context), principal, requestName(context), action)) {
             context.put(PRINCIPAL, principal);
-            Runnable cancelWatch = watch(
-                    principal, action, () -> context.request().connection().close());
-            context.addEndHandler(done -> cancelWatch.run());
+            watchRequest(context, principal, action);
             continueWhenPermitted(
                     context,
                     QuotaManager.awaitInbound(connection).compose(granted -> QuotaManager.awaitOutbound(connection)));
         } else {
             HttpResponses.problem(context.request(), 403, FORBIDDEN);
+        }
+    }
+
+    private void watchRequest(RoutingContext context, Principal principal, Action action) {
+        // WebSocket upgrades require no permission and never end, so their watch would leak.
+        if (action.operation().requiresPermission()) {
+            // A streaming response gets no allowance for clock skew, and a graceful close would wait for a slow reader.
+            Runnable cancelWatch = watch(
+                    () -> principal,
+                    current ->
+                            isAllowed(current, action) && !(context.response().headWritten() && current.isExpired()),
+                    () -> Channels.abort(Channels.of(context.request().connection())));
+            context.addEndHandler(done -> cancelWatch.run());
         }
     }
 
@@ -348,6 +412,21 @@ public final class HttpAuthHandler {
 
     /** Records a failed login and returns the error to send to the client. */
     private ProblemException handleLoginFailure(RoutingContext context, @Nullable Throwable cause) {
+        ProblemException problem = recordLoginFailure(originOf(context), requestName(context), cause);
+        if (problem.status() == 401) {
+            context.response().putHeader("WWW-Authenticate", challenge(context.request()));
+        }
+        return problem;
+    }
+
+    /** A Basic challenge to a script would open the browser's own login dialog on top of the page. */
+    private static String challenge(HttpServerRequest request) {
+        return "empty".equals(request.getHeader("Sec-Fetch-Dest"))
+                ? "Session realm=\"Headrace\""
+                : "Basic realm=\"Headrace\", charset=\"UTF-8\"";
+    }
+
+    private ProblemException recordLoginFailure(Origin origin, String request, @Nullable Throwable cause) {
         if (cause instanceof ProblemException problem) {
             return problem;
         }
@@ -359,35 +438,30 @@ public final class HttpAuthHandler {
         if (rejection.reason() == LoginFailedException.Reason.BUSY) {
             return new ProblemException(503, message);
         }
-        log.warn("Authentication failed for {} {}: {}", context.request().method(), context.normalizedPath(), message);
-        access.audit().add(AuditEvent.loginFailed(originOf(context), rejection.user(), message));
-        // A Basic challenge would open the browser's own login dialog on top of the console's form.
-        boolean isScriptRequest = "empty".equals(context.request().getHeader("Sec-Fetch-Dest"));
-        context.response()
-                .putHeader(
-                        "WWW-Authenticate",
-                        isScriptRequest ? "Session realm=\"Headrace\"" : "Basic realm=\"Headrace\", charset=\"UTF-8\"");
+        log.warn("Authentication failed for {}: {}", request, message);
+        access.audit().add(AuditEvent.loginFailed(origin, rejection.user(), message));
         return new ProblemException(401, message);
     }
 
     /**
-     * Runs {@code onRevoked} when the principal may no longer perform the action.
+     * Tests the current principal every second, and runs {@code onRevoked} once when the test fails.
      *
      * @return a callback that cancels the watch; run it when the operation ends normally
      */
-    public Runnable watch(Principal principal, Action action, Runnable onRevoked) {
-        // WebSocket upgrades require no permission and never end, so their watch would leak.
-        if (access == AccessService.OPEN || !action.operation().requiresPermission()) {
+    public Runnable watch(Supplier<Principal> principal, Predicate<Principal> isAllowed, Runnable onRevoked) {
+        if (!isEnabled()) {
             return () -> {};
         }
-        PermissionWatch entry = new PermissionWatch(principal, action, onRevoked);
+        PermissionWatch entry = new PermissionWatch(principal, isAllowed, onRevoked);
         watches.add(entry);
         return () -> watches.remove(entry);
     }
 
     private void checkRevocations() {
         for (PermissionWatch entry : List.copyOf(watches)) {
-            if (!isAllowed(entry.principal(), entry.action())) {
+            Principal principal = entry.principal().get();
+            sessions.recheck(principal);
+            if (!entry.isAllowed().test(principal)) {
                 watches.remove(entry);
                 entry.onRevoked().run();
             }

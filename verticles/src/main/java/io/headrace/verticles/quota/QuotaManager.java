@@ -8,8 +8,10 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.util.AttributeKey;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -102,23 +104,37 @@ public final class QuotaManager {
      */
     public static Future<Void> awaitInbound(Channel connection) {
         PrincipalUsage usage = connection.attr(USAGE).get();
-        if (usage == null) {
+        if (usage == null || !usage.isLimited()) {
             return Future.succeededFuture();
         }
         Promise<Void> permit = Promise.promise();
-        var unused = usage.acquireInbound(0, permit::complete);
+        var unused = usage.acquireInbound(0, completer(connection, permit));
         return permit.future();
     }
 
     /** Returns a future that completes when the quota allows writing to an {@linkplain #admit admitted} connection. */
     public static Future<Void> awaitOutbound(Channel connection) {
         PrincipalUsage usage = connection.attr(USAGE).get();
-        if (usage == null) {
+        if (usage == null || !usage.isLimited()) {
             return Future.succeededFuture();
         }
         Promise<Void> permit = Promise.promise();
-        var unused = usage.acquireOutbound(permit::complete);
+        var unused = usage.acquireOutbound(completer(connection, permit));
         return permit.future();
+    }
+
+    /** Any event loop may grant a permit, but the caller must continue on its own. */
+    private static Runnable completer(Channel connection, Promise<Void> permit) {
+        Context caller = Vertx.currentContext();
+        return () -> {
+            if (connection.eventLoop().inEventLoop()) {
+                permit.complete();
+            } else if (caller == null) {
+                connection.eventLoop().execute(permit::complete);
+            } else {
+                caller.runOnContext(nothing -> permit.complete());
+            }
+        };
     }
 
     /** Refills the token buckets and grants the permits that are due. Should be called several times per second. */

@@ -93,6 +93,27 @@ final class CommandBusTest {
         assertThat(outcome.result.get()).isEqualTo("reply: " + REPLY);
     }
 
+    /** The gateway submits commands from its own Vert.x instance. */
+    @Test
+    void retriesForCallerOnAnotherVertxInstance() throws Exception {
+        owner = null;
+        stubNode("c", CommandBusTest::sendReply);
+        Outcome retried = new Outcome();
+        Outcome direct = new Outcome();
+        Vertx gateway = Vertx.vertx();
+        try {
+            gateway.eventBus().consumer("request", request -> {
+                bus(LONG).submit(3, COMMAND, retried);
+                owner = "c";
+                bus(LONG).submit(3, COMMAND, direct);
+            });
+            gateway.eventBus().send("request", "");
+            assertThat(retried.result.get()).isEqualTo(direct.result.get()).isEqualTo("reply: " + REPLY);
+        } finally {
+            gateway.close().await();
+        }
+    }
+
     @Test
     void namesUnreachableNodeInError() throws Exception {
         assertThat(outcome(bus(SHORT))).startsWith("node b: ");

@@ -199,8 +199,18 @@ public final class Settings {
             1,
             1_000_000,
             ConnectionLimiter.DEFAULT,
-            "Maximum number of concurrent connections per listener. Further connections are rejected. A"
+            "Maximum number of concurrent connections to the controller, and to the segment store."
+                    + " Further connections are rejected. A"
                     + " busy connection may use a few hundred kilobytes of direct memory.");
+
+    public static final Setting<Integer> HTTP_CONNECTIONS = Setting.number(
+            "http-connections",
+            "N",
+            1,
+            1_000_000,
+            12_000,
+            "Maximum number of concurrent HTTP and WebSocket connections, including health probes. Further"
+                    + " connections are rejected.");
 
     public static final Setting<Integer> HTTP_MESSAGE_KIB = Setting.number(
             "http-message-kib",
@@ -502,6 +512,7 @@ public final class Settings {
             AUDIT_RETENTION,
             AUDIT_LOG,
             CONNECTIONS,
+            HTTP_CONNECTIONS,
             HTTP_MESSAGE_KIB,
             HTTP_ORIGINS,
             SEGMENTS_PARTITIONS,

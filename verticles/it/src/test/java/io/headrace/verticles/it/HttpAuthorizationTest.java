@@ -223,6 +223,9 @@ final class HttpAuthorizationTest {
                 }
                 if (op == SocketOp.PING) {
                     assertThat(exchange(socket, message).getString("op")).isEqualTo("pong");
+                } else if (op == SocketOp.AUTHENTICATE) {
+                    assertThat(exchange(socket, message.put("token", "invalid")).getInteger("status"))
+                            .isEqualTo(401);
                 } else if (followUpOps.contains(op)) {
                     assertThat(exchange(socket, message).getString("op"))
                             .as("%s by %s", op, user)

@@ -186,6 +186,9 @@ final class ProducerTest extends GatewayTest {
         createStream("a", 3);
         try (TestWebSocketPeer first = new TestWebSocketPeer();
                 TestWebSocketPeer second = new TestWebSocketPeer()) {
+            // The connections may be on different event loops, so establish which one is older.
+            assertThat(lastSequence(first.send(queryProducer("p-1")).nextJson()))
+                    .isZero();
             for (int sequence = 1; sequence <= 40; sequence++) {
                 first.send(publish("p-1", sequence));
             }

@@ -13,24 +13,27 @@ import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.ServerWebSocket;
 import io.vertx.ext.web.RoutingContext;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
  * The HTTP data API: {@code POST} and {@code GET} (also as server-sent events) on a stream's {@code events}, and
  * WebSockets on {@code /v1/socket}. Also serves stream segments, reader groups, key-value tables and the API
- * specifications. Must be used by a single HTTP server on a single event loop.
+ * specifications. Each gateway instance has its own, confined to its event loop.
  */
 public final class DataApi {
     /** The supported WebSocket subprotocols. */
     public static final List<String> SUB_PROTOCOLS = SocketFormat.subProtocols();
 
     private static final String SOCKET = "/v1/socket";
+    private static final long SHUTDOWN_GRACE_MILLIS = 1_000;
 
     private final HeadraceClient client;
     private final Context context;
@@ -39,7 +42,7 @@ public final class DataApi {
     private final GatewayPublisher publisher;
     private final LargeEventFetcher largeEvents;
     private final GatewayReader reader;
-    private final ProducerRegistry producers;
+    private final ProducerDispatcher producers;
     private final SocketMembershipManager memberships;
     private final ByteBudget budget;
 
@@ -50,17 +53,18 @@ public final class DataApi {
     private final ByteBudget receiveBudget;
 
     private final Set<SocketSession> sessions = new HashSet<>();
+    private boolean isShuttingDown;
 
-    private DataApi(Context context, HeadraceClient client, DataOptions options, HttpAuthHandler auth) {
+    private DataApi(Context context, HeadraceClient client, GatewayResources node, HttpAuthHandler auth) {
         this.auth = auth;
         this.client = client;
         this.context = context;
-        this.options = options;
+        this.options = node.instanceOptions();
         this.publisher = new GatewayPublisher(client, context, options.maxBytesInFlight());
         this.largeEvents = new LargeEventFetcher(
                 client, context, new UnsentBytesLimiter(new ByteBudget(options.maxBytesInFlight())));
         this.reader = new GatewayReader(client, context, largeEvents, options.maxBytesInFlight());
-        this.producers = new ProducerRegistry(client, context, options.maxBytesInFlight());
+        this.producers = node.producers(client, context);
         this.memberships = new SocketMembershipManager(client, context, largeEvents);
         this.budget = new ByteBudget(options.maxBytesInFlight());
         this.receiveBudget = new ByteBudget(options.maxBytesInFlight() / 2);
@@ -74,15 +78,23 @@ public final class DataApi {
      * @return the mounted API
      */
     public static DataApi mount(ApiRouter router, Vertx vertx, HeadraceClient client, DataOptions options) {
-        DataApi api = new DataApi(vertx.getOrCreateContext(), client, options, router.auth());
-        router.filter("/v1/*", new OriginValidator(options.origins())::check);
+        return mount(router, vertx, client, new GatewayResources(options, 1));
+    }
+
+    /** Registers the routes for one of several gateway instances. */
+    public static DataApi mount(ApiRouter router, Vertx vertx, HeadraceClient client, GatewayResources node) {
+        DataApi api = new DataApi(vertx.getOrCreateContext(), client, node, router.auth());
+        DataOptions options = api.options;
+        router.onShutdown(api::shutDown);
         router.filter("/v1/*", RequestPathValidator::check);
-        router.get(SOCKET, Operation.USE_API).handler(api::upgrade);
+        router.get(SOCKET, Operation.CONNECT)
+                .handler(api.auth::authenticateUpgrade)
+                .handler(api::upgrade);
         RequestBodyReader bodyReader = new RequestBodyReader(api.budget, options.maxMessageBytes());
         new EventRoutes(api.publisher, api.producers, api.reader, bodyReader, options).mount(router);
         new SegmentRoutes(client, api.context).mount(router);
         new StreamMaintenanceRoutes(client, api.context, bodyReader).mount(router);
-        new DeadLetterRoutes(client, api.context, api.largeEvents, bodyReader).mount(router);
+        new DeadLetterRoutes(client, api.context, api.largeEvents, bodyReader, node.replayPermits).mount(router);
         new GroupRoutes(client, api.context, bodyReader).mount(router);
         new TableRoutes(client, api.context, bodyReader, options.maxBytesInFlight() / 2).mount(router);
         ApiSpecRoutes.mount(router);
@@ -115,19 +127,37 @@ public final class DataApi {
         List.copyOf(sessions).forEach(SocketSession::tick);
     }
 
+    /** Closes all WebSockets, after a short wait for the responses to their requests in flight. */
+    private Future<?> shutDown() {
+        isShuttingDown = true;
+        List<SocketSession> open = List.copyOf(sessions);
+        open.forEach(SocketSession::shutDown);
+        return Future.join(open.stream().map(SocketSession::closed).toList())
+                .timeout(SHUTDOWN_GRACE_MILLIS, TimeUnit.MILLISECONDS)
+                .otherwise(timeout -> {
+                    open.forEach(SocketSession::sendCloseFrame);
+                    return null;
+                });
+    }
+
     private void upgrade(RoutingContext request) {
         if (!"websocket".equalsIgnoreCase(request.request().getHeader("Upgrade"))) {
             throw new ProblemException(426, "this path requires a WebSocket upgrade");
         }
         Channel channel = Channels.of(request.request().connection());
         Principal principal = HttpAuthHandler.principalOf(request);
-        request.request().toWebSocket().onSuccess(socket -> startSession(socket, channel, principal));
+        long heartbeatMillis = HeartbeatParameter.intervalMillis(request);
+        request.request().toWebSocket().onSuccess(socket -> startSession(socket, channel, principal, heartbeatMillis));
     }
 
-    private void startSession(ServerWebSocket socket, Channel channel, Principal principal) {
+    private void startSession(ServerWebSocket socket, Channel channel, Principal principal, long heartbeatMillis) {
         SocketSession session = new SocketSession(socket, channel, this, principal);
         sessions.add(session);
-        session.start(() -> sessions.remove(session));
+        session.closed().onComplete(closed -> sessions.remove(session));
+        session.start(heartbeatMillis);
+        if (isShuttingDown) {
+            session.shutDown();
+        }
     }
 
     Vertx vertx() {

@@ -16,6 +16,7 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 
 /** HTTP routes that list and replay dead letters. Confined to the gateway's event loop. */
 final class DeadLetterRoutes {
@@ -26,15 +27,21 @@ final class DeadLetterRoutes {
     private static final int MAX_REPLAYED = 1_000;
 
     /** Each replay holds a reader's buffers outside the gateway's budgets. */
-    private static final int MAX_CONCURRENT_REPLAYS = 2;
+    static final int MAX_CONCURRENT_REPLAYS = 2;
 
     private final HeadraceClient client;
     private final Context loop;
     private final LargeEventFetcher largeEvents;
     private final RequestBodyReader bodyReader;
-    private int activeReplays;
+    private final Semaphore replayPermits;
 
-    DeadLetterRoutes(HeadraceClient client, Context loop, LargeEventFetcher largeEvents, RequestBodyReader bodyReader) {
+    DeadLetterRoutes(
+            HeadraceClient client,
+            Context loop,
+            LargeEventFetcher largeEvents,
+            RequestBodyReader bodyReader,
+            Semaphore replayPermits) {
+        this.replayPermits = replayPermits;
         this.client = client;
         this.loop = loop;
         this.largeEvents = largeEvents;
@@ -91,14 +98,14 @@ final class DeadLetterRoutes {
     }
 
     private Future<JsonObject> replay(RoutingContext context, StreamName stream, ReplayOptions options) {
-        if (activeReplays >= MAX_CONCURRENT_REPLAYS) {
+        if (!replayPermits.tryAcquire()) {
             throw new ProblemException(
                     429, "this server is already running " + MAX_CONCURRENT_REPLAYS + " replays; retry later");
         }
-        activeReplays++;
+
         Future<JsonObject> done = RxFutureAdapter.toFuture(
                         loop, client.deadLetters(stream).replay(options))
-                .onComplete(ended -> activeReplays--)
+                .onComplete(ended -> replayPermits.release())
                 .map(result -> new JsonObject()
                         .put("replayed", result.replayed())
                         .put("skipped", result.skipped())

@@ -33,14 +33,14 @@ final class EventRoutes {
             List.of("key", "keyBase64", "routingKey", "keyField", "routingKeyField");
 
     private final GatewayPublisher publisher;
-    private final ProducerRegistry producers;
+    private final ProducerDispatcher producers;
     private final GatewayReader reader;
     private final RequestBodyReader bodyReader;
     private final DataOptions options;
 
     EventRoutes(
             GatewayPublisher publisher,
-            ProducerRegistry producers,
+            ProducerDispatcher producers,
             GatewayReader reader,
             RequestBodyReader bodyReader,
             DataOptions options) {
@@ -93,7 +93,7 @@ final class EventRoutes {
         ProducerRegistry.Name name = new ProducerRegistry.Name(stream, QueryParameters.get(context, "producer", ""));
         long first = QueryParameters.positive(context, "sequence", NumberedWriter.MAX_SEQUENCE, 1);
         return (index, batch) -> producers
-                .publishRequest(name, first + index, batch)
+                .call(registry -> registry.publishRequest(name, first + index, batch))
                 .map(areNew -> PublishResult.numbered(first + index, areNew));
     }
 

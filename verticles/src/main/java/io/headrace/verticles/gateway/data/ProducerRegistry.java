@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the owner and writer of each producer. The connection that most recently started publishing for a producer
  * owns it until that connection closes. Idle writers can be closed because the stream itself records the stored
- * sequence numbers. Confined to the gateway's event loop.
+ * sequence numbers. Confined to one event loop; see {@link ProducerDispatcher}.
  */
 final class ProducerRegistry {
     /** Above this limit, the least recently used producer is evicted. Its sequence number is reloaded on next use. */
@@ -162,7 +162,7 @@ final class ProducerRegistry {
 
     /**
      * Publishes a batch that belongs to no connection. Consecutive requests share a writer. That writer is outdated if
-     * another event loop or node has handled a request in between, in which case the batch is repeated with a new one.
+     * the event bus bridge or another node has handled a request in between, in which case the batch is repeated with a new one.
      */
     Future<List<Boolean>> publishRequest(Name name, long first, List<StreamRecord<byte[]>> events) {
         ProducerState state = acquire(name, REQUESTS);

@@ -86,8 +86,12 @@ final class ServerSentEventSink implements FeedSink {
                         ? QueryParameters.get(request, ReadRequest.FROM, "latest")
                         : lastEventId);
         ServerSentEventSink sink = new ServerSentEventSink(request, read, reader);
+        long heartbeatMillis = HeartbeatParameter.intervalMillis(request);
         FeedSubscription subscription = reader.create(read, sink);
-        long timer = request.vertx().setPeriodic(pingMillis, id -> sink.sendKeepAlive());
+        long timer = heartbeatMillis == 0
+                ? request.vertx().setPeriodic(pingMillis, id -> sink.sendKeepAlive(":\n\n"))
+                : request.vertx()
+                        .setPeriodic(heartbeatMillis, id -> sink.sendKeepAlive("event: heartbeat\ndata: {}\n\n"));
         request.response().drainHandler(nothing -> subscription.pump());
         request.addEndHandler(ended -> {
             request.vertx().cancelTimer(timer);
@@ -97,9 +101,9 @@ final class ServerSentEventSink implements FeedSink {
         var unused = reader.start(read, subscription);
     }
 
-    private void sendKeepAlive() {
+    private void sendKeepAlive(String text) {
         if (response.headWritten() && !isFull()) {
-            send(":\n\n");
+            send(text);
         }
     }
 

@@ -3,6 +3,7 @@ package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.FailurePolicy;
 import io.headrace.client.StreamName;
+import io.headrace.security.AccessService;
 import io.headrace.security.Action;
 import io.headrace.security.AuditEvent.Origin;
 import io.headrace.security.Operation;
@@ -11,36 +12,74 @@ import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.format.SocketMessage;
 import io.headrace.verticles.gateway.data.format.SocketOp;
+import io.netty.channel.Channel;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Maps the messages of one WebSocket to actions and has them authorized. The connection is closed when a permission
- * that it has used is revoked.
+ * that it has used is revoked, or when its credentials expire without renewal.
  */
 final class SocketAccessFilter {
     /** The actions of a message that refers only to state that this connection was authorized to create. */
     private static final List<Action> FOLLOW_UP = List.of(Operation.USE_API.onServer());
 
-    private final HttpAuthHandler auth;
-    private final Principal principal;
-    private final Origin origin;
-    private final Runnable onRevoked;
-    private final Map<Action, Runnable> watches = new HashMap<>();
-    private boolean isClosed;
+    /** Bounds the memory and the revocation checks of one connection. */
+    private static final int MAX_ACTIONS = 10_000;
 
-    /** @param onRevoked called on revocation, at most once per action */
-    SocketAccessFilter(HttpAuthHandler auth, Principal principal, Origin origin, Runnable onRevoked) {
+    private final HttpAuthHandler auth;
+    private final Origin origin;
+    private final Set<Action> usedActions = new HashSet<>();
+    private Principal principal;
+    private Runnable cancelWatch = () -> {};
+
+    SocketAccessFilter(HttpAuthHandler auth, Principal principal, Origin origin) {
         this.auth = auth;
         this.principal = principal;
         this.origin = origin;
-        this.onRevoked = onRevoked;
     }
 
-    /** @throws ProblemException if the peer lacks a required permission */
+    /** @param onAccessLost called at most once, within a second of a revocation or expiry */
+    void watch(Consumer<SocketCloseReason> onAccessLost) {
+        cancelWatch = auth.watch(
+                () -> principal,
+                current -> !current.isExpired()
+                        && usedActions.stream().allMatch(action -> auth.isAllowed(current, action)),
+                () -> onAccessLost.accept(
+                        principal.isExpired() ? SocketCloseReason.EXPIRED : SocketCloseReason.REVOKED));
+    }
+
+    boolean isExpired() {
+        return principal.isExpired();
+    }
+
+    boolean isAuthenticated() {
+        return principal != AccessService.ANONYMOUS;
+    }
+
+    /**
+     * Sets or renews the credentials. They must allow everything that the connection has done, because its
+     * subscriptions and transactions continue. After a failure, the previous credentials remain in effect.
+     */
+    Future<Principal> authenticate(Context loop, Channel channel, String token) {
+        return auth.authenticateSocket(loop, channel, origin, token).map(next -> {
+            usedActions.forEach(action -> auth.require(origin, next, "authenticate on a WebSocket", action));
+            principal = next;
+            return next;
+        });
+    }
+
+    /** @throws ProblemException if the peer is not authenticated or lacks a required permission */
     void check(SocketMessage message) {
+
+        if (!isAuthenticated() && message.op() != SocketOp.AUTHENTICATE) {
+            throw new ProblemException(401, "authentication is required; send an authenticate message first");
+        }
         actionsOf(message).forEach(action -> check(message.op(), action));
     }
 
@@ -52,6 +91,7 @@ final class SocketAccessFilter {
                 message.hasTransaction() ? FOLLOW_UP : List.of(on(Operation.WRITE_STREAM, message.stream()));
             case PRODUCER, BEGIN, RESUME -> List.of(on(Operation.WRITE_STREAM, message.stream()));
             case SUBSCRIBE, STATUS -> List.of(on(Operation.READ_STREAM, message.stream()));
+            case AUTHENTICATE -> List.of(Operation.CONNECT.onServer());
             case JOIN -> joinActions(message);
             case PERMIT, UNSUBSCRIBE, COMMIT, ABORT, ACKNOWLEDGE, ACK, NACK, PING -> FOLLOW_UP;
         };
@@ -84,14 +124,17 @@ final class SocketAccessFilter {
 
     private void check(SocketOp op, Action action) {
         auth.require(origin, principal, op.text() + " on a WebSocket", action);
-        if (!isClosed) {
-            watches.computeIfAbsent(action, first -> auth.watch(principal, first, onRevoked));
+        if (auth.isEnabled() && action.operation().requiresPermission() && !usedActions.contains(action)) {
+            if (usedActions.size() >= MAX_ACTIONS) {
+                throw new ProblemException(
+                        429,
+                        "this connection has used " + MAX_ACTIONS + " different permissions; open another connection");
+            }
+            usedActions.add(action);
         }
     }
 
     void close() {
-        isClosed = true;
-        watches.values().forEach(Runnable::run);
-        watches.clear();
+        cancelWatch.run();
     }
 }

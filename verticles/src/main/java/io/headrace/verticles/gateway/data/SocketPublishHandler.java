@@ -16,6 +16,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Publishes the plain, producer-sequenced and transactional events of one WebSocket. */
@@ -25,20 +27,20 @@ final class SocketPublishHandler implements ProducerRegistry.Owner {
 
     private final SocketPeer peer;
     private final GatewayPublisher publisher;
-    private final ProducerRegistry producers;
+    private final ProducerDispatcher producers;
     private final ByteBudget budget;
     private final SocketTransactionHandler transactions;
 
     private final Set<Name> claimed = new HashSet<>();
 
-    /** Claimed producers that another connection has taken over. */
-    private final Set<Name> takenOver = new HashSet<>();
+    /** Claimed producers that another connection has taken over. Updated on the registry's event loop. */
+    private final Set<Name> takenOver = ConcurrentHashMap.newKeySet();
 
     SocketPublishHandler(
             SocketPeer peer,
             Context context,
             GatewayPublisher publisher,
-            ProducerRegistry producers,
+            ProducerDispatcher producers,
             ByteBudget budget) {
         this.peer = peer;
         this.publisher = publisher;
@@ -75,9 +77,7 @@ final class SocketPublishHandler implements ProducerRegistry.Owner {
         } else if (message.hasProducer()) {
             long first = message.sequence();
             Name name = claim(new Name(message.stream(), message.producer()));
-            // The producer can be taken over while the batch waits for capacity.
-            store(id, bytes, () -> producers
-                    .publishBatch(claim(name), this, first, events)
+            store(id, bytes, () -> asOwner(name, registry -> registry.publishBatch(name, this, first, events))
                     .map(areNew -> PublishResult.numbered(first, areNew).addTo(response)));
         } else {
             StreamName stream = message.stream();
@@ -107,14 +107,14 @@ final class SocketPublishHandler implements ProducerRegistry.Owner {
 
     private void publishNumbered(String id, int bytes, Name name, long sequence, StreamRecord<byte[]> event) {
         JsonObject response = SocketMessage.response("published", id).put("sequence", sequence);
-        store(id, bytes, () -> {
-            if (takenOver.contains(name)) {
-                return Future.failedFuture(name.takenOver());
-            }
-            return producers
-                    .publish(name, this, sequence, event)
-                    .map(isNew -> isNew ? response : response.put("duplicate", true));
-        });
+        store(id, bytes, () -> asOwner(name, registry -> registry.publish(name, this, sequence, event))
+                .map(isNew -> isNew ? response : response.put("duplicate", true)));
+    }
+
+    /** Checks ownership on the registry's event loop, so that a queued call cannot take a producer back. */
+    private <T> Future<T> asOwner(Name name, Function<ProducerRegistry, Future<T>> operation) {
+        return producers.call(registry ->
+                takenOver.contains(name) ? Future.failedFuture(name.takenOver()) : operation.apply(registry));
     }
 
     /** Commits or aborts a transaction, after any of its events that are still waiting for capacity. */
@@ -159,9 +159,8 @@ final class SocketPublishHandler implements ProducerRegistry.Owner {
     /** Responds with the producer's last stored sequence number. */
     void queryProducer(String id, SocketMessage message) {
         Name name = claim(new Name(message.stream(), message.producer()));
-        peer.trackCall(invokeSafely(
-                        () -> producers.lastSequence(name, this).map(last -> SocketMessage.response("producer", id)
-                                .put("last", last))))
+        peer.trackCall(asOwner(name, registry -> registry.lastSequence(name, this))
+                        .map(last -> SocketMessage.response("producer", id).put("last", last)))
                 .onSuccess(peer::respond)
                 .onFailure(cause -> peer.sendError(id, cause));
     }

@@ -9,21 +9,23 @@ import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.format.SocketFormat;
 import io.headrace.verticles.gateway.data.format.SocketFrame;
 import io.headrace.verticles.gateway.data.format.SocketMessage;
+import io.headrace.verticles.gateway.data.format.SocketOp;
 import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
-import io.netty.handler.codec.DecoderException;
-import io.netty.handler.codec.http.websocketx.CorruptedWebSocketFrameException;
-import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ServerWebSocket;
 import io.vertx.core.http.WebSocketFrame;
+import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,11 +38,12 @@ import org.slf4j.LoggerFactory;
  * reserved for it.
  */
 final class SocketSession implements SocketPeer {
-    private static final short GOING_AWAY = 1001;
-    private static final short UNSUPPORTED_DATA = 1003;
-    private static final short INVALID_PAYLOAD = 1007;
-    private static final short POLICY_VIOLATION = 1008;
-    private static final short MESSAGE_TOO_BIG = 1009;
+    private static final long AUTHENTICATION_TIMEOUT_MILLIS = 10_000;
+
+    /** Limit on all input before authentication. Too small for an anonymous peer to reserve shared capacity. */
+    private static final int MAX_ANONYMOUS_BYTES = 32 << 10;
+
+    private static final long NO_TIMER = -1;
     private static final int MAX_IDLE_TICKS = 5;
 
     /** A message is large if it is still incomplete after this many bytes, which is about one socket read. */
@@ -51,15 +54,37 @@ final class SocketSession implements SocketPeer {
 
     private static final Logger LOG = LoggerFactory.getLogger(SocketSession.class);
 
-    /** The close code and reason to send to the peer. */
-    private record CloseReason(short code, String reason) {
-        String describe(DataOptions options) {
-            return switch (code) {
-                case MESSAGE_TOO_BIG -> "message must be at most " + options.maxMessageBytes() + " bytes";
-                case INVALID_PAYLOAD -> "text must be UTF-8; send binary data as base64 or in binary messages";
-                default -> reason;
-            };
-        }
+    /** The lifecycle of a session. It only moves forward. */
+    private enum State {
+        /** Messages are accepted, subject to {@link SocketAccessFilter}. */
+        OPEN,
+        /** New messages are ignored, and the close frame waits for the responses to earlier ones. */
+        DRAINING,
+        /** The close frame has been sent. No other frame may follow it. */
+        CLOSING,
+        CLOSED
+    }
+
+    /** What happens to the bytes that the peer sends. */
+    private enum InputMode {
+        READING,
+        PAUSED,
+        /** Nothing more is decoded, not even the peer's close frame. */
+        DISCARDING
+    }
+
+    /** The state of the capacity for a large message. */
+    private enum ReservationState {
+        NONE,
+        REQUESTED,
+        HELD
+    }
+
+    /** What message handling can wait for. Several reasons may apply at once. */
+    private enum WaitReason {
+        PUBLISH_CAPACITY,
+        QUOTA,
+        AUTHENTICATION
     }
 
     /** A message that has not been handled yet. */
@@ -89,27 +114,22 @@ final class SocketSession implements SocketPeer {
     /** Bytes received since the last complete frame, including the read that completed it. */
     private long partialFrameBytes;
 
-    /** Whether capacity for a large message has been reserved or requested. */
-    private boolean hasReservation;
+    private final Set<WaitReason> waits = EnumSet.noneOf(WaitReason.class);
+    private final Promise<Void> closed = Promise.promise();
+    private State state = State.OPEN;
+    private InputMode input = InputMode.READING;
+    private ReservationState reservation = ReservationState.NONE;
 
+    /** Set on the transition to {@link State#DRAINING}. */
+    private @Nullable SocketCloseReason closeReason;
+
+    /** Guards {@link #updateFlowControl} against reentrant calls. */
     private boolean isHandling;
+
     private long bytesInFlight;
-    private boolean isAwaitingCapacity;
-    private boolean isPaused;
-
-    /** Whether the principal has exceeded its inbound quota. */
-    private boolean isThrottled;
-
-    /** The reason for closing the connection, or null if no fatal error has occurred. */
-    private @Nullable CloseReason pendingClose;
-
-    /** Whether further input is discarded. */
-    private boolean ignoresInput;
-
-    /** Whether the close frame has been sent. No other frame may follow it. */
-    private boolean isClosing;
-
-    private boolean isClosed;
+    private long anonymousBytes;
+    private long authenticationTimer = NO_TIMER;
+    private long heartbeatTimer = NO_TIMER;
     private int idleTicks;
     private long reads;
     private long completedWrites;
@@ -118,7 +138,7 @@ final class SocketSession implements SocketPeer {
      * Creates a session without starting it.
      *
      * @param channel the socket's channel
-     * @param principal the authenticated peer
+     * @param principal the peer as identified by the upgrade request; may be anonymous
      */
     SocketSession(ServerWebSocket socket, Channel channel, DataApi api, Principal principal) {
         this.socket = socket;
@@ -129,28 +149,36 @@ final class SocketSession implements SocketPeer {
         this.access = new SocketAccessFilter(
                 api.auth(),
                 principal,
-                new Origin(Origin.HTTP, String.valueOf(socket.remoteAddress().hostAddress())),
-                () -> closeWithError(POLICY_VIOLATION, "a permission used by this connection was revoked"));
+                new Origin(Origin.HTTP, String.valueOf(socket.remoteAddress().hostAddress())));
         this.subscriptionHandler = api.newSubscriptionHandler(this, access);
         this.publishHandler = api.newPublishHandler(this);
         this.receiveBudget = api.receiveBudget();
     }
 
-    /** @param onClose called when the connection closes */
-    void start(Runnable onClose) {
+    /** @param heartbeatMillis the interval between heartbeat messages, or 0 for none */
+    void start(long heartbeatMillis) {
+        access.watch(this::terminate);
+        if (!access.isAuthenticated()) {
+            authenticationTimer =
+                    vertx.setTimer(AUTHENTICATION_TIMEOUT_MILLIS, id -> terminate(SocketCloseReason.UNAUTHENTICATED));
+        }
+        if (heartbeatMillis > 0) {
+            heartbeatTimer = vertx.setPeriodic(heartbeatMillis, id -> sendHeartbeat());
+        }
         socket.textMessageHandler(this::onText);
         socket.binaryMessageHandler(this::onBinary);
         socket.frameHandler(this::onFrame);
         socket.pongHandler(bytes -> {
             // A peer that holds a reservation must complete its message; pongs do not keep it alive.
-            if (!hasReservation) {
+            if (reservation == ReservationState.NONE && state == State.OPEN) {
                 idleTicks = 0;
             }
         });
         Channels.onReceived(channel, bytes -> {
             reads++;
             partialFrameBytes += bytes;
-            enforceQuota();
+            limitAnonymousInput(bytes);
+            waitFor(WaitReason.QUOTA, QuotaManager.awaitInbound(channel));
             // Also needed for control frames: Vert.x responds to pings, and the peer may not read the pongs.
             updateFlowControl();
         });
@@ -158,24 +186,73 @@ final class SocketSession implements SocketPeer {
             subscriptionHandler.pump();
             updateFlowControl();
         });
-        Channels.onInvalidFrame(channel, this::closeWithError);
+        Channels.onInvalidFrame(
+                channel,
+                cause -> discardInputAndClose(SocketCloseReason.invalidFrame(cause, options.maxMessageBytes())));
         socket.exceptionHandler(this::onException);
-        socket.closeHandler(nothing -> {
-            isClosed = true;
-            access.close();
-            subscriptionHandler.close();
-            publishHandler.close();
-            updateFlowControl();
-            onClose.run();
-        });
+        socket.closeHandler(nothing -> onClosed());
     }
 
-    private void enforceQuota() {
-        Future<Void> permit = QuotaManager.awaitInbound(channel);
-        if (!permit.isComplete()) {
-            isThrottled = true;
-            permit.onComplete(granted -> {
-                isThrottled = false;
+    private void onClosed() {
+        state = State.CLOSED;
+        vertx.cancelTimer(authenticationTimer);
+        vertx.cancelTimer(heartbeatTimer);
+        access.close();
+        subscriptionHandler.close();
+        publishHandler.close();
+        updateFlowControl();
+        closed.tryComplete();
+    }
+
+    Future<Void> closed() {
+        return closed.future();
+    }
+
+    void shutDown() {
+        terminate(SocketCloseReason.SHUTDOWN);
+    }
+
+    private void sendHeartbeat() {
+        if (!isFull()) {
+            respond(SocketMessage.response("heartbeat", ""));
+        }
+    }
+
+    private void limitAnonymousInput(int bytes) {
+        if (!access.isAuthenticated()) {
+            anonymousBytes += bytes;
+            if (anonymousBytes > MAX_ANONYMOUS_BYTES) {
+                pendingMessages.clear();
+                discardInputAndClose(SocketCloseReason.UNAUTHENTICATED);
+            }
+        }
+    }
+
+    /** Later messages wait, so that they are authorized with the new credentials. */
+    private void authenticate(String id, String token) {
+        Future<Principal> result = access.authenticate(vertx.getOrCreateContext(), channel, token);
+        waitFor(WaitReason.AUTHENTICATION, result.andThen(done -> {
+            if (done.succeeded()) {
+                vertx.cancelTimer(authenticationTimer);
+                long expires = done.result().expiresMillis();
+                JsonObject response = SocketMessage.response("authenticated", id);
+                respond(expires == Long.MAX_VALUE ? response : response.put("expires", expires));
+            } else {
+                sendError(id, done.cause());
+                if (!access.isAuthenticated()
+                        && done.cause() instanceof ProblemException problem
+                        && (problem.status() == 429 || problem.status() == 503)) {
+                    terminate(SocketCloseReason.OVERLOADED);
+                }
+            }
+        }));
+    }
+
+    private void waitFor(WaitReason reason, Future<?> event) {
+        if (!event.isComplete()) {
+            waits.add(reason);
+            event.onComplete(done -> {
+                waits.remove(reason);
                 updateFlowControl();
             });
         }
@@ -192,27 +269,31 @@ final class SocketSession implements SocketPeer {
         LOG.debug("WebSocket error from {}: {}", socket.remoteAddress(), cause.toString());
         // Vert.x reports an oversized fragmented message this way, after dropping part of it.
         if (cause instanceof IllegalStateException) {
-            closeWithError(MESSAGE_TOO_BIG, "");
+            drainAndClose(SocketCloseReason.tooBig(options.maxMessageBytes()));
         }
     }
 
-    /** Handles an invalid frame. Vert.x decodes nothing after it, not even the peer's close frame. */
-    private void closeWithError(DecoderException cause) {
-        ignoresInput = true;
+    private void discardInputAndClose(SocketCloseReason reason) {
+        input = InputMode.DISCARDING;
         Channels.discardInput(channel);
-        WebSocketCloseStatus status = cause instanceof CorruptedWebSocketFrameException frame
-                ? frame.closeStatus()
-                : WebSocketCloseStatus.PROTOCOL_ERROR;
-        closeWithError((short) status.code(), String.valueOf(cause.getMessage()));
+        drainAndClose(reason);
+    }
+
+    /** Stops delivery at once, and closes the connection when the requests that have started have a response. */
+    private void terminate(SocketCloseReason reason) {
+        pendingMessages.clear();
+        subscriptionHandler.close();
+        drainAndClose(reason);
     }
 
     /**
      * Closes the connection once all earlier messages have a response, so that the peer can determine which events were
      * stored. Later messages are ignored.
      */
-    private void closeWithError(short code, String reason) {
-        if (pendingClose == null && !isClosed()) {
-            pendingClose = new CloseReason(code, reason);
+    private void drainAndClose(SocketCloseReason reason) {
+        if (state == State.OPEN && !isClosed()) {
+            state = State.DRAINING;
+            closeReason = reason;
             frameBytes = 0;
             partialFrameBytes = 0;
             idleTicks = 0;
@@ -222,14 +303,21 @@ final class SocketSession implements SocketPeer {
 
     /** Performs a pending close once all responses have been sent. */
     private void closeIfDrained() {
-        if (pendingClose != null
+        if (state == State.DRAINING
                 && pendingMessages.isEmpty()
                 && bytesInFlight == 0
                 && !isFull()
                 && channel.isWritable()) {
-            isClosing = true;
-            close(pendingClose.code, pendingClose.describe(options));
-            if (ignoresInput) {
+            sendCloseFrame();
+        }
+    }
+
+    /** Stops draining, even if responses are outstanding. */
+    void sendCloseFrame() {
+        if (state == State.DRAINING && closeReason != null) {
+            state = State.CLOSING;
+            var unused = socket.close((short) closeReason.code(), closeReason.text());
+            if (input == InputMode.DISCARDING) {
                 Channels.closeWhenIdle(channel);
             }
         }
@@ -241,7 +329,7 @@ final class SocketSession implements SocketPeer {
      * only prevent the idle timeout.
      */
     void tick() {
-        if (pendingClose != null) {
+        if (state != State.OPEN) {
             if (idleTicks++ < MAX_IDLE_TICKS) {
                 updateFlowControl();
             } else {
@@ -252,66 +340,31 @@ final class SocketSession implements SocketPeer {
         if (isFull() || !channel.isWritable()) {
             return;
         }
-        if (isPaused || idleTicks++ < MAX_IDLE_TICKS) {
+        if (input == InputMode.PAUSED || idleTicks++ < MAX_IDLE_TICKS) {
             var unused = socket.writePing(Buffer.buffer());
         } else {
-            close(GOING_AWAY, "ping timeout");
+            terminate(SocketCloseReason.PING_TIMEOUT);
+            sendCloseFrame();
         }
     }
 
     @Override
     public Runnable watchSilence(Duration timeout, Runnable onSilent) {
-        SilenceTimer timer = new SilenceTimer(timeout, onSilent);
+        PeerSilenceTimer timer = new PeerSilenceTimer(vertx, socket, this::sample, timeout, onSilent);
         timer.schedule();
         return timer::cancel;
-    }
-
-    /** Drives a {@link PeerWatchdog}. Uses one-shot timers, which do not fire in a burst after a process pause. */
-    private final class SilenceTimer {
-        private final PeerWatchdog watchdog = new PeerWatchdog(sample());
-        private final Duration timeout;
-        private final Runnable onSilent;
-        private long timerId;
-
-        SilenceTimer(Duration timeout, Runnable onSilent) {
-            this.timeout = timeout;
-            this.onSilent = onSilent;
-        }
-
-        void schedule() {
-            timerId = vertx.setTimer(PeerWatchdog.intervalMillis(timeout), id -> check());
-        }
-
-        void cancel() {
-            vertx.cancelTimer(timerId);
-        }
-
-        private void check() {
-            PeerWatchdog.Action action = watchdog.onSample(sample());
-            if (action == PeerWatchdog.Action.EXPIRE) {
-                onSilent.run();
-                return;
-            }
-            schedule();
-            if (action == PeerWatchdog.Action.PING) {
-                var unused = socket.writePing(Buffer.buffer());
-            }
-        }
     }
 
     private PeerWatchdog.Sample sample() {
         return new PeerWatchdog.Sample(reads, completedWrites, isFull() || !channel.isWritable(), isReadDeferred());
     }
 
-    private void close(short code, String reason) {
-        var unused = socket.close(code, reason);
-    }
-
     private void onText(String text) {
         if (format != SocketFormat.BINARY) {
             enqueue(() -> SocketMessage.parse(text), text.length());
         } else {
-            closeWithError(UNSUPPORTED_DATA, "subprotocol " + format.subProtocol() + " requires binary frames");
+            drainAndClose(SocketCloseReason.unsupportedData(
+                    "subprotocol " + format.subProtocol() + " requires binary frames"));
         }
     }
 
@@ -319,12 +372,12 @@ final class SocketSession implements SocketPeer {
         if (format == SocketFormat.BINARY) {
             enqueue(() -> SocketMessage.parse(bytes), bytes.length());
         } else {
-            closeWithError(UNSUPPORTED_DATA, "messages must be JSON in text frames");
+            drainAndClose(SocketCloseReason.unsupportedData("messages must be JSON in text frames"));
         }
     }
 
     private void enqueue(Supplier<SocketMessage> parser, int bytes) {
-        if (pendingClose != null) {
+        if (state != State.OPEN) {
             return;
         }
         idleTicks = 0;
@@ -340,10 +393,18 @@ final class SocketSession implements SocketPeer {
             handle(id, message, pending.bytes);
         } catch (ProblemException | IllegalArgumentException e) {
             sendError(id, e);
+        } catch (RuntimeException e) {
+            sendError(id, e);
+            terminate(SocketCloseReason.INTERNAL_ERROR);
         }
     }
 
     private void handle(String id, SocketMessage message, int bytes) {
+        if (access.isExpired() && message.op() != SocketOp.AUTHENTICATE) {
+            // An error response would fail a request that can succeed after reconnecting.
+            terminate(SocketCloseReason.EXPIRED);
+            return;
+        }
         access.check(message);
         switch (message.op()) {
             case PUBLISH -> publishHandler.publish(id, message, bytes);
@@ -359,6 +420,7 @@ final class SocketSession implements SocketPeer {
             case ACKNOWLEDGE -> subscriptionHandler.acknowledge(id, message);
             case ACK -> subscriptionHandler.ack(id, message);
             case NACK -> subscriptionHandler.nack(id, message);
+            case AUTHENTICATE -> authenticate(id, message.token());
             case PING -> respond(SocketMessage.response("pong", id));
         }
     }
@@ -385,7 +447,7 @@ final class SocketSession implements SocketPeer {
 
     /** Returns whether the socket is closed, even if the close handler has not run yet. */
     private boolean isClosed() {
-        return isClosing || isClosed || socket.isClosed();
+        return state == State.CLOSING || state == State.CLOSED || socket.isClosed();
     }
 
     @Override
@@ -416,7 +478,11 @@ final class SocketSession implements SocketPeer {
 
     @Override
     public void setAwaitingCapacity(boolean isWaiting) {
-        isAwaitingCapacity = isWaiting;
+        if (isWaiting) {
+            waits.add(WaitReason.PUBLISH_CAPACITY);
+        } else {
+            waits.remove(WaitReason.PUBLISH_CAPACITY);
+        }
         updateFlowControl();
     }
 
@@ -436,23 +502,27 @@ final class SocketSession implements SocketPeer {
         }
         updateReservation();
         closeIfDrained();
-        boolean pause = pendingClose == null && shouldPause();
-        if (pause != isPaused && !isClosed()) {
-            isPaused = pause;
+        InputMode wanted = state == State.OPEN && shouldPause() ? InputMode.PAUSED : InputMode.READING;
+        if (input != wanted && input != InputMode.DISCARDING && state != State.CLOSED) {
+            input = wanted;
             // Vert.x's pause() would still buffer two dozen messages of any size, and could override this setting.
-            channel.config().setAutoRead(!pause);
+            channel.config().setAutoRead(wanted == InputMode.READING);
         }
     }
 
     /** Reserves capacity before reading the rest of a large message, and releases it once the message is dispatched. */
     private void updateReservation() {
         boolean isLarge = frameBytes + partialFrameBytes > LARGE_MESSAGE_THRESHOLD;
-        if (isLarge && !hasReservation && !shouldPause()) {
-            hasReservation = true;
-            isAwaitingCapacity = true;
-            receiveBudget.reserve(options.maxMessageBytes(), () -> setAwaitingCapacity(false));
-        } else if (hasReservation && !isAwaitingCapacity && (isClosed || (!isLarge && pendingMessages.isEmpty()))) {
-            hasReservation = false;
+        if (isLarge && reservation == ReservationState.NONE && input != InputMode.DISCARDING && !shouldPause()) {
+            reservation = ReservationState.REQUESTED;
+            receiveBudget.reserve(options.maxMessageBytes(), () -> {
+                reservation = ReservationState.HELD;
+                updateFlowControl();
+            });
+        } else if (reservation == ReservationState.HELD
+                && !waits.contains(WaitReason.PUBLISH_CAPACITY)
+                && (state == State.CLOSED || (!isLarge && pendingMessages.isEmpty()))) {
+            reservation = ReservationState.NONE;
             receiveBudget.release(options.maxMessageBytes());
         }
     }
@@ -463,6 +533,8 @@ final class SocketSession implements SocketPeer {
 
     /** Returns whether reads are paused for a reason other than the peer's failure to read. */
     private boolean isReadDeferred() {
-        return isAwaitingCapacity || isThrottled || bytesInFlight >= options.maxConnectionBytes();
+        return !waits.isEmpty()
+                || reservation == ReservationState.REQUESTED
+                || bytesInFlight >= options.maxConnectionBytes();
     }
 }

@@ -172,7 +172,7 @@ final class SocketSubscriptionHandler {
         List.copyOf(members.values()).forEach(SocketMembership::pump);
     }
 
-    /** Stops delivery after the connection has closed. */
+    /** Stops delivery when the connection is about to close or has closed. Idempotent. */
     void close() {
         isClosed = true;
         subscriptions.values().forEach(FeedSubscription::cancel);

@@ -5,8 +5,9 @@
  * guarantees as applications and partitions are independent of the gateway. In this package, "client" means the
  * reactive client and "peer" the remote end of a connection.
  *
- * <p>One event loop owns all HTTP connections and gateway state. The client has its own event loop, and its results are
- * dispatched to the gateway's. Code in this package must not block, request more from the client than the peer has
+ * <p>Each gateway instance owns its connections and their state on one event loop. The client has its own event loops,
+ * and its results are dispatched to the instance's.
+ * Code in this package must not block, request more from the client than the peer has
  * requested, or send more than the socket can buffer. The client uses the in-process controller. A gateway without the
  * controller role runs a private controller on loopback, so that it depends on no other node.
  *
@@ -18,7 +19,8 @@
  *   <li><b>Large events</b> would otherwise be held in memory once per subscriber. Each subscriber reserves capacity
  *       before fetching one ({@link LargeEventFetcher}) and releases it after sending. A peer that does not read the event
  *       within a few seconds while others are waiting is disconnected. Table entries are sent the same way.
- *   <li><b>Inbound flow control.</b> All connections share one byte budget, in arrival order. An event's bytes are
+ *   <li><b>Inbound flow control.</b> An instance's connections share one byte budget, in arrival order.
+ *       An event's bytes are
  *       reserved before it is published. Waiting data stays in the socket: a request body, or the rest of a message
  *       after the first 64 KiB, is read only when there is capacity for all of it. A WebSocket is paused while one of
  *       its messages waits to be published, or while it has too many bytes in flight.

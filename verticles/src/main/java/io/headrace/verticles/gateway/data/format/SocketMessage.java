@@ -184,6 +184,11 @@ public final class SocketMessage {
         throw ProblemException.badField("transaction", "is not a valid ID; use the ID from the \"begun\" response");
     }
 
+    /** Returns the access token or ticket, which must not be logged. */
+    public String token() {
+        return body.text("token");
+    }
+
     public Duration lease() {
         return Duration.ofSeconds(
                 body.has("lease") ? body.number("lease", MIN_LEASE_SECONDS, MAX_LEASE_SECONDS) : DEFAULT_LEASE_SECONDS);

@@ -33,7 +33,8 @@ public enum SocketOp {
     ACKNOWLEDGE(12, "acknowledge", "position"),
     ACK(13, "ack", "delivery"),
     NACK(14, "nack", "delivery error"),
-    PING(15, "ping", "");
+    PING(15, "ping", ""),
+    AUTHENTICATE(16, "authenticate", "token");
 
     /** A response code is the request code with this bit set. */
     private static final int RESPONSE_BIT = 0x80;
@@ -58,6 +59,8 @@ public enum SocketOp {
             Map.entry("status", RESPONSE_BIT | STATUS.code),
             Map.entry("joined", RESPONSE_BIT | JOIN.code),
             Map.entry("pong", RESPONSE_BIT | PING.code),
+            Map.entry("authenticated", RESPONSE_BIT | AUTHENTICATE.code),
+            Map.entry("heartbeat", 0xfa),
             Map.entry("events", 0xfb),
             Map.entry("position", 0xfc),
             Map.entry("caughtUp", 0xfd),

@@ -132,6 +132,7 @@ public final class SocketMessageTest {
             }
             case PERMIT -> message.permits();
             case UNSUBSCRIBE, PING -> {}
+            case AUTHENTICATE -> message.token();
             case PRODUCER -> {
                 message.stream();
                 message.producer();

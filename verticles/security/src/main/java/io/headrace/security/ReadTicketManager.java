@@ -1,0 +1,105 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.security;
+
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.crypto.MACVerifier;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
+import java.text.ParseException;
+import java.util.Arrays;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** Issues and verifies {@link ReadTicket}s: HS512 JWTs with the stream, the issuer and its login version. Thread-safe. */
+final class ReadTicketManager {
+    /** Distinguishes tickets from the other tokens that the same keys sign. */
+    private static final String AUDIENCE = "ticket";
+
+    private static final String LOGIN_VERSION_CLAIM = "login";
+    private static final String RESOURCE_CLAIM = "resource";
+
+    /** The standard claim has a resolution of one second, which is too coarse for short lifetimes. */
+    private static final String END_CLAIM = "end";
+
+    /** The holder of a ticket. Acts in the issuer's name, so that the issuer's quota applies. */
+    record TicketHolder(Principal issuer, Resource stream, long expiresMillis, BooleanSupplier isKeyCurrent)
+            implements Principal {
+        @Override
+        public String id() {
+            return issuer.id();
+        }
+
+        @Override
+        public Level levelOf(Resource resource) {
+            boolean isReadable = resource.equals(stream)
+                    && !isExpired()
+                    && isKeyCurrent.getAsBoolean()
+                    && issuer.levelOf(resource).allows(Level.READ);
+            return isReadable ? Level.READ : Level.NONE;
+        }
+    }
+
+    private final Supplier<SigningKeys> keys;
+    private final StoreTokenManager.BearerResolver issuers;
+
+    ReadTicketManager(Supplier<SigningKeys> keys, StoreTokenManager.BearerResolver issuers) {
+        this.keys = keys;
+        this.issuers = issuers;
+    }
+
+    /** See {@link AccessService#issueTicket}. */
+    ReadTicket issue(Principal issuer, Resource stream, long expiresMillis) {
+        String loginVersion = issuer.loginVersion();
+        // Recheck the level: the rules may have changed since authorization, and the ticket carries the new version.
+        long end = issuer.levelOf(stream).allows(Level.READ) ? Math.min(expiresMillis, issuer.expiresMillis()) : 0;
+        JWTClaimsSet claims = new JWTClaimsSet.Builder()
+                .subject(issuer.id())
+                .audience(AUDIENCE)
+                .claim(LOGIN_VERSION_CLAIM, loginVersion.isEmpty() ? null : loginVersion)
+                .claim(RESOURCE_CLAIM, stream.name())
+                .claim(END_CLAIM, end)
+                .build();
+        return new ReadTicket(
+                ReadTicket.PREFIX + StoreTokenManager.sign(claims, keys.get().newest()), end);
+    }
+
+    Principal verify(String ticket) throws LoginFailedException {
+        if (!ticket.startsWith(ReadTicket.PREFIX)) {
+            throw invalid();
+        }
+        try {
+            SignedJWT token = SignedJWT.parse(ticket.substring(ReadTicket.PREFIX.length()));
+            for (byte[] key : keys.get().keys()) {
+                if (JWSAlgorithm.HS512.equals(token.getHeader().getAlgorithm()) && token.verify(new MACVerifier(key))) {
+                    return holderOf(token.getJWTClaimsSet(), key);
+                }
+            }
+        } catch (ParseException | JOSEException e) {
+            // Rejected below, without the cause, which may quote the ticket.
+        }
+        throw invalid();
+    }
+
+    private Principal holderOf(JWTClaimsSet claims, byte[] key) throws ParseException, LoginFailedException {
+        if (!claims.getAudience().contains(AUDIENCE)) {
+            throw invalid();
+        }
+        Principal holder = new TicketHolder(
+                issuers.find(claims.getSubject(), claims.getStringClaim(LOGIN_VERSION_CLAIM)),
+                new Resource(claims.getStringClaim(RESOURCE_CLAIM)),
+                claims.getLongClaim(END_CLAIM),
+                () -> keys.get().keys().stream().anyMatch(current -> Arrays.equals(current, key)));
+        if (holder.isExpired()) {
+            throw new LoginFailedException(
+                    LoginFailedException.Reason.CREDENTIALS, "ticket has expired; obtain a new ticket", holder.id());
+        }
+        return holder;
+    }
+
+    private static LoginFailedException invalid() {
+        return new LoginFailedException(
+                LoginFailedException.Reason.CREDENTIALS,
+                "ticket is malformed or was not issued by this cluster; obtain a new ticket");
+    }
+}

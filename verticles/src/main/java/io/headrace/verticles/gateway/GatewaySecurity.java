@@ -1,0 +1,28 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway;
+
+import io.headrace.security.AccessService;
+import io.headrace.security.Authorizer;
+import io.headrace.verticles.net.LogLimiter;
+import io.headrace.verticles.quota.QuotaManager;
+import io.vertx.core.Vertx;
+import org.slf4j.LoggerFactory;
+
+/** The sessions, quotas and authorizer that the gateway instances of a node share. Thread-safe. */
+public final class GatewaySecurity {
+    private static final int LOG_LINES_PER_INTERVAL = 20;
+
+    final LogLimiter log = new LogLimiter(LoggerFactory.getLogger(HttpAuthHandler.class), LOG_LINES_PER_INTERVAL);
+    final AccessService access;
+    final Authorizer authorizer;
+    final QuotaManager quotas;
+    final BrowserSessionManager sessions;
+
+    /** @param vertx the Vert.x instance that runs the gateway */
+    public GatewaySecurity(Vertx vertx, AccessService access, LogoutStore logouts) {
+        this.access = access;
+        this.authorizer = new Authorizer(access, denial -> log.warn("{}", denial));
+        this.quotas = new QuotaManager(access);
+        this.sessions = new BrowserSessionManager(vertx, access, logouts);
+    }
+}

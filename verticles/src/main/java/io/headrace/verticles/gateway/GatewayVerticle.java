@@ -1,0 +1,137 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway;
+
+import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.verticles.gateway.data.DataApi;
+import io.headrace.verticles.net.ConnectionLimiter;
+import io.headrace.verticles.net.ListenerTls;
+import io.headrace.verticles.net.UnsentBytesLimiter;
+import io.headrace.verticles.vertx.Channels;
+import io.vertx.core.Future;
+import io.vertx.core.VerticleBase;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.HttpServerRequest;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Serves HTTP and WebSocket connections. The instances of a node share one port, and each has its own event loop and router. */
+public final class GatewayVerticle extends VerticleBase {
+    /**
+     * Size limit for the request line, and for all headers combined. Either may contain a stream position, which takes
+     * about 6 characters per segment, or 150 in the previous format. A browser never reconnects after its Last-Event-ID is rejected.
+     */
+    private static final int MAX_HEADER_BYTES = 64 << 10;
+
+    /** Exceeds the writer's per-event timeout, so that the client still receives the error. */
+    private static final int IDLE_TIMEOUT_SECONDS = 90;
+
+    /**
+     * Limit on unsent bytes across all connections, above which stalled clients are disconnected. Large events are
+     * limited separately, to half of this value.
+     */
+    private static final long MAX_UNSENT_BYTES = 128L << 20;
+
+    /** Vert.x gives all servers with the same negative port one ephemeral port. With 0, each would get its own. */
+    private static final int SHARED_EPHEMERAL_PORT = -1;
+
+    /**
+     * The listener that the instances share.
+     *
+     * @param port the port, or 0 for an ephemeral one
+     * @param instances the number of instances, which divide the memory limits equally
+     * @param maxMessageBytes the maximum size of a WebSocket message
+     */
+    public record SharedListener(
+            String host,
+            int port,
+            int instances,
+            int maxMessageBytes,
+            ListenerTls tls,
+            ConnectionLimiter connections,
+            CorsPolicy cors) {}
+
+    private final SharedListener listener;
+    private final Supplier<ApiRouter> routerFactory;
+    private final UnsentBytesLimiter unsent;
+    private @Nullable ApiRouter router;
+    private volatile int port;
+
+    /** @param routerFactory called once, on this instance's event loop */
+    public GatewayVerticle(SharedListener listener, Supplier<ApiRouter> routerFactory) {
+        this.listener = listener;
+        this.routerFactory = routerFactory;
+        this.unsent = new UnsentBytesLimiter(new ByteBudget(MAX_UNSENT_BYTES / listener.instances()));
+    }
+
+    @Override
+    public Future<?> start() {
+        ApiRouter routes = routerFactory.get();
+        router = routes;
+        return vertx.createHttpServer(listener.tls().configure(serverOptions()))
+                .connectionHandler(this::accept)
+                .invalidRequestHandler(request -> {
+                    listener.cors().addHeaders(request);
+                    HttpServerRequest.DEFAULT_INVALID_REQUEST_HANDLER.handle(request);
+                })
+                .requestHandler(request -> handle(request, routes))
+                .listen(listener.port() == 0 ? SHARED_EPHEMERAL_PORT : listener.port(), listener.host())
+                .map(server -> {
+                    listener.tls().register(server::updateSSLOptions);
+                    port = server.actualPort();
+                    return server;
+                });
+    }
+
+    /** Tells WebSocket peers to reconnect. Vert.x closes the remaining connections afterwards. */
+    @Override
+    public Future<?> stop() {
+        return router == null ? Future.succeededFuture() : router.shutDown();
+    }
+
+    /** Returns the bound port. Available only after deployment. */
+    public int port() {
+        return port;
+    }
+
+    private HttpServerOptions serverOptions() {
+        return new HttpServerOptions()
+                // With HTTP/2, a connection would not be counted until its first bytes reveal the protocol version.
+                .setHttp2ClearTextEnabled(false)
+                .setIdleTimeout(IDLE_TIMEOUT_SECONDS)
+                .setMaxHeaderSize(MAX_HEADER_BYTES)
+                .setMaxInitialLineLength(MAX_HEADER_BYTES)
+                .setWebSocketSubProtocols(DataApi.SUB_PROTOCOLS)
+                // Compression would keep zlib state per connection outside all budgets, compress a shared event once
+                // per subscriber, and let a small message expand beyond the limit.
+                .setPerMessageWebSocketCompressionSupported(false)
+                .setPerFrameWebSocketCompressionSupported(false)
+                // Some clients send each message as a single frame, regardless of size.
+                .setMaxWebSocketFrameSize(listener.maxMessageBytes())
+                .setMaxWebSocketMessageSize(listener.maxMessageBytes());
+    }
+
+    private void accept(HttpConnection connection) {
+        if (listener.connections().tryReserve(connection.remoteAddress())) {
+            Channels.limitReadBatch(connection);
+            Channels.copyInput(connection);
+            unsent.register(Channels.of(connection));
+            Channels.of(connection).closeFuture().addListener(closed -> listener.connections()
+                    .release());
+        } else {
+            var unused = connection.close();
+        }
+    }
+
+    private void handle(HttpServerRequest request, ApiRouter routes) {
+        listener.cors().addHeaders(request);
+        try {
+            request.params();
+        } catch (IllegalArgumentException e) {
+            // The exception quotes the URL, which may contain a ticket, so it must not reach a handler that logs it.
+            HttpResponses.problem(request, 400, "cannot decode the query string; check its percent-encoding");
+            return;
+        }
+        routes.handle(request);
+    }
+}
