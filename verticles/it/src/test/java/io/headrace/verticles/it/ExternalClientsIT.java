@@ -1,15 +1,19 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.server.TestServer;
 import io.headrace.testkit.net.FaultProxy;
+import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
@@ -33,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the gateway with the WebSocket and EventSource clients of a real browser and of Node.js. Each test is skipped
+ * Tests the gateway with the WebSocket and EventSource clients of a real browser and of Node.js, and with the Python example. Each test is skipped
  * if its program is not installed.
  */
 @Timeout(180)
@@ -127,6 +131,63 @@ final class ExternalClientsIT {
 
     @Test
     void servesNodeJsClient() throws Exception {
+        List<String> command = nodeCommand();
+        command.add(resource("program.mjs").toString());
+        command.add(pages.origin());
+        pages.configure(config(), forwarder::dropConnections);
+        try (ExternalProgram program = ExternalProgram.start(temporary, command)) {
+            verifyReport(await(program, pages.result()));
+        }
+    }
+
+    @Test
+    void runsJavaScriptClientInNodeJs() throws Exception {
+        List<String> command = nodeCommand();
+        command.addAll(
+                List.of(resource("roundtrip.mjs").toString(), server.http().toString(), scope));
+        try (ExternalProgram program = ExternalProgram.start(temporary, command)) {
+            assertThat(program.awaitOutput().lines()).contains("passed");
+        }
+    }
+
+    @Test
+    void runsPythonExampleAcrossConnectionLoss() throws Exception {
+        List<String> command = List.of(
+                findPython(),
+                "../../client-reactive/examples/python/follow.py",
+                "ws://127.0.0.1:" + forwarder.port(),
+                stream("plain").toString());
+        EventWriter<String> writer = client.writer(stream("plain"), Serializers.utf8());
+        // More events than the example's initial permits.
+        List<String> events =
+                IntStream.range(0, 500).mapToObj(i -> "event " + i).toList();
+        try (ExternalProgram program = ExternalProgram.start(temporary, command)) {
+            writer.writeAll(Flowable.fromIterable(events).take(250), event -> "k")
+                    .blockingAwait();
+            eventually(program, () -> program.toString().contains("event 249"));
+            forwarder.dropConnections();
+            writer.writeAll(Flowable.fromIterable(events).skip(250), event -> "k")
+                    .blockingAwait();
+            client.administration().sealStream(stream("plain")).blockingAwait();
+            assertThat(program.awaitOutput().lines().filter(line -> !line.startsWith("reconnecting")))
+                    .containsExactlyElementsOf(events);
+        }
+    }
+
+    /** Also tries the system's interpreter, because a version manager on the PATH hides the system's packages. */
+    private String findPython() throws Exception {
+        for (String python : List.of("python3", "/usr/bin/python3")) {
+            try (ExternalProgram probe =
+                    ExternalProgram.start(temporary, List.of("env", python, "-c", "import websockets"))) {
+                if (probe.onExit().get().exitValue() == 0) {
+                    return python;
+                }
+            }
+        }
+        return abort("Python with the websockets package is not installed");
+    }
+
+    private List<String> nodeCommand() throws Exception {
         Optional<Path> node = ExternalProgram.find("node", "nodejs");
         assumeTrue(node.isPresent(), "node is not on the PATH");
         List<String> command = new ArrayList<>(List.of(node.get().toString()));
@@ -135,12 +196,7 @@ final class ExternalClientsIT {
         if (version < 2200) {
             command.add("--experimental-websocket");
         }
-        command.add(resource("program.mjs").toString());
-        command.add(pages.origin());
-        pages.configure(config(), forwarder::dropConnections);
-        try (ExternalProgram program = ExternalProgram.start(temporary, command)) {
-            verifyReport(await(program, pages.result()));
-        }
+        return command;
     }
 
     /** Returns the major and minor version as one number, such as 2010 for 20.10. */

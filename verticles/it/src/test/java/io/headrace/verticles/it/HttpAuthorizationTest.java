@@ -349,7 +349,7 @@ final class HttpAuthorizationTest {
             String path = entry.getKey().replaceAll("\\{[^}]*}", "x");
             for (String name : ((JsonObject) entry.getValue()).fieldNames()) {
                 HttpMethod method = HttpMethod.valueOf(name.toUpperCase(Locale.ROOT));
-                if (!name.equals("parameters") && !path.equals(LOGIN_PATH)) {
+                if (!name.equals("parameters") && !path.equals(LOGIN_PATH) && !path.equals("/v1/client.js")) {
                     assertThat(status(method, path, ANONYMOUS))
                             .as("%s %s without credentials", method, path)
                             .isEqualTo(401);

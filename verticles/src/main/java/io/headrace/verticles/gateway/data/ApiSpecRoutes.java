@@ -6,13 +6,26 @@ import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.StaticFiles;
 
-/** Serves the API specifications {@code /v1/openapi.json} and {@code /v1/asyncapi.json}. */
+/** Serves the API specifications {@code /v1/openapi.json} and {@code /v1/asyncapi.json}, and the client {@code /v1/client.js}. */
 final class ApiSpecRoutes {
     private ApiSpecRoutes() {}
 
     static void mount(ApiRouter router) {
         serve(router, "openapi.json");
         serve(router, "asyncapi.json");
+        serveClient(router);
+    }
+
+    /** The client is public, because a page cannot add credentials to an import. */
+    private static void serveClient(ApiRouter router) {
+        String text = StaticFiles.readText("client/client.js");
+        router.get("/v1/client.js", Operation.CONNECT).handler(context -> {
+            context.response()
+                    .putHeader("Content-Type", "text/javascript; charset=utf-8")
+                    .putHeader("X-Content-Type-Options", "nosniff")
+                    .putHeader("Cache-Control", "no-cache");
+            var unused = HttpResponses.end(context.request(), text);
+        });
     }
 
     private static void serve(ApiRouter router, String name) {

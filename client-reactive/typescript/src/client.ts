@@ -1,0 +1,36 @@
+// Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
+
+import { type ClientOptions, Connection } from './connection.js'
+import { GroupReader, type JoinOptions } from './group.js'
+import { Producer, type ProducerOptions } from './producer.js'
+import { type SubscribeOptions, Subscription } from './subscription.js'
+
+/** A client whose subscriptions, group readers and producers share one WebSocket, which is open while any of them is. */
+export class HeadraceClient {
+  readonly #connection: Connection
+
+  /** @param urls one or more gateways of a cluster, such as `https://example.org:10081`, which are tried in turn */
+  constructor(urls: string | string[], options: ClientOptions = {}) {
+    this.#connection = new Connection([urls].flat(), options)
+  }
+
+  /** Follows the stream `scope/stream`. */
+  subscribe(stream: string, options: SubscribeOptions = {}): Subscription {
+    return new Subscription(this.#connection, stream, { ...options })
+  }
+
+  /** Joins the reader group `scope/group`. */
+  join(group: string, options: JoinOptions = {}): GroupReader {
+    return new GroupReader(this.#connection, group, options)
+  }
+
+  /** Creates a producer for the stream `scope/stream`. Reuse it, because a socket is limited to 64 producer IDs. */
+  producer(stream: string, options: ProducerOptions = {}): Producer {
+    return new Producer(this.#connection, stream, { ...options })
+  }
+
+  /** Ends all iterations, rejects unacknowledged events and closes the socket. */
+  close(): void {
+    this.#connection.close()
+  }
+}

@@ -1,0 +1,10 @@
+// Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
+
+export { HeadraceClient } from './client.js'
+export type { ClientOptions } from './connection.js'
+export { HeadraceError } from './errors.js'
+export { bytesOf } from './events.js'
+export type { Envelope, Header, Publishable, StreamEvent } from './events.js'
+export type { Delivery, GroupReader, JoinOptions } from './group.js'
+export type { Producer, ProducerOptions } from './producer.js'
+export type { SubscribeOptions, Subscription } from './subscription.js'

@@ -1,0 +1,225 @@
+// Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
+
+import type { Channel, Connection } from './connection.js'
+import { HeadraceError, requireRange } from './errors.js'
+import { encode, type Publishable } from './events.js'
+import { errorOf, type Message, randomName } from './protocol.js'
+
+export interface ProducerOptions {
+  /** The producer ID, random by default. It replaces a producer with the same ID and continues its sequence. */
+  id?: string
+  /** The limit for unacknowledged events, as JSON (default 8 MiB, at least `maxMessageBytes`). */
+  maxPendingBytes?: number
+  /** The server's `http-message-kib` setting in bytes (default 1 MiB, at least 4 KiB). */
+  maxMessageBytes?: number
+}
+
+const MAX_BATCH_EVENTS = 1000
+const MAX_BATCH_BYTES = 128 << 10
+const MAX_BATCHES_IN_FLIGHT = 8
+
+/** Space for the fields of a request other than its events. */
+const REQUEST_OVERHEAD = 2048
+
+class Deferred<T> {
+  resolve!: (value: T) => void
+  reject!: (error: Error) => void
+  readonly promise = new Promise<T>((resolve, reject) => {
+    this.resolve = resolve
+    this.reject = reject
+  })
+
+  constructor() {
+    // Nobody may be waiting. Callers receive derived promises, whose rejections are still reported.
+    this.promise.catch(() => {})
+  }
+}
+
+interface Batch {
+  readonly events: string[]
+  readonly stored: Deferred<void>
+  size: number
+  /** The number of the first event. It is assigned on the first send, after which the batch does not change. */
+  sequence?: number
+  response?: Message
+}
+
+/**
+ * Stores events exactly once and in key order. After a permanent failure, all pending and later calls reject, and the
+ * pending events may or may not have been stored.
+ */
+export class Producer {
+  readonly id: string
+  readonly #maxPendingBytes: number
+  readonly #maxEventBytes: number
+  readonly #initialSequence = new Deferred<number>()
+  /** The unacknowledged batches, of which the first `#inFlight` have been sent with the current request ID. */
+  readonly #batches: Batch[] = []
+  #inFlight = 0
+  #pendingBytes = 0
+  #nextSequence?: number
+  #requestId?: string
+  #mayConflictWithItself = false
+  #isClosing = false
+  #failure?: HeadraceError
+
+  readonly #channel: Channel = {
+    onStart: id => {
+      this.#requestId = id
+      if (this.#nextSequence === undefined) {
+        this.connection.send({ op: 'producer', id, stream: this.stream, producer: this.id })
+      }
+      this.#send()
+    },
+    onMessage: message => this.#receive(message),
+    onInterrupt: () => {
+      this.#mayConflictWithItself ||= this.#requestId !== undefined && this.options.id === undefined
+      this.#requestId = undefined
+      this.#inFlight = 0
+    },
+    onFailure: error => this.#fail(error),
+    onClose: () => this.#fail(new HeadraceError(0, 'the client was closed; await Producer.close() first to store all events'))
+  }
+
+  constructor(private readonly connection: Connection, private readonly stream: string, private readonly options: ProducerOptions) {
+    const { id = randomName(), maxMessageBytes = 1 << 20, maxPendingBytes = Math.max(8 << 20, maxMessageBytes) } = options
+    this.id = id
+    this.#maxEventBytes = requireRange('maxMessageBytes', maxMessageBytes, 4096, 2 ** 30) - REQUEST_OVERHEAD
+    this.#maxPendingBytes = requireRange('maxPendingBytes', maxPendingBytes, maxMessageBytes, 2 ** 30)
+    connection.attach(this.#channel)
+  }
+
+  /** Returns the number of events that had been stored with this producer ID before this producer started. */
+  async initialSequence(): Promise<number> {
+    return this.#initialSequence.promise
+  }
+
+  /**
+   * Resolves once the event is durable. Concurrent calls are batched. Rejects without affecting other events if the event is
+   * too large (status 413) or `maxPendingBytes` is reached (status 429).
+   */
+  async publish(event: Publishable): Promise<void> {
+    await this.#add(encode(event)).stored.promise
+  }
+
+  /** Publishes events, pausing the source at `maxPendingBytes`. Resolves once all are durable. */
+  async publishAll(events: Iterable<Publishable> | AsyncIterable<Publishable>): Promise<void> {
+    let last: Batch | undefined
+    for await (const event of events) {
+      const encoded = encode(event)
+      while (this.#batches.length > 0 && this.#pendingBytes + encoded.size > this.#maxPendingBytes) {
+        await this.#batches[0].stored.promise
+      }
+      last = this.#add(encoded)
+    }
+    await last?.stored.promise
+  }
+
+  /** Rejects further events and waits until the pending ones are durable. */
+  async close(): Promise<void> {
+    this.#isClosing = true
+    if (this.#failure) {
+      throw this.#failure
+    }
+    await this.#batches.at(-1)?.stored.promise
+    this.#initialSequence.reject(new HeadraceError(0, 'the producer is closed'))
+    this.connection.detach(this.#channel)
+  }
+
+  #add({ json, size }: { json: string, size: number }): Batch {
+    if (this.#failure || this.#isClosing) {
+      throw this.#failure ?? new HeadraceError(0, 'the producer is closed')
+    }
+    if (size > this.#maxEventBytes) {
+      throw new HeadraceError(413,
+        `the event takes ${size} bytes as JSON, but the limit is ${this.#maxEventBytes}; raise maxMessageBytes and http-message-kib`)
+    }
+    if (this.#pendingBytes + size > this.#maxPendingBytes) {
+      throw new HeadraceError(429, `${this.#pendingBytes} bytes are unacknowledged; await earlier events or use publishAll`)
+    }
+    let batch = this.#batches.at(-1)
+    if (!batch || !this.#hasRoom(batch, size)) {
+      batch = { events: [], size: 0, stored: new Deferred() }
+      this.#batches.push(batch)
+      queueMicrotask(() => this.#send())
+    }
+    batch.events.push(json)
+    batch.size += size
+    this.#pendingBytes += size
+    return batch
+  }
+
+  #hasRoom(batch: Batch, size: number): boolean {
+    const commas = batch.events.length
+    return batch.sequence === undefined
+      && batch.events.length < MAX_BATCH_EVENTS
+      && batch.size + commas + size <= Math.min(MAX_BATCH_BYTES, this.#maxEventBytes)
+  }
+
+  #send(): void {
+    if (this.#requestId === undefined || this.#nextSequence === undefined) {
+      return
+    }
+    while (this.#inFlight < Math.min(this.#batches.length, MAX_BATCHES_IN_FLIGHT)) {
+      const batch = this.#batches[this.#inFlight++]
+      if (batch.sequence === undefined) {
+        batch.sequence = this.#nextSequence
+        this.#nextSequence += batch.events.length
+      }
+      batch.response = undefined
+      const fields = JSON.stringify({ op: 'publish', id: this.#idOf(batch), stream: this.stream, producer: this.id, sequence: batch.sequence })
+      this.connection.send(`${fields.slice(0, -1)},"events":[${batch.events.join(',')}]}`)
+    }
+  }
+
+  #idOf(batch: Batch): string {
+    return `${this.#requestId}.${batch.sequence}`
+  }
+
+  #receive(message: Message): void {
+    const batch = this.#batches.find(candidate => this.#idOf(candidate) === message.id)
+    if (batch) {
+      batch.response = message
+      this.#settle()
+    } else if (message.op === 'producer') {
+      this.#nextSequence = message.last + 1
+      this.#initialSequence.resolve(message.last)
+    } else if (message.op === 'error') {
+      this.#recover(errorOf(message))
+    }
+    this.#send()
+  }
+
+  /** Handles responses in sequence order, because a batch can be rejected merely for following a failed one. */
+  #settle(): void {
+    while (this.#inFlight > 0 && this.#batches[0].response) {
+      const { response, size, stored } = this.#batches[0]
+      if (response.op === 'error') {
+        this.#recover(errorOf(response))
+        return
+      }
+      this.#batches.shift()
+      this.#inFlight--
+      this.#pendingBytes -= size
+      stored.resolve()
+    }
+  }
+
+  #recover(error: HeadraceError): void {
+    if (error.status === 409 && this.#mayConflictWithItself) {
+      // Nobody else knows a random ID, but a late request on an abandoned socket can take it over.
+      this.#mayConflictWithItself = false
+      this.#requestId = undefined
+      this.connection.reconnect(error)
+    } else {
+      this.connection.recover(this.#channel, error)
+    }
+  }
+
+  #fail(error: HeadraceError): void {
+    this.#failure = error
+    this.connection.detach(this.#channel)
+    this.#initialSequence.reject(error)
+    this.#batches.splice(0).forEach(batch => batch.stored.reject(error))
+  }
+}

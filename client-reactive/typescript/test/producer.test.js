@@ -1,0 +1,84 @@
+// Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { fixture, settle } from './fixture.js'
+
+async function started(t, options, last = 0) {
+  const context = fixture(t)
+  const producer = context.client.producer('s/t', options)
+  const socket = await context.accept()
+  socket.reply('producer', { last })
+  socket.sent.length = 0
+  return { ...context, producer, socket }
+}
+
+const ranges = socket => socket.sent.map(({ sequence, events }) => [sequence, events.length])
+
+test('batches events and continues the stored sequence', async t => {
+  const { producer, socket } = await started(t, { id: 'p' }, 7)
+  for (let i = 0; i < 1001; i++) {
+    producer.publish({ bytes: Uint8Array.of(255) })
+  }
+  assert.equal(await producer.initialSequence(), 7)
+  assert.deepEqual(ranges(socket), [[8, 1000], [1008, 1]])
+  assert.deepEqual(socket.last.events, [{ base64: '/w==' }])
+})
+
+test('resends only unacknowledged batches, unchanged', async t => {
+  const { producer, socket, accept } = await started(t)
+  const event = { text: 'a' }
+  for (let i = 0; i < 2; i++) {
+    producer.publish(event)
+    await settle()
+  }
+  socket.reply('published', { id: socket.sent[0].id })
+  socket.drop()
+  event.text = 'b'
+  producer.publish(event)
+  const closed = producer.close()
+  const next = await accept()
+  assert.deepEqual(next.sent.map(({ sequence, events }) => [sequence, events]), [[2, [{ text: 'a' }]], [3, [{ text: 'b' }]]])
+  next.sent.forEach(({ id }) => next.reply('published', { id }))
+  await closed
+  assert.ok(next.isClosed)
+})
+
+test('retries when a gap is reported before the transient failure that caused it', async t => {
+  const { producer, socket, until } = await started(t)
+  for (const text of ['a', 'b']) {
+    producer.publish(text)
+    await settle()
+  }
+  socket.reply('error', { status: 409 })
+  socket.reply('error', { status: 503, id: socket.sent[0].id })
+  await until(() => socket.sent.length === 4)
+  assert.deepEqual(ranges(socket).slice(2), [[1, 1], [2, 1]])
+})
+
+for (const [id, conflicts] of [['named', 1], [undefined, 2]]) {
+  test(`${id ?? 'anonymous'} producer fails at conflict ${conflicts} after a reconnect`, async t => {
+    const { producer, socket, accept } = await started(t, { id })
+    const stored = producer.publish('a')
+    socket.drop()
+    for (let i = 0; i < conflicts; i++) {
+      (await accept()).reply('error', { status: 409 })
+    }
+    await assert.rejects(stored, { status: 409 })
+    await assert.rejects(producer.publish('b'), { status: 409 })
+  })
+}
+
+test('pauses the source at the byte limit and rejects what does not fit', async t => {
+  const { producer, socket } = await started(t, { maxMessageBytes: 4096, maxPendingBytes: 4096 })
+  const text = 'é'.repeat(1000)
+  producer.publishAll([text, text, text, text])
+  await settle()
+  assert.equal(socket.sent.length, 2)
+  await assert.rejects(producer.publish(text), { status: 429 })
+  await assert.rejects(producer.publish(text + text), { status: 413 })
+  await assert.rejects(producer.publish({ value: 1 }), TypeError)
+  socket.reply('published', { id: socket.sent[0].id })
+  await settle()
+  assert.deepEqual(ranges(socket), [[1, 1], [2, 1], [3, 1]])
+})

@@ -1,0 +1,49 @@
+// Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
+
+// Uses the client that the gateway serves. The process must exit without closing the client.
+
+import assert from 'node:assert/strict'
+
+const [url, scope] = process.argv.slice(2)
+const source = await (await fetch(new URL('/v1/client.js', url))).text()
+const { HeadraceClient, bytesOf } = await import(`data:text/javascript,${encodeURIComponent(source)}`)
+const client = new HeadraceClient(url)
+const stream = `${scope}/plain`
+const texts = Array.from({ length: 2500 }, (_, i) => String(i))
+
+async function take(events, count) {
+  const taken = []
+  for await (const event of events) {
+    if (taken.push(event) === count) {
+      return taken
+    }
+  }
+}
+
+const first = client.producer(stream, { id: 'importer' })
+await first.publishAll(texts.map(text => ({ key: 'k', text })))
+await first.close()
+const second = client.producer(stream, { id: 'importer' })
+assert.equal(await second.initialSequence(), texts.length)
+await second.publish({ key: 'k', bytes: Uint8Array.of(0, 255) })
+await second.close()
+
+const events = client.subscribe(stream, { from: 'earliest' })
+assert.deepEqual((await take(events, texts.length)).map(event => event.text), texts)
+for (const from of [events.position, 'last:1']) {
+  assert.deepEqual((await take(client.subscribe(stream, { from }), 1)).map(bytesOf), [Uint8Array.of(0, 255)])
+}
+
+for await (const delivery of client.join(`${scope}/workers`, { streams: [stream] })) {
+  if (delivery.attempt > 1) {
+    assert.equal(delivery.text, '3')
+    break
+  } else if (delivery.text === '3') {
+    delivery.nack(new Error('try again'))
+  } else {
+    delivery.ack()
+  }
+}
+
+await assert.rejects(client.subscribe(`${scope}/missing`).next(), { status: 404 })
+console.log('passed')
