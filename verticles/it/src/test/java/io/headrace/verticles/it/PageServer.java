@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,7 @@ final class PageServer implements AutoCloseable {
     private final CompletableFuture<JsonObject> result = new CompletableFuture<>();
     private volatile JsonObject config = new JsonObject();
     private volatile Runnable disconnect = () -> {};
+    private volatile Supplier<String> tokens = () -> "";
 
     PageServer() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -38,6 +40,11 @@ final class PageServer implements AutoCloseable {
         disconnect = onDisconnectRequest;
     }
 
+    /** Sets the source of the tokens that pages fetch from {@code /token}. */
+    void issueTokens(Supplier<String> source) {
+        tokens = source;
+    }
+
     /** Returns the result reported by the page. */
     CompletableFuture<JsonObject> result() {
         return result;
@@ -49,6 +56,7 @@ final class PageServer implements AutoCloseable {
             switch (path) {
                 case "/config" ->
                     send(exchange, "application/json", config.encode().getBytes(StandardCharsets.UTF_8));
+                case "/token" -> send(exchange, "text/plain", tokens.get().getBytes(StandardCharsets.UTF_8));
                 case "/cut" -> {
                     disconnect.run();
                     send(exchange, "text/plain", new byte[0]);

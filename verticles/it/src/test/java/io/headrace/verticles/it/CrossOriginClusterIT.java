@@ -1,0 +1,211 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.headrace.server.node.ClusterSecurity;
+import io.headrace.testkit.net.TestPorts;
+import io.headrace.testkit.oidc.OpenIdProvider;
+import io.headrace.testkit.process.ServerProcess;
+import io.vertx.core.json.Json;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the JavaScript client in a real browser, on a page of another origin, against a secured cluster of two nodes and
+ * one bookie. The page's functions are in {@code site.html}.
+ */
+@Timeout(600)
+@Tag("long")
+final class CrossOriginClusterIT {
+    private static final String OPERATOR_RULE = "role=operator:prn::*,READ_UPDATE\n";
+    private static final String GUEST_RULE = "role=guest:prn::/scope:shop/stream:orders,READ\n";
+    private static final Duration TOKEN_LIFETIME = Duration.ofSeconds(12);
+    private static final long MAX_CUTOFF_MILLIS = 5_000;
+
+    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+
+    @TempDir
+    Path temporary;
+
+    private OpenIdProvider provider;
+    private Path certificate;
+    private Path rules;
+    private List<ServerProcess> nodes;
+    private BrowserPage page;
+
+    @BeforeEach
+    void start() throws Exception {
+        Optional<Path> browser = ExternalProgram.findBrowser();
+        assumeTrue(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
+        provider = closeLater(new OpenIdProvider("key"));
+        PageServer site = closeLater(new PageServer());
+        site.issueTokens(() -> provider.sign(OpenIdProvider.claims("ann", "operator", TOKEN_LIFETIME)));
+        rules = Files.writeString(temporary.resolve("rules"), OPERATOR_RULE + GUEST_RULE);
+        certificate = ClusterSecurity.prepare(temporary.resolve("security"), List.of("127.0.0.1"));
+
+        String port = freePort();
+        String zooKeeper = "127.0.0.1:" + port;
+        launch("zookeeper", "zookeeper", Map.of("port", port)).awaitReady();
+        launch("bookie", "bookie", Map.of("port", freePort(), "zookeeper", zooKeeper))
+                .awaitReady();
+        nodes = List.of(launchNode("a", zooKeeper, site), launchNode("b", zooKeeper, site));
+        List<String> urls = nodes.stream()
+                .map(node -> "https://" + node.awaitReady().http())
+                .toList();
+
+        page = closeLater(BrowserPage.open(browser.get(), temporary, URI.create(site.origin() + "/site.html")));
+        page.evaluate("start(" + Json.encode(urls) + ")");
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        for (AutoCloseable resource : resources) {
+            resource.close();
+        }
+    }
+
+    @Test
+    void deliversEachEventOnceInKeyOrderWhileCredentialsAreValid() throws Exception {
+        awaitProgress();
+        page.evaluate("scale(5)");
+        awaitProgress();
+        page.await("sockets.some(socket => socket.authentications > 1)");
+        awaitProgress();
+
+        // The ticket is issued by the second node and used on the first.
+        String backend = backendAuthorization();
+        page.evaluate("followWithTicket('failover', 3600, " + backend + ")");
+        page.await("readers.failover.events.length > 0");
+        assertThat(page.evaluate("sockets.every(socket => socket.url.includes(new URL(urls[0]).host))"))
+                .isEqualTo(true);
+        nodes.get(0).kill();
+        awaitProgress();
+        page.evaluate("scale(2)");
+        awaitProgress();
+
+        assertInvalidCredentialsStopDelivery(backend);
+        awaitProgress();
+
+        page.evaluate("finish()");
+        assertCompleteAndOrdered("main");
+        assertCompleteAndOrdered("failover");
+        page.await("processed.size === published");
+    }
+
+    /** Returns a script for the header of an account, whose tickets survive changes to the claim rules. */
+    private String backendAuthorization() throws IOException {
+        String password = Files.readString(Path.of(nodes.get(1).awaitReady().field("passwordFile")));
+        return "'Basic ' + btoa(" + Json.encode("admin:" + password.strip()) + ")";
+    }
+
+    /** These subscribers are at the tail, where they share their reads with others that must continue. */
+    private void assertInvalidCredentialsStopDelivery(String backend) throws Exception {
+        String guest = Json.encode(provider.token("bob", "guest"));
+        page.evaluate("follow('revokedToken', " + guest + ")");
+        page.evaluate("followWithTicket('revokedTicket', 3600, 'Bearer ' + " + guest + ")");
+        long ticketExpiry =
+                number("followWithTicket('expiredTicket', " + TOKEN_LIFETIME.toSeconds() + ", " + backend + ")");
+        long tokenExpiry = number("followWithoutRenewal('expiredToken')");
+        page.await("Object.values(readers).every(reader => reader.isCaughtUp)");
+
+        Files.move(
+                Files.writeString(temporary.resolve("new-rules"), OPERATOR_RULE),
+                rules,
+                StandardCopyOption.ATOMIC_MOVE);
+        long revocation = System.currentTimeMillis();
+        assertStopped("revokedToken", 403, revocation);
+        assertStopped("revokedTicket", 403, revocation);
+        assertStopped("expiredTicket", 401, ticketExpiry);
+        assertStopped("expiredToken", 401, tokenExpiry);
+    }
+
+    /** Compares the time at which events were created, which a slow browser does not inflate. */
+    private void assertStopped(String name, int status, long invalidSince) throws InterruptedException {
+        String reader = "readers." + name;
+        page.await(reader + ".isDone");
+        assertThat(number(reader + ".status")).as(name).isEqualTo(status);
+        assertThat(number("Math.max(..." + reader + ".events.map(event => event.timestamp))") - invalidSince)
+                .as("milliseconds of delivery to %s", name)
+                .isLessThanOrEqualTo(MAX_CUTOFF_MILLIS);
+    }
+
+    private void assertCompleteAndOrdered(String name) throws InterruptedException {
+        page.await("readers." + name + ".isDone");
+        assertThat(page.evaluate("readers." + name + ".status")).as(name).isNull();
+        long keys = number("KEYS");
+        long published = number("published");
+        for (long key = 0; key < keys; key++) {
+            assertThat(page.evaluate("valuesOf('" + name + "', " + key + ")"))
+                    .as("key %d of %s", key, name)
+                    .isEqualTo(LongStream.iterate(key, i -> i < published, i -> i + keys)
+                            .mapToObj(Long::toString)
+                            .collect(Collectors.joining(",")));
+        }
+    }
+
+    /** Waits until the subscriber has received events that do not exist yet. */
+    private void awaitProgress() throws InterruptedException {
+        page.await("readers.main.events.length > " + number("published + 5 * KEYS"));
+    }
+
+    private long number(String script) throws InterruptedException {
+        return ((Number) Objects.requireNonNull(page.evaluate(script), script)).longValue();
+    }
+
+    private ServerProcess launchNode(String name, String zooKeeper, PageServer site) {
+        Map<String, String> settings = new HashMap<>();
+        settings.put("node", name);
+        settings.put("zookeeper", zooKeeper);
+        settings.put("bookies", "1/1/1");
+        settings.put("tier2", temporary.resolve("tier2").toUri().toString());
+        settings.put("segments-partitions", "4");
+        settings.put("streams-partitions", "1");
+        settings.put("http-origins", site.origin());
+        settings.put("oidc-issuer", OpenIdProvider.ISSUER);
+        settings.put("oidc-audience", OpenIdProvider.AUDIENCE);
+        settings.put("oidc-keys", provider.jwksUrl());
+        settings.put("oidc-rules", rules.toString());
+        List.of("controller-port", "store-port", "http-port", "bus-port")
+                .forEach(port -> settings.put(port, freePort()));
+        return launch("server", name, settings);
+    }
+
+    private ServerProcess launch(String command, String name, Map<String, String> settings) {
+        List<String> arguments = new ArrayList<>(
+                List.of(command, "--data", temporary.resolve(name).toString()));
+        arguments.addAll(List.of("--security", "on", "--cluster-certificate", certificate.toString()));
+        settings.forEach((key, value) -> arguments.addAll(List.of("--" + key, value)));
+        return closeLater(ServerProcess.start(temporary, arguments.toArray(String[]::new)));
+    }
+
+    private static String freePort() {
+        return Integer.toString(TestPorts.next(1));
+    }
+
+    private <T extends AutoCloseable> T closeLater(T resource) {
+        resources.push(resource);
+        return resource;
+    }
+}
