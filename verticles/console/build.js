@@ -11,6 +11,7 @@ export const options = {
   absWorkingDir: new URL('.', import.meta.url).pathname,
   entryPoints: { console: 'src/main.jsx' },
   bundle: true,
+  external: ['/v1/client.js'],
   minify: true,
   format: 'esm',
   target: 'es2022',

@@ -4,7 +4,6 @@
 
 import { useState } from 'preact/hooks'
 import { usePolling } from './polling.js'
-import { newest, WINDOWS_SECONDS } from './newest.js'
 import { Commands, Field, Form, Collapsible, Table, Title, Loader } from './components.jsx'
 import { get, post, put, remove, streamPath, withQuery } from './server.js'
 import { formatTime } from './units.js'
@@ -14,10 +13,10 @@ const MAX_SHOWN = 200
 /** The server polls the accounts file every second and loads it once it is unchanged between two polls. */
 const RELOAD_DELAY_MILLIS = 2100
 
-/** Returns the latest audit events of the last day, newest first. */
+/** Returns the latest audit events, newest first. */
 async function audit() {
-  const found = await newest(`${streamPath('_system', 'audit')}/events`, MAX_SHOWN, WINDOWS_SECONDS)
-  return { ...found, events: found.events.slice(-MAX_SHOWN).map(event => ({ ...JSON.parse(event.text), position: event.position })).reverse() }
+  const { events } = await get(`${streamPath('_system', 'audit')}/events`, { from: `last:${MAX_SHOWN}`, limit: MAX_SHOWN })
+  return events.map(event => ({ ...JSON.parse(event.text), pointer: event.pointer })).reverse()
 }
 
 const describeAction = event => ({
@@ -144,15 +143,14 @@ function Accounts({ me }) {
 function Audit() {
   const result = usePolling(audit, ['audit'], 10_000)
   return (
-    <Loader result={result}>{({ events, isAtEnd, lacksOlder }) => (
+    <Loader result={result}>{events => (
       <>
-        {!isAtEnd && <p role="status">Scan limit reached; the newest entries are not shown. <code>./headrace audit</code> shows the full log.</p>}
         <Table caption="Audit log" headings={['time', 'user', 'address', 'action']} rows={events.map(event => ({
-          key: event.position,
+          key: event.pointer,
           class: event.event.includes('refused') ? 'refused' : '',
           cells: [formatTime(Date.parse(event.time)), (event.principal ?? '–').replace(/^user:/, ''), event.address ?? '–', describeAction(event) + (event.repeated ? ` (${event.repeated} more times)` : '')]
         }))} />
-        {isAtEnd && (lacksOlder || events.length === MAX_SHOWN) && <p class="quiet">Showing the latest {events.length}. <code>./headrace audit</code> shows the full log.</p>}
+        {events.length === MAX_SHOWN && <p class="quiet">Showing the latest {events.length}. <code>./headrace audit</code> shows the full log.</p>}
       </>
     )}</Loader>
   )

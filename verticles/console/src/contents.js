@@ -2,13 +2,14 @@
 
 // Formats event payloads as JSON, text, hex or Avro.
 
+import { bytesOf } from '/v1/client.js'
+
 const SHOWN_BYTES = 4096
 const MAX_CHARACTERS = 200_000
 const MAX_INDENTS = 40
 
-const bytesOf = ({ text, base64 }) => base64 === undefined
-  ? new TextEncoder().encode(text)
-  : Uint8Array.from(atob(base64), character => character.charCodeAt(0))
+/** Limits the number of elements that one event adds to the page. */
+const MAX_HIGHLIGHTED_CHARACTERS = 20_000
 
 /** Matches a JSON token: string, empty object or array, punctuation, number or literal. */
 const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|[{[]\s*[}\]]|[{}[\],:]|[^\s{}[\],:"]+/g
@@ -42,6 +43,16 @@ function prettyPrint(json) {
     }
   }).join('')
 }
+
+/** Matches a name, a string that may be cut off, a number or literal, or the text between them. */
+const HIGHLIGHTS = /("(?:[^"\\]|\\.)*"(?=\s*:))|("(?:[^"\\]|\\.)*"?)|([^\s{}[\],:"]+)|[\s{}[\],:]+/g
+
+/** Splits JSON, which may be truncated, into parts of the kind name, string, literal or undefined. */
+export const highlight = json => [
+  ...Array.from(json.slice(0, MAX_HIGHLIGHTED_CHARACTERS).matchAll(HIGHLIGHTS),
+    ([part, name, string, literal]) => ({ part, kind: name ? 'name' : string ? 'string' : literal && 'literal' })),
+  { part: json.slice(MAX_HIGHLIGHTED_CHARACTERS) }
+]
 
 const truncate = text => text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}… (${text.length} characters)` : text
 

@@ -6,76 +6,21 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { choose } from './address.js'
 import { avro } from './avro.js'
 import { matcher, reader } from './contents.js'
+import { downloadEvents, EventTable, locate } from './eventtable.jsx'
 import { follow } from './follow.js'
-import { newest, WINDOWS_SECONDS } from './newest.js'
-import { Choice, Code, Commands, Copy, Empty, Field, Form, Collapsible, PropertyList } from './components.jsx'
+import { Choice, Code, Commands, Empty, Field, Form, Collapsible } from './components.jsx'
 import { get, publish, streamPath } from './server.js'
-import { count, formatTime } from './units.js'
+import { count } from './units.js'
 
 const PAGE = 100
 const SCAN = 1000
 const MAX_SHOWN = 1000
 const MAX_LIVE = 200
 
-/** Streams up to this size are scanned from the head to find the newest events. */
-const FULL_SCAN_MAX_BYTES = 100_000
-
 const AS = { auto: 'JSON or text', text: 'Text', hex: 'Bytes', avro: 'Avro' }
 const FROM = { newest: 'Newest', earliest: 'Beginning', time: 'Time', place: 'Position' }
 
 const kindOf = from => FROM[from] ? from : from.startsWith('time:') ? 'time' : 'place'
-
-const MAX_KEY_CHARACTERS = 40
-
-/** Shows a key or header value, which is text, binary or null. */
-const display = (text, base64) => text === '' ? '(empty)' : text ?? (base64 === undefined ? '(null)' : `base64:${base64}`)
-
-/** A writer can store any 64-bit timestamp, including one that is not a valid date. */
-const timeOf = (millis, format) => Number.isNaN(new Date(millis).getTime()) ? String(millis) : format(millis)
-
-function Metadata({ event: { pointer, timestamp, key, keyBase64, headers = [] } }) {
-  return (
-    <>
-      <PropertyList of={[
-        timestamp !== undefined && ['time', timeOf(timestamp, millis => new Date(millis).toISOString())],
-        (key ?? keyBase64) !== undefined && ['key', display(key, keyBase64)],
-        ['pointer', pointer]
-      ]} />
-      {headers.length > 0 && <pre class="headers" tabIndex={0} aria-label="Headers">{headers.map(({ name, text, base64 }) => `${name}: ${display(text, base64)}`).join('\n')}</pre>}
-    </>
-  )
-}
-
-function EventRow({ event, show, full }) {
-  const [isOpen, open] = useState(false)
-  const { line, all, isInvalid } = show(event)
-  const bytes = event.position.replace(/^position:/, '')
-  return (
-    <li>
-      <details open={isOpen} onToggle={toggled => open(toggled.currentTarget.open)}>
-        <summary class={isInvalid ? 'problem' : ''}>
-          {event.timestamp !== undefined && <span class="quiet">{timeOf(event.timestamp, formatTime)} </span>}
-          {(event.key ?? event.keyBase64) !== undefined && <b>{display(event.key, event.keyBase64).slice(0, MAX_KEY_CHARACTERS)} </b>}
-          {line || <span class="quiet">(empty)</span>}
-        </summary>
-        {isOpen && (
-          <div class="event">
-            <pre tabIndex={0}>{all}</pre>
-            <Metadata event={event} />
-            <p>{!event.tombstone && <Copy text={event.text ?? event.base64} label="Copy event" />} <Copy text={event.position} label="Copy position" /> <a href={`#/streams/${full}/events?from=${encodeURIComponent(event.position)}`}>Read after this event</a></p>
-            <Collapsible title="CLI and Java examples">
-              <Code>{`./headrace read ${full} --from ${event.position}`}</Code>
-              <Code>{`client.reader(StreamName.of("${full}"), Serializers.utf8())
-    .from(ReadFrom.position(Position.fromBytes(Base64.getUrlDecoder().decode(
-        "${bytes}"))))
-    .events()`}</Code>
-            </Collapsible>
-          </div>
-        )}
-      </details>
-    </li>
-  )
-}
 
 function Schema({ text, onChange, error }) {
   return (
@@ -99,7 +44,7 @@ function decoder(text) {
 }
 
 export function Events({ scope, name, query, growth }) {
-  const { from = 'newest', find = '', as = 'auto' } = query
+  const { from = 'newest', find = '', as = 'auto', segment } = query
   const full = `${scope}/${name}`
   const path = `${streamPath(scope, name)}/events`
   const [schema, setSchema] = useState('')
@@ -111,7 +56,12 @@ export function Events({ scope, name, query, growth }) {
   const run = useRef(0)
   const read = useRef({})
   read.current = { show, matches: find ? matcher(find) : () => true }
-  const filterEvents = events => events.filter(event => read.current.matches(event, read.current.show(event)))
+  const filterEvents = events => events.map(event => locate(full, event))
+    .filter(event => segment ? String(event.segment) === segment : read.current.matches(event, read.current.show(event)))
+  const isSearch = Boolean(find || segment)
+  /** With `segment`, the view shows only that segment's first event after `from`. */
+  const wanted = segment ? 1 : PAGE
+  const browse = changes => choose({ ...changes, segment: undefined })
 
   /** Reads until another page of matching events is found or the tail is reached. */
   const more = async (before, place, runId) => {
@@ -119,14 +69,14 @@ export function Events({ scope, name, query, growth }) {
     let next = place
     let scanned = 0
     let isEnd = false
-    while (!isEnd && events.length < before.length + PAGE && run.current === runId) {
-      const page = await get(path, { from: next, limit: find ? SCAN : PAGE })
+    while (!isEnd && events.length < before.length + wanted && run.current === runId) {
+      const page = await get(path, { from: next, limit: isSearch ? SCAN : PAGE, received: true })
       scanned += page.events.length
       next = page.next
-      isEnd = page.events.length === 0
-      events = [...events, ...filterEvents(page.events)].slice(-MAX_SHOWN)
+      isEnd = page.caughtUp
+      events = [...events, ...filterEvents(page.events).slice(0, segment ? 1 : SCAN)].slice(-MAX_SHOWN)
       if (run.current === runId) {
-        setShown({ events, next, isEnd, isBusy: !isEnd && events.length < before.length + PAGE })
+        setShown({ events, next, isEnd, isBusy: !isEnd && events.length < before.length + wanted })
         showStatus(find ? `Scanned ${count(scanned)} events.` : '')
       }
     }
@@ -145,12 +95,12 @@ export function Events({ scope, name, query, growth }) {
         await more([], from, runId)
         return
       }
-      const page = await newest(path, PAGE, growth.bytes > FULL_SCAN_MAX_BYTES ? [...WINDOWS_SECONDS, Infinity] : [Infinity])
+      const page = await get(path, { from: `last:${find ? SCAN : PAGE}`, limit: SCAN, received: true })
       if (run.current !== runId) {
         return
       }
-      setShown({ events: filterEvents(page.events).slice(-PAGE).reverse(), hasGap: !page.isAtEnd, lacksOlder: page.lacksOlder })
-      end = follow(scope, name, page.isAtEnd ? page.next : 'latest', find ? SCAN : MAX_LIVE,
+      setShown({ events: filterEvents(page.events).slice(-PAGE).reverse() })
+      end = follow(full, page, find ? SCAN : MAX_LIVE,
         events => setShown(before => ({ ...before, events: [...filterEvents(events).slice(-MAX_LIVE).reverse(), ...before.events].slice(0, MAX_LIVE) })), showStatus)
     }
     begin().catch(error => run.current === runId && setShown({ events: [], error }))
@@ -158,7 +108,7 @@ export function Events({ scope, name, query, growth }) {
       run.current++
       end()
     }
-  }, [from, find, isLive])
+  }, [from, find, segment])
 
   const kind = kindOf(from)
   const [selectedKind, setSelectedKind] = useState()
@@ -166,18 +116,18 @@ export function Events({ scope, name, query, growth }) {
   const pick = next => {
     setSelectedKind(next)
     if (next === 'newest' || next === 'earliest') {
-      choose({ from: next })
+      browse({ from: next })
     }
   }
   useEffect(() => setSelectedKind(undefined), [from])
-  const { events, next, isEnd, isBusy, hasGap, lacksOlder, error } = shown
+  const { events, next, isEnd, isBusy, error } = shown
   return (
     <>
       <div class="tools">
         <Choice label="From" options={FROM} value={chosen} onChoose={pick} />
         <form class="inline" role="search" onSubmit={event => {
           event.preventDefault()
-          choose({ find: new FormData(event.currentTarget).get('find') })
+          browse({ find: new FormData(event.currentTarget).get('find') })
         }}>
           <input type="search" name="find" aria-label="Filter events" placeholder="Text, or field=value" defaultValue={find} key={find} />
           <button>Find</button>
@@ -185,23 +135,23 @@ export function Events({ scope, name, query, growth }) {
         <label class="inline">Show as <select value={as} onChange={event => choose({ as: event.currentTarget.value })}>
           {Object.entries(AS).map(([key, text]) => <option key={key} value={key}>{text}</option>)}
         </select></label>
+        <button type="button" disabled={events.length === 0} onClick={() => downloadEvents(full, isLive ? [...events].reverse() : events)}>Download</button>
       </div>
       {chosen === 'time' && (
-        <Form button="Read" action={({ time }) => choose({ from: `time:${new Date(time).toISOString()}` })}>
+        <Form button="Read" action={({ time }) => browse({ from: `time:${new Date(time).toISOString()}` })}>
           <Field label="First event at or after" name="time" type="datetime-local" step={1} required defaultValue={kind === 'time' ? new Date(Date.parse(from.slice(5)) - new Date().getTimezoneOffset() * 60_000).toISOString().slice(0, 19) : ''} />
         </Form>
       )}
       {chosen === 'place' && (
-        <Form button="Read" action={({ place }) => choose({ from: place.trim() })}>
+        <Form button="Read" action={({ place }) => browse({ from: place.trim() })}>
           <Field label="Event position or stream cut" name="place" required placeholder="position:… or cut:…" defaultValue={kind === 'place' ? from : ''} />
         </Form>
       )}
       {as === 'avro' && <Schema text={schema} onChange={setSchema} error={schemaError} />}
       {error && <p class="problem" role="alert">{error.message}</p>}
-      {hasGap && <p role="status">Scan limit reached before the newest event. Some events between the loaded and live events are not shown.</p>}
-      {lacksOlder && <p role="status">Older events exceed the scan limit. Select a start time to view them.</p>}
+      {segment && <p>The first event of segment {segment} after this position. <button type="button" class="plain" onClick={() => browse({})}>Show all events from here</button></p>}
       {events.length > 0
-        ? <ol class="events" aria-label={isLive ? 'Events, newest first' : 'Events'}>{events.map(event => <EventRow key={event.position} event={event} show={show} full={full} />)}</ol>
+        ? <EventTable label={isLive ? 'Events, newest first' : 'Events'} events={events} show={show} stream={full} isExpanded={Boolean(segment)} />
         : !isBusy && !error && (find
           ? isLive
             ? <p role="status">No recent events match. <button type="button" onClick={() => choose({ from: 'earliest' })}>Search from the beginning</button></p>
@@ -215,12 +165,12 @@ export function Events({ scope, name, query, growth }) {
             </Empty>
           ))}
       <p class="quiet" role="status">{isBusy ? 'Reading… ' : ''}{statusText}</p>
-      {!isLive && !error && (isBusy && find
+      {!isLive && !error && (isBusy && isSearch
         ? <button type="button" onClick={() => {
           run.current++
           setShown({ events, next })
         }}>Stop</button>
-        : !isBusy && events.length > 0 && <button type="button" onClick={() => {
+        : !isBusy && !segment && events.length > 0 && <button type="button" onClick={() => {
           const runId = ++run.current
           setShown({ ...shown, isBusy: true })
           more(events, next, runId).catch(failure => setShown({ ...shown, error: failure }))

@@ -7,7 +7,7 @@ import { bytes, plural, seconds } from './units.js'
 const SLOW_APPENDS_SECONDS = 0.25
 const LONG_BEHIND_SECONDS = 60
 const LONG_WAITING_SECONDS = 900
-const STALLED_SECONDS = 300
+export const STALLED_SECONDS = 300
 const MAX_NAMES = 5
 
 const last = values => values?.at(-1) ?? 0
@@ -69,7 +69,7 @@ function checkHistory({ series, lags }, bad, note) {
   const stalled = lags.filter(group => group.stalledSeconds >= STALLED_SECONDS)
   stalled.slice(0, MAX_NAMES).forEach(group =>
     bad(`Reader group ${group.group} has been stalled for ${seconds(group.stalledSeconds)}.`,
-      'It has readers, but at least one segment is not advancing. Restart or remove its reader.', { to: ['groups', ...group.group.split('/')] }))
+      'It has readers, but at least one segment is not advancing. Inspect the blocking event, or restart or remove its reader.', { to: ['groups', ...group.group.split('/')] }))
   const slowest = lags.filter(group => group.behindSeconds >= LONG_BEHIND_SECONDS && !stalled.includes(group)).sort((one, other) => other.behindSeconds - one.behindSeconds)
   slowest.slice(0, 3).forEach(group =>
     note(`Reader group ${group.group} is ${seconds(group.behindSeconds)} behind, with ${bytes(group.unreadBytes)} to read.`,

@@ -7,6 +7,7 @@ import { go } from './address.js'
 import { usePolling, usePlan } from './polling.js'
 import { short } from './changes.js'
 import { Chart } from './chart.jsx'
+import { STALLED_SECONDS } from './findings.js'
 import { useHistory } from './history.js'
 import { Code, Commands, Empty, PropertyList, Field, Form, Link, Collapsible, Table, Title, useInViewport, Loader } from './components.jsx'
 import { get, getQueued, groupPath, post, remove, scopePath } from './server.js'
@@ -15,6 +16,7 @@ import { ago, bytes, count, plural, seconds } from './units.js'
 const MAX_RESULTS = 200
 const POINTS = 360
 const SEGMENTS = 100
+const MAX_BLOCKING_EVENTS = 5
 
 /** Fetches the group's lag if the server metrics omit it or the user cannot access them. */
 function Row({ group, lag }) {
@@ -86,8 +88,7 @@ const MISSING = {
 }
 
 /** Returns the lag for the last hour if server metrics are accessible, otherwise since the page was opened. */
-function useLags(full, value, me) {
-  const history = useHistory(undefined, full)
+function useLags(full, value, me, history) {
   const own = useRef({ times: [], bytes: [] })
   const group = me.seesServer ? history.value?.groups.find(one => one.group === full) : undefined
   if (value && own.current.last !== value) {
@@ -165,11 +166,34 @@ function Readers({ path, members, refresh }) {
   )
 }
 
+const hasNextEvent = segment => segment.unreadBytes > 0 && segment.committedOffset !== undefined
+
+/** Links to the first event of a segment that the group has not committed. */
+const NextEvent = ({ group, segment, children }) => (
+  <Link to={['streams', ...segment.stream.split('/'), 'events']} query={{ from: group.committedPositions?.[segment.stream], segment: short(segment.segment) }}>{children}</Link>
+)
+
+/** The server reports that a group is stalled, but not where, so this rules out the segments that it sees advance. */
+function Stalled({ group, duration }) {
+  const placeOf = one => `${one.stream} ${one.segment} ${one.committedOffset}`
+  const [initial] = useState(() => new Set(group.segments.filter(hasNextEvent).map(placeOf)))
+  return (
+    <li class="bad">
+      <strong>Stalled for {seconds(duration)}.</strong>
+      {group.segments.filter(one => initial.has(placeOf(one))).slice(0, MAX_BLOCKING_EVENTS).map(one => (
+        <div key={placeOf(one)}>Segment {short(one.segment)} of {one.stream} is at offset {one.committedOffset}. <NextEvent group={group} segment={one}>Show the blocking event</NextEvent></div>
+      ))}
+    </li>
+  )
+}
+
 export function Group({ scope, name, me }) {
   const path = groupPath(scope, name)
   const full = `${scope}/${name}`
   const result = usePolling(() => get(`${path}/lag`), [full], 4000)
-  const lags = useLags(full, result.value, me)
+  const history = useHistory(undefined, full)
+  const lags = useLags(full, result.value, me, history)
+  const stalledSeconds = history.value?.lags.find(one => one.group === full)?.stalledSeconds
   return (
     <>
       <Title><Link to={['groups', scope]}>{scope}</Link>/{name}</Title>
@@ -179,6 +203,7 @@ export function Group({ scope, name, me }) {
           <>
             <ul class="findings">
               {group.unreadBytes > 0 && group.readers.length === 0 && <li class="bad"><strong>No active readers.</strong> The group has {bytes(group.unreadBytes)} of unread data.</li>}
+              {stalledSeconds >= STALLED_SECONDS && <Stalled group={group} duration={stalledSeconds} />}
               {waiting.map(one => <li key={one.checkpoint}><strong>A checkpoint is waiting for {one.waitingFor.join(', ')}.</strong> Until {one.waitingFor.length > 1 ? 'they pass' : 'it passes'} it, segments cannot be reassigned.</li>)}
               {group.missing.map(one => <li key={one.stream} class="bad"><strong>{one.stream}</strong> {MISSING[one.deleted]}</li>)}
             </ul>
@@ -192,9 +217,10 @@ export function Group({ scope, name, me }) {
             <Chart title="Unread data" times={lags.times} format={bytes} lines={[{ name: 'in all segments', values: lags.bytes }]} />
             <Readers path={path} members={group.members} refresh={result.refresh} />
             <h2>Segments</h2>
-            <Table caption="Segments" headings={['segment', 'reader', '#committed offset', '#unread', '#events']} rows={group.segments.slice(0, SEGMENTS).map(one => ({
+            <Table caption="Segments" headings={['segment', 'reader', '#committed offset', '#unread', '#events', 'next event']} rows={group.segments.slice(0, SEGMENTS).map(one => ({
               key: `${one.stream} ${one.segment}`,
-              cells: [`${one.stream}, ${short(one.segment)}`, one.reader ?? <span class="quiet">none</span>, one.committedOffset ?? '', bytes(one.unreadBytes), one.unreadEvents === undefined ? '' : count(one.unreadEvents)]
+              cells: [`${one.stream}, ${short(one.segment)}`, one.reader ?? <span class="quiet">none</span>, one.committedOffset ?? '', bytes(one.unreadBytes), one.unreadEvents === undefined ? '' : count(one.unreadEvents),
+                hasNextEvent(one) ? <NextEvent group={group} segment={one}>Show</NextEvent> : '']
             }))} />
             {group.segments.length > SEGMENTS && <p class="quiet">{plural(group.segments.length - SEGMENTS, 'segment')} with less lag not shown.</p>}
           </>

@@ -160,7 +160,7 @@ final class ConsoleIT {
         page.fill("text", "<b>hello</b>");
         page.click("Write");
         page.awaitText("Stored durably.");
-        page.await("document.querySelector('.events summary')?.innerText === '<b>hello</b>'");
+        page.await("document.querySelector('.value button')?.innerText === '<b>hello</b>'");
 
         page.click("Settings");
         page.fill("tags", "post mail");
@@ -225,14 +225,15 @@ final class ConsoleIT {
     @Test
     void findsAndDisplaysEvent() throws Exception {
         page.navigate("#/streams/shop/orders/events?from=earliest&find=id%3D17");
-        page.await("document.querySelectorAll('.events li').length === 1");
-        page.evaluate("document.querySelector('.events summary').click()");
+        page.await("document.querySelectorAll('.events tbody').length === 1");
+        page.evaluate("document.querySelector('.value button').click()");
         page.await("document.querySelector('.event pre')?.innerText.includes('\"id\": 17')");
-        page.click("CLI and Java examples");
+        page.await("document.querySelector('.event .json-literal').innerText === '17'");
+        page.click("CLI and JavaScript examples");
         page.awaitText("./headrace read shop/orders --from position:");
         page.verifyView("events");
         page.navigate("#/streams/shop/orders/events");
-        page.await("document.querySelectorAll('.events li').length >= 100");
+        page.await("document.querySelectorAll('.events tbody').length >= 100");
 
         // An Avro record with the number 150 and a string.
         shop.client()
@@ -246,7 +247,7 @@ final class ConsoleIT {
                 "{ const schema = document.querySelector('textarea'); schema.value = JSON.stringify({ type: 'record',"
                         + " name: 'Return', fields: [{ name: 'id', type: 'long' }, { name: 'what', type: 'string' }] });"
                         + " schema.dispatchEvent(new Event('input', { bubbles: true })) }");
-        page.await("document.querySelector('.events summary')?.innerText === '{\"id\":150,\"what\":\"tea\"}'");
+        page.await("document.querySelector('.value button')?.innerText === '{\"id\":150,\"what\":\"tea\"}'");
     }
 
     @Test
@@ -272,12 +273,56 @@ final class ConsoleIT {
                 .blockingAwait();
 
         page.navigate("#/streams/keyed/orders/events?from=earliest");
-        page.awaitText("ann tea");
-        page.awaitText("base64:/w== (null)");
-        page.evaluate("document.querySelectorAll('.events > li > details > summary').forEach(one => one.click())");
+        page.await("/^2 Jan.*,ann,0,0,[0-9]+ B,source: <b>web<.b>,tea$/.test("
+                + "[...document.querySelector('.events tbody tr')?.cells ?? []].map(cell => cell.innerText))");
+        page.awaitText("base64:/w==");
+        page.evaluate("document.querySelectorAll('.value button').forEach(one => one.click())");
         page.awaitText("2026-01-02T03:04:05.678Z");
         page.awaitText("source: <b>web</b>");
         page.awaitText("This record is a tombstone");
+        assertThat(download("Download value")).isEqualTo("tea");
+        assertThat(download("Download").lines()).hasSize(2).first().asString().contains("\"key\":\"ann\"");
+    }
+
+    /** Clicks a button and returns the content of the file that it would save. */
+    private String download(String button) throws InterruptedException {
+        page.evaluate(
+                "URL.createObjectURL = blob => { window.saved = blob }; HTMLAnchorElement.prototype.click = () => {}; 0");
+        page.click(button);
+        return String.valueOf(page.evaluate("saved.text()"));
+    }
+
+    @Test
+    void linksStalledGroupToBlockingEvent() throws Exception {
+        StreamName stream = new StreamName("jobs", "queue");
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            Single.concat(
+                            client.administration().createScope("jobs"),
+                            client.administration().createStream(stream, StreamConfiguration.fixed(4)),
+                            client.readerGroups("jobs").create("workers", ReaderGroupConfiguration.of(stream)))
+                    .ignoreElements()
+                    .andThen(client.writer(stream, Serializers.utf8())
+                            .writeAll(Flowable.just("done", "stuck", "later"), event -> "k"))
+                    .blockingAwait();
+            TestObserver<Void> worker = client.readerGroups("jobs")
+                    .group("workers")
+                    .reader("worker", Serializers.utf8())
+                    .handle(event -> event.value().equals("stuck") ? Completable.never() : Completable.complete())
+                    .test();
+            page.await("fetch('/v1/scopes/jobs/readergroups/workers/lag').then(response => response.json())"
+                    + ".then(lag => lag.segments.some(one => one.committedOffset > 0))");
+            page.reloadWith("unwell.js");
+            page.navigate("#/groups/jobs/workers");
+            page.click("Show the blocking event");
+            page.await("document.querySelector('.event pre')?.innerText === 'stuck'");
+            page.click("Show all events from here");
+            page.await("document.querySelectorAll('.events tbody').length === 2");
+            worker.dispose();
+            client.administration()
+                    .deleteScopeRecursively("jobs")
+                    .ignoreElement()
+                    .blockingAwait();
+        }
     }
 
     @Test
@@ -293,16 +338,23 @@ final class ConsoleIT {
                         .concatWith(Flowable.just("{\"id\":9007199254740992}", "{\"id\":9007199254740993}")))
                 .blockingAwait();
         page.navigate("#/streams/ids/long/events");
-        page.await("document.querySelector('.events summary')?.innerText.includes('9007199254740993')");
+        page.await("document.querySelector('.value button')?.innerText.includes('9007199254740993')");
         page.navigate("#/streams/ids/long/events?from=earliest&find=id%3D9007199254740993");
-        page.await("document.querySelectorAll('.events li').length === 1");
-        page.evaluate("document.querySelector('.events summary').click()");
+        page.await("document.querySelectorAll('.events tbody').length === 1");
+        page.evaluate("document.querySelector('.value button').click()");
         page.await("document.querySelector('.event pre')?.innerText.includes('\"id\": 9007199254740993')");
 
-        // More events than the page scans, but too few bytes to trigger a search by time.
-        writer.writeAll(Flowable.just("x").repeat(9_000)).blockingAwait();
+        // A burst that the time index cannot subdivide.
+        writer.writeAll(Flowable.just("x").repeat(9_000).concatWith(Flowable.just("last")))
+                .blockingAwait();
         page.navigate("#/streams/ids/long/events");
-        page.awaitText("Scan limit reached before the newest event");
+        page.await("document.querySelector('.value button')?.innerText === 'last'");
+        assertThat(page.evaluate("document.querySelectorAll('.events tbody').length"))
+                .isEqualTo(100);
+        writer.write("live").ignoreElement().blockingAwait();
+        page.await("document.querySelector('.value button')?.innerText === 'live'");
+        assertThat(page.evaluate("document.querySelectorAll('.events tbody').length"))
+                .isEqualTo(101);
     }
 
     @Test

@@ -111,7 +111,7 @@ final class ConsoleResourceUsageIT {
             page.navigate("#/streams/plant/busy/events");
             page.awaitText("Some events were skipped.");
             assertThat(page.evaluate(
-                            "document.querySelectorAll('.events > li').length <= 200 && got > 0 && got <= asked"))
+                            "document.querySelectorAll('.events tbody').length <= 200 && got > 0 && got <= asked"))
                     .isEqualTo(true);
             page.click("Settings");
             page.awaitText("Scaling policy");

@@ -6,7 +6,7 @@ window.got = 0
 window.WebSocket = class extends WebSocket {
   constructor(...values) {
     super(...values)
-    this.addEventListener('message', ({ data }) => { window.got += JSON.parse(data).op === 'event' ? 1 : 0 })
+    this.addEventListener('message', ({ data }) => { window.got += JSON.parse(data).events?.length ?? 0 })
   }
 
   send(text) {

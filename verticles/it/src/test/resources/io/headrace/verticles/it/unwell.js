@@ -7,7 +7,7 @@
   window.fetch = async (path, options) => {
     const response = await realFetch(path, options)
     if (path.startsWith('/metrics/history')) {
-      const lags = [{ group: 'shop/billing', unreadBytes: 100, behindSeconds: 400, stalledSeconds: 360 }]
+      const lags = [{ group: new URL(path, location).searchParams.get('group') ?? 'shop/billing', unreadBytes: 100, behindSeconds: 400, stalledSeconds: 360 }]
       return Response.json({ ...await response.json(), lags })
     }
     if (path !== '/health') {

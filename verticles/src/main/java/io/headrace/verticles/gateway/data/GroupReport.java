@@ -11,6 +11,7 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamLag.Deleted;
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.verticles.gateway.data.format.StreamCursor;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.json.JsonArray;
@@ -116,6 +117,9 @@ final class GroupReport {
         pending.forEach(checkpoint -> checkpoints.add(new JsonObject()
                 .put("checkpoint", checkpoint.name())
                 .put("waitingFor", new JsonArray(List.copyOf(checkpoint.waitingFor())))));
+        JsonObject positions = new JsonObject();
+        committed.forEach(
+                (stream, cut) -> positions.put(stream, StreamCursor.of(cut).toString()));
         return new JsonObject()
                 .put("group", group.scope() + "/" + group.name())
                 .put("streams", new JsonArray(List.copyOf(lags.keySet())))
@@ -136,6 +140,7 @@ final class GroupReport {
                                 .sum())
                 .put("behindSeconds", lagSeconds(lags.values()))
                 .put("segments", segments)
+                .put("committedPositions", positions)
                 .put("missing", missing)
                 .put("pendingCheckpoints", checkpoints);
     }
