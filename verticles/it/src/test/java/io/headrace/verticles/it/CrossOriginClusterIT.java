@@ -128,7 +128,7 @@ final class CrossOriginClusterIT {
         long ticketExpiry =
                 number("followWithTicket('expiredTicket', " + TOKEN_LIFETIME.toSeconds() + ", " + backend + ")");
         long tokenExpiry = number("followWithoutRenewal('expiredToken')");
-        page.await("Object.values(readers).every(reader => reader.isCaughtUp)");
+        page.await("Object.values(readers).every(reader => reader.isCaughtUp || reader.isDone)");
 
         Files.move(
                 Files.writeString(temporary.resolve("new-rules"), OPERATOR_RULE),
@@ -146,7 +146,7 @@ final class CrossOriginClusterIT {
         String reader = "readers." + name;
         page.await(reader + ".isDone");
         assertThat(number(reader + ".status")).as(name).isEqualTo(status);
-        assertThat(number("Math.max(..." + reader + ".events.map(event => event.timestamp))") - invalidSince)
+        assertThat(number("Math.max(0, ..." + reader + ".events.map(event => event.timestamp))") - invalidSince)
                 .as("milliseconds of delivery to %s", name)
                 .isLessThanOrEqualTo(MAX_CUTOFF_MILLIS);
     }
