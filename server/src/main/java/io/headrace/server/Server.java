@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 public final class Server<A> {
     private static final Logger LOG = LoggerFactory.getLogger(Server.class);
 
-    /** Overall shutdown timeout, independent of the timeouts of individual components. */
+    /** Default overall shutdown timeout, independent of the timeouts of individual components. */
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(9);
 
     /**
@@ -40,8 +40,10 @@ public final class Server<A> {
     private final StartedComponents started;
     private final A addresses;
     private final CountDownLatch stopped = new CountDownLatch(1);
+    private final Duration shutdownTimeout;
 
-    private Server(StartedComponents started, A addresses) {
+    private Server(StartedComponents started, A addresses, Duration shutdownTimeout) {
+        this.shutdownTimeout = shutdownTimeout;
         this.started = started;
         this.addresses = addresses;
     }
@@ -52,9 +54,14 @@ public final class Server<A> {
      * @throws StartException if startup fails; components that were already started are stopped
      */
     public static <A> Server<A> start(Composition<A> composition) {
+        return start(composition, Duration.ZERO);
+    }
+
+    /** Like {@link #start(Composition)}, for a server whose shutdown may take longer than the default timeout. */
+    public static <A> Server<A> start(Composition<A> composition, Duration extraShutdownTime) {
         StartedComponents started = new StartedComponents();
         try {
-            return new Server<>(started, composition.compose(started));
+            return new Server<>(started, composition.compose(started), SHUTDOWN_TIMEOUT.plus(extraShutdownTime));
         } catch (InterruptedException e) {
             started.stop();
             Thread.currentThread().interrupt();
@@ -92,7 +99,7 @@ public final class Server<A> {
     }
 
     /**
-     * Stops the server and blocks until shutdown completes. Halts the process if shutdown exceeds {@link #SHUTDOWN_TIMEOUT}.
+     * Stops the server and blocks until shutdown completes. Halts the process if shutdown exceeds its timeout.
      */
     public void stopOrHalt() {
         Thread watchdog = new Thread(this::haltOnTimeout, "shutdown-watchdog");
@@ -111,8 +118,8 @@ public final class Server<A> {
 
     private void haltOnTimeout() {
         try {
-            if (!stopped.await(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                FatalErrorHandler.haltForRestart("shutdown timed out after " + SHUTDOWN_TIMEOUT.toSeconds() + " s");
+            if (!stopped.await(shutdownTimeout.toMillis(), TimeUnit.MILLISECONDS)) {
+                FatalErrorHandler.haltForRestart("shutdown timed out after " + shutdownTimeout.toSeconds() + " s");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

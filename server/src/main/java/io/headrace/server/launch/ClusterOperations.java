@@ -7,6 +7,7 @@ import io.headrace.persistence.bookkeeper.ReplicationReport;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.health.Problem;
 import io.headrace.server.node.ClusterProblems;
+import io.headrace.server.node.HealthReporter;
 import io.headrace.server.node.PendingMoves;
 import io.headrace.verticles.cluster.ClockSkew;
 import io.headrace.verticles.cluster.ClusterMetadata;
@@ -76,7 +77,9 @@ public final class ClusterOperations {
                     .filter(problem -> problem.kind().equals(Problem.Kind.PARTITION_UNAVAILABLE.label()))
                     .count();
             if (unavailable > 0) {
-                out.printf("partitions not serving: %d%n", unavailable);
+                out.printf(
+                        "partitions not serving: %d%s%n",
+                        unavailable, unavailable < HealthReporter.MAX_REPORTED_PER_KIND ? "" : " or more");
             }
             int moves = pendingMoves(cluster, view).size();
             if (moves > 0) {

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -22,6 +23,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +39,12 @@ public final class ClusterMembership {
     static final String SESSION_FILE = "session";
 
     private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(60);
+
+    /** How long a stopping node waits for the next of its partitions to be released. */
     private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(4);
+
+    /** How much longer than {@link #HANDOVER_TIMEOUT} a handover may take while it makes progress. */
+    static final Duration MAX_HANDOVER_EXTENSION = Duration.ofSeconds(16);
 
     /** The share of {@link #HANDOVER_TIMEOUT} spent waiting for the shutdown to become visible in the cluster view. */
     private static final Duration ANNOUNCE_TIMEOUT = Duration.ofSeconds(1);
@@ -171,7 +178,7 @@ public final class ClusterMembership {
         release.run();
         if (awaitHandedOver(state, self.id(), deadline)) {
             // Their lookups may still be pending on this node's controller.
-            await(() -> !state.isHandingOver(), deadline);
+            await(() -> !state.isHandingOver(), Math.max(deadline, System.nanoTime() + ANNOUNCE_TIMEOUT.toNanos()));
             if (hadPartitions && !state.view().owners().isEmpty()) {
                 TimeUnit.MILLISECONDS.sleep(LINGER.toMillis());
             }
@@ -189,9 +196,19 @@ public final class ClusterMembership {
         return state.isCurrent() && info != null && info.weight() > 0;
     }
 
-    /** Waits until all local partitions are closed and released. Returns false on timeout. */
+    /** Waits until all local partitions are closed and released. Each release extends the deadline. Returns false on timeout. */
     static boolean awaitHandedOver(ClusterState state, String self, long deadline) throws InterruptedException {
-        return await(() -> !state.view().owners().containsValue(self), deadline);
+        IntSupplier owned = () -> Collections.frequency(state.view().owners().values(), self);
+        long limit = deadline + MAX_HANDOVER_EXTENSION.toNanos();
+        long next = deadline;
+        for (int left = owned.getAsInt(); left > 0; left = owned.getAsInt()) {
+            int before = left;
+            if (!await(() -> owned.getAsInt() < before, next)) {
+                return false;
+            }
+            next = Math.min(limit, System.nanoTime() + HANDOVER_TIMEOUT.toNanos());
+        }
+        return true;
     }
 
     /**

@@ -131,7 +131,8 @@ public final class ClusterNode {
      * @throws StartException if startup fails; components that were already started are stopped
      */
     public static Server<ServerAddresses> start(Settings settings) {
-        return Server.start(started -> new ClusterNode(settings, started).compose());
+        return Server.start(
+                started -> new ClusterNode(settings, started).compose(), ClusterMembership.MAX_HANDOVER_EXTENSION);
     }
 
     private ServerAddresses compose() throws IOException, InterruptedException {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import io.headrace.verticles.cluster.PartitionNames;
 import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.time.Duration;
@@ -55,7 +56,7 @@ public final class ClusterProblems {
             problems.add(new ReportedProblem(
                     "partition_unowned",
                     "partitions",
-                    "no node owns " + String.join(", ", ownerless),
+                    "no node owns " + PartitionNames.summarize(ownerless),
                     "a failover takes a few seconds; if this persists, start a node"));
         }
         return problems;

@@ -31,7 +31,9 @@ public final class HealthReporter {
      */
     public static final long DISK_STALL_SECONDS = 10;
 
-    private static final int MAX_REPORTED_PER_KIND = 32;
+    /** The maximum number of problems of one kind in a node's report. */
+    public static final int MAX_REPORTED_PER_KIND = 32;
+
     private static final int SLOW_RECOVERY_SECONDS = 10;
 
     private final PartitionHost host;
@@ -41,6 +43,9 @@ public final class HealthReporter {
     private final Optional<ClusterMonitor> cluster;
     private final List<Supplier<List<Problem>>> sources = new CopyOnWriteArrayList<>();
     private volatile boolean isOpen;
+
+    /** Set once a cluster node has been ready. After a failover, all nodes would otherwise leave the load balancer together. */
+    private volatile boolean toleratesTakeovers;
 
     /**
      * Creates a reporter for the given components.
@@ -111,13 +116,19 @@ public final class HealthReporter {
                 .toList();
     }
 
-    private static void addPartitionProblems(HostedPartition<?, ?> partition, List<Problem> problems) {
-        partition
+    /** Returns why a partition cannot serve. A queued recovery is no reason, because it starts when a client needs it. */
+    private static Optional<String> outageOf(HostedPartition<?, ?> partition) {
+        return partition
                 .failure()
                 .map(cause -> Objects.requireNonNullElse(cause.getMessage(), cause.toString()))
-                .or(() -> partition.openingTime().toSeconds() < SLOW_RECOVERY_SECONDS
+                .or(() -> partition.sample().attempts() == 0
+                                || partition.openingTime().toSeconds() < SLOW_RECOVERY_SECONDS
                         ? Optional.empty()
-                        : Optional.of("recovery has been running for more than " + SLOW_RECOVERY_SECONDS + " s"))
+                        : Optional.of("recovery has been running for more than " + SLOW_RECOVERY_SECONDS + " s"));
+    }
+
+    private static void addPartitionProblems(HostedPartition<?, ?> partition, List<Problem> problems) {
+        outageOf(partition)
                 .ifPresent(reason ->
                         problems.add(new Problem(Problem.Kind.PARTITION_UNAVAILABLE, partition.name(), reason)));
         String checkpointProblem = partition.sample().checkpointProblem();
@@ -157,11 +168,15 @@ public final class HealthReporter {
         for (HostedPartition<?, ?> partition : host.partitions()) {
             HostedPartition.State state = partition.state();
             states.put(partition.name(), state.name().toLowerCase(Locale.ROOT));
-            healthy &= state == HostedPartition.State.SERVING;
+            healthy &= state == HostedPartition.State.SERVING
+                    || (toleratesTakeovers && outageOf(partition).isEmpty());
             String problem = partition.sample().checkpointProblem();
             if (!problem.isEmpty()) {
                 problems.put(partition.name(), problem);
             }
+        }
+        if (healthy && cluster.isPresent()) {
+            toleratesTakeovers = true;
         }
         JsonObject details = new JsonObject()
                 .put("status", healthy ? "ready" : "not ready")

@@ -454,7 +454,6 @@ final class TestCluster implements AutoCloseable {
                 if (expected.test(connected.view())) {
                     return true;
                 }
-                // Reading the view takes one request per partition.
                 TimeUnit.MILLISECONDS.sleep(VIEW_POLL_MILLIS);
                 return false;
             } catch (ClusterException e) {

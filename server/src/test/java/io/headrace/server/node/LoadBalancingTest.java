@@ -1,15 +1,23 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
+import io.vertx.core.json.JsonObject;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,6 +65,33 @@ final class LoadBalancingTest {
                     assertThat(cluster.expect(0, "read " + stream)).isEqualTo(InProcessCluster.events(0, written));
                 }
             }
+        }
+    }
+
+    @Test
+    void staysReadyWhileTakingOverPartitions() throws Exception {
+        try (InProcessCluster cluster = new InProcessCluster(directory)) {
+            cluster.startEnsemble();
+            URI health = URI.create(
+                    "http://" + cluster.startNode("segments-partitions", "32").http() + "/health");
+            cluster.startNode("segments-partitions", "32");
+            cluster.expect(0, "cluster rebalance");
+            HttpClient http = HttpClient.newHttpClient();
+            Callable<JsonObject> report = () ->
+                    new JsonObject(http.send(HttpRequest.newBuilder(health).build(), BodyHandlers.ofString())
+                            .body());
+            eventually(
+                    "the node is ready", () -> report.call().getString("status").equals("ready"));
+            cluster.expect(0, "cluster drain node-1");
+            eventually("the node serves all partitions", () -> {
+                JsonObject current = report.call();
+                if (current.getJsonArray("problems").isEmpty()) {
+                    assertThat(current.getString("status")).isEqualTo("ready");
+                }
+                return Collections.frequency(
+                                current.getJsonObject("partitions").getMap().values(), "serving")
+                        == 33;
+            });
         }
     }
 

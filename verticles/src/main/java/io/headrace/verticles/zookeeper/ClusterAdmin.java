@@ -24,6 +24,8 @@ import java.util.concurrent.TimeUnit;
 import org.apache.bookkeeper.proto.BookieServiceInfoFormat;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.Op;
+import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
@@ -204,7 +206,7 @@ public final class ClusterAdmin implements AutoCloseable {
 
     /** Returns the names of registered bookies that are not running. */
     public List<String> missingBookies() throws InterruptedException {
-        Set<String> missing = new TreeSet<>(children(KNOWN_BOOKIES).keySet());
+        Set<String> missing = new TreeSet<>(childNames(KNOWN_BOOKIES));
         bookies().forEach(bookie -> missing.remove(bookie.name()));
         return List.copyOf(missing);
     }
@@ -250,8 +252,22 @@ public final class ClusterAdmin implements AutoCloseable {
 
     private Map<String, String> children(String parent) throws InterruptedException {
         Map<String, String> texts = new TreeMap<>();
-        for (String child : childNames(parent)) {
-            data(parent + "/" + child).ifPresent(text -> texts.put(child, text));
+        List<String> names = childNames(parent);
+        try {
+            // One request, because there can be a thousand children. A child that was just deleted yields an error
+            // result.
+            List<OpResult> results = names.isEmpty()
+                    ? List.of()
+                    : client.multi(names.stream()
+                            .map(name -> Op.getData(parent + "/" + name))
+                            .toList());
+            for (int i = 0; i < results.size(); i++) {
+                if (results.get(i) instanceof OpResult.GetDataResult found) {
+                    texts.put(names.get(i), new String(found.getData(), StandardCharsets.UTF_8));
+                }
+            }
+        } catch (KeeperException e) {
+            throw toClusterException(parent, e);
         }
         return texts;
     }
