@@ -8,6 +8,11 @@ import { errorOf, type Message, randomName } from './protocol.js'
 export interface ProducerOptions {
   /** The producer ID, random by default. It replaces a producer with the same ID and continues its sequence. */
   id?: string
+  /**
+   * Promises that this producer publishes the same events as its predecessor with the same ID, starting after the first
+   * `initialSequence()`. It can then continue after a batch that was only partly stored, which otherwise fails with status 409.
+   */
+  replay?: boolean
   /** The limit for unacknowledged events, as JSON (default 8 MiB, at least `maxMessageBytes`). */
   maxPendingBytes?: number
   /** The server's `http-message-kib` setting in bytes (default 1 MiB, at least 4 KiB). */
@@ -20,6 +25,8 @@ const MAX_BATCHES_IN_FLIGHT = 8
 
 /** Space for the fields of a request other than its events. */
 const REQUEST_OVERHEAD = 2048
+
+const namedProducers = new WeakMap<Connection, Map<string, Producer>>()
 
 class Deferred<T> {
   resolve!: (value: T) => void
@@ -87,6 +94,20 @@ export class Producer {
     this.#maxEventBytes = requireRange('maxMessageBytes', maxMessageBytes, 4096, 2 ** 30) - REQUEST_OVERHEAD
     this.#maxPendingBytes = requireRange('maxPendingBytes', maxPendingBytes, maxMessageBytes, 2 ** 30)
     connection.attach(this.#channel)
+    if (options.id !== undefined) {
+      this.#replacePredecessor()
+    }
+  }
+
+  /** The server fences other sockets only, and would discard one producer's events as duplicates of the other's. */
+  #replacePredecessor(): void {
+    const byName = namedProducers.get(this.connection) ?? new Map<string, Producer>()
+    const name = `${this.stream}/${this.id}`
+    const previous = byName.get(name)
+    namedProducers.set(this.connection, byName.set(name, this))
+    if (previous) {
+      previous.#fail(new HeadraceError(409, `producer ${this.id} was replaced by a newer one with the same ID`))
+    }
   }
 
   /** Returns the number of events that had been stored with this producer ID before this producer started. */
@@ -181,7 +202,7 @@ export class Producer {
     if (batch) {
       batch.response = message
       this.#settle()
-    } else if (message.op === 'producer') {
+    } else if (message.op === 'producer' || (this.options.replay && this.#nextSequence === undefined && 'last' in message)) {
       this.#nextSequence = message.last + 1
       this.#initialSequence.resolve(message.last)
     } else if (message.op === 'error') {

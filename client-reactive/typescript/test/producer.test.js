@@ -82,3 +82,21 @@ test('pauses the source at the byte limit and rejects what does not fit', async 
   await settle()
   assert.deepEqual(ranges(socket), [[1, 1], [2, 1], [3, 1]])
 })
+
+test('fails the earlier of two producers with the same ID on one client', async t => {
+  const { client, producer, socket } = await started(t, { id: 'p' })
+  client.producer('s/t', { id: 'p' })
+  const stored = producer.publish('a').catch(error => error.status)
+  await settle()
+  assert.deepEqual(socket.sent.map(({ op }) => op), ['producer'])
+  assert.equal(await stored, 409)
+})
+
+test('continues after an interrupted batch only if it will replay the same events', async t => {
+  const { client, accept } = fixture(t)
+  const [replaying, other] = [true, false].map(replay => client.producer('s/t', { id: `${replay}`, replay }))
+  const socket = await accept()
+  socket.sent.forEach(({ id }) => socket.reply('error', { id, status: 409, last: 5 }))
+  assert.equal(await replaying.initialSequence(), 5)
+  await assert.rejects(other.initialSequence(), { status: 409 })
+})

@@ -28,10 +28,16 @@ public final class HttpResponses {
 
     /** Sends an error response as problem details (RFC 9457). */
     public static void problem(HttpServerRequest request, int status, String detail) {
+        problem(request, status, detail, new JsonObject());
+    }
+
+    /** Sends problem details with extension members. */
+    public static void problem(HttpServerRequest request, int status, String detail, JsonObject extensions) {
         JsonObject body = new JsonObject()
                 .put("title", HttpResponseStatus.valueOf(status).reasonPhrase())
                 .put("status", status)
-                .put("detail", detail);
+                .put("detail", detail)
+                .mergeIn(extensions);
         var unused = end(request, status, PROBLEM, body.encodePrettily());
     }
 

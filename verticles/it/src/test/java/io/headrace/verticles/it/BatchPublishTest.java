@@ -100,7 +100,13 @@ final class BatchPublishTest extends GatewayTest {
             assertThat(new JsonObject(response.body()))
                     .isEqualTo(JsonObject.of("events", 1_500, "sequence", 1_500, "duplicates", duplicates));
         }
-        assertStatus(409, post(events("a") + "?producer=p&sequence=1502", "x"));
+        var gap = post(
+                events("a") + "?producer=p&sequence=1502",
+                BodyPublishers.ofString("x"),
+                "Content-Type",
+                "application/x-ndjson");
+        assertStatus(409, gap);
+        assertThat(new JsonObject(gap.body()).getInteger("last")).isEqualTo(1_500);
         assertStatus(201, post(events("a") + "?producer=p&sequence=1501", "x"));
     }
 

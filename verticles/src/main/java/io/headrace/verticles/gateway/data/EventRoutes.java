@@ -2,6 +2,7 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.client.NumberedWriter;
+import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
@@ -202,6 +203,9 @@ final class EventRoutes {
         }
         if (done.succeeded()) {
             HttpResponses.json(context.request(), 201, done.result());
+        } else if (done.cause() instanceof OutOfSequenceException gap) {
+            HttpResponses.problem(
+                    context.request(), 409, String.valueOf(gap.getMessage()), JsonObject.of("last", gap.last()));
         } else {
             context.fail(HttpErrorMapper.map(done.cause()));
         }

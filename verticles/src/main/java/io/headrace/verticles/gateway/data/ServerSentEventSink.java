@@ -48,6 +48,9 @@ final class ServerSentEventSink implements FeedSink {
     /** With batched positions, one event's share of an ID is about this many segments. */
     private static final int SEGMENTS_PER_EVENT = 4;
 
+    /** The response starts after this time even if the stream is unavailable, well before the request would time out. */
+    private static final long MAX_START_MILLIS = 10_000;
+
     private final RoutingContext request;
     private final HttpServerResponse response;
     private final GatewayReader reader;
@@ -92,9 +95,11 @@ final class ServerSentEventSink implements FeedSink {
                 ? request.vertx().setPeriodic(pingMillis, id -> sink.sendKeepAlive(":\n\n"))
                 : request.vertx()
                         .setPeriodic(heartbeatMillis, id -> sink.sendKeepAlive("event: heartbeat\ndata: {}\n\n"));
+        long startTimer = request.vertx().setTimer(MAX_START_MILLIS, id -> sink.startResponse());
         request.response().drainHandler(nothing -> subscription.pump());
         request.addEndHandler(ended -> {
             request.vertx().cancelTimer(timer);
+            request.vertx().cancelTimer(startTimer);
             subscription.cancel();
         });
         subscription.permit(Long.MAX_VALUE);
@@ -107,14 +112,23 @@ final class ServerSentEventSink implements FeedSink {
         }
     }
 
-    @Override
-    public void onSubscribed(@Nullable StreamCursor start) {
+    /** Commits to status 200, because an {@code EventSource} does not reconnect after any other. */
+    private void startResponse() {
+        if (response.headWritten() || isClosed()) {
+            return;
+        }
         response.setChunked(true)
                 .putHeader("Content-Type", CONTENT_TYPE)
                 // Compressing proxies would buffer the events.
                 .putHeader("Cache-Control", "no-store, no-transform")
                 // By default, nginx buffers several kilobytes before forwarding.
                 .putHeader("X-Accel-Buffering", "no");
+        var unused = response.writeHead();
+    }
+
+    @Override
+    public void onSubscribed(@Nullable StreamCursor start) {
+        startResponse();
         send(start != null && reportsStart ? notice("subscribed", ReadPositionFormat.format(start.toCut())) : ":\n\n");
     }
 
@@ -193,10 +207,6 @@ final class ServerSentEventSink implements FeedSink {
 
     @Override
     public void onFailure(Throwable cause) {
-        if (!response.headWritten()) {
-            request.fail(HttpErrorMapper.map(cause));
-            return;
-        }
         int status = 500;
         String detail = "internal error";
         if (HttpErrorMapper.map(cause) instanceof ProblemException problem) {
@@ -205,6 +215,11 @@ final class ServerSentEventSink implements FeedSink {
         } else {
             LOG.error("{}", request.request().path(), cause);
         }
+        if (status < 500 && !response.headWritten()) {
+            request.fail(HttpErrorMapper.map(cause));
+            return;
+        }
+        startResponse();
         sendLastEvent("failed", new JsonObject().put("status", status).put("detail", detail), status < 500);
     }
 

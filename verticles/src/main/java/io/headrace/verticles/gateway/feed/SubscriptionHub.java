@@ -102,7 +102,8 @@ public final class SubscriptionHub {
     /** Starts a feed unless one is running. The tail must be recent, or later subscribers would wait for old events. */
     void ensureFeed(StreamName stream, StreamCursor tail) {
         if (feedOf(stream) == null) {
-            TailFeed feed = new TailFeed(environment, stream, tail, bufferBudget);
+            TailFeed feed = new TailFeed(
+                    environment, stream, tail, bufferBudget, () -> bufferBudget.limit() / Math.max(1, feeds.size()));
             feeds.add(feed);
             latestFeeds.put(stream, feed);
             scheduleTick();

@@ -10,6 +10,7 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class TailFeed {
     static final long BUFFER_BYTES = 4 << 20;
     static final long ROUND_BYTES = 256 << 10;
+    private static final long MIN_ROUND_BYTES = 32 << 10;
 
     /** Long enough for a subscriber to reconnect without needing its own reader. */
     static final long RETENTION_MILLIS = 10_000;
@@ -32,6 +34,8 @@ final class TailFeed {
     private final FeedEnvironment environment;
     private final StreamName stream;
     private final ByteBudget budget;
+    private final LongSupplier fairShare;
+    private final int roundBytes;
     private final FeedReader reader;
     private final List<FeedEvent> events = new ArrayList<>();
     private final Set<Attachment> attachments = new LinkedHashSet<>();
@@ -46,16 +50,27 @@ final class TailFeed {
     private long usedMillis;
     private boolean isInRound;
 
-    /** @param budget shared by the buffers of all feeds */
-    TailFeed(FeedEnvironment environment, StreamName stream, StreamCursor tail, ByteBudget budget) {
+    /**
+     * @param budget shared by the buffers of all feeds
+     * @param fairShare the bytes that this feed may keep while the budget is exhausted
+     */
+    TailFeed(
+            FeedEnvironment environment,
+            StreamName stream,
+            StreamCursor tail,
+            ByteBudget budget,
+            LongSupplier fairShare) {
+        this.fairShare = fairShare;
         this.environment = environment;
         this.stream = stream;
         this.budget = budget;
         this.start = tail.copy();
         this.usedMillis = environment.nowMillis();
-        this.reader = new FeedReader(environment, ROUND_BYTES, this::startRound);
+        // The read-ahead and the queue each hold another round, outside the budget.
+        this.roundBytes = (int) Math.max(MIN_ROUND_BYTES, Math.min(ROUND_BYTES, fairShare.getAsLong() / 4));
+        this.reader = new FeedReader(environment, roundBytes, this::startRound);
         environment
-                .read(stream, ReadFrom.cut(tail.toCut()), null, FeedEnvironment.BUFFER_BYTES)
+                .read(stream, ReadFrom.cut(tail.toCut()), null, roundBytes / 2)
                 .subscribe(reader);
     }
 
@@ -85,7 +100,7 @@ final class TailFeed {
         }
         discard();
         long added = 0;
-        for (FeedEvent event = reader.peek(); event != null && added < ROUND_BYTES; event = reader.peek()) {
+        for (FeedEvent event = reader.peek(); event != null && added < roundBytes; event = reader.peek()) {
             events.add(event);
             added += event.memoryBytes();
             reader.advance();
@@ -136,7 +151,9 @@ final class TailFeed {
         long oldest = environment.nowMillis() - RETENTION_MILLIS;
         int count = 0;
         while (count < events.size()
-                && (bytes > BUFFER_BYTES || budget.isFull() || events.get(count).receivedMillis < oldest)) {
+                && (bytes > BUFFER_BYTES
+                        || (budget.isFull() && bytes > fairShare.getAsLong())
+                        || events.get(count).receivedMillis < oldest)) {
             FeedEvent event = events.get(count++);
             bytes -= event.memoryBytes();
             budget.release(event.memoryBytes());

@@ -11,6 +11,7 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.verticles.gateway.JsonBody;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.format.EventFilter;
 import io.headrace.verticles.gateway.data.format.ReadRequest;
@@ -91,6 +92,20 @@ final class FailedReadResponseTest {
                     assertThat(response.body())
                             .containsSubsequence("data: a\n", "event: failed\n", "store is down")
                             .doesNotContain("event: ended", "id: end\n");
+                    test.completeNow();
+                })));
+    }
+
+    @Test
+    void letsEventSourceRetryIfStreamIsUnavailableAtStart(Vertx vertx, VertxTestContext test) {
+        get(vertx, request -> new ServerSentEventSink(
+                                request,
+                                ReadRequest.parse(END.stream(), JsonBody.parse("{}"), "latest"),
+                                new GatewayReader(client, vertx.getOrCreateContext(), largeEvents, 1 << 20))
+                        .onFailure(new UnavailableException("store is down")))
+                .onComplete(test.succeeding(response -> test.verify(() -> {
+                    assertThat(response.status()).isEqualTo(200);
+                    assertThat(response.body()).startsWith("event: failed\n");
                     test.completeNow();
                 })));
     }
