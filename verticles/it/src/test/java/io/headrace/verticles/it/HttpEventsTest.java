@@ -84,6 +84,23 @@ final class HttpEventsTest extends GatewayTest {
     }
 
     @Test
+    void publishesToRecreatedStream() throws Exception {
+        for (String event : List.of("first", "second", "third")) {
+            createStream("a", 1);
+            assertStatus(201, post(events("a"), event));
+            assertThat(texts(get(events("a")))).containsExactly(event);
+            seal("a");
+            assertStatus(
+                    204,
+                    HTTP.send(
+                            request("/v1/scopes/" + scope + "/streams/a")
+                                    .DELETE()
+                                    .build(),
+                            BodyHandlers.ofString()));
+        }
+    }
+
+    @Test
     void preservesLineBytes() throws Exception {
         createStream("a", 1);
         byte[] body = "\u00ef\u00bb\u00bf{\"k\":\"caf\u00e9\"}\r\n\r\n{\"k\":1}\r \n{\"k\":\"\u00c3\u00a9\"}"

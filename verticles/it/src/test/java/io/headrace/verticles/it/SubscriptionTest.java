@@ -145,6 +145,9 @@ final class SubscriptionTest extends GatewayTest {
         StreamCursor beyond = inside.copy();
         inside.setOffsetAt(0, 7);
         beyond.setOffsetAt(0, 1_000_000);
+        for (StreamCursor forged : List.of(inside, beyond)) {
+            assertStatus(400, HTTP.send(request(events("a") + "?from=" + forged).build(), BodyHandlers.ofString()));
+        }
         for (JsonObject invalid : List.of(
                 JsonObject.of("key", "k"),
                 JsonObject.of("from", get(events("b")).getString("next")),

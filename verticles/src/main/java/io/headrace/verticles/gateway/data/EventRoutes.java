@@ -192,7 +192,7 @@ final class EventRoutes {
         reader.resolvePage(request)
                 .onSuccess(bounds -> page.start(
                         bounds.start() instanceof ReadFrom.Cut cut ? ReadPositionFormat.format(cut.cut()) : from,
-                        reader.read(request.stream(), bounds.start(), bounds.tail()),
+                        reader.readPage(request.stream(), bounds),
                         reader.largeEvents()))
                 .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
     }

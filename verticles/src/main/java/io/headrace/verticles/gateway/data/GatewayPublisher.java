@@ -5,6 +5,7 @@ import io.headrace.client.EventPointer;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.OverloadedException;
+import io.headrace.client.RecreatedException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamFormat;
@@ -77,11 +78,17 @@ final class GatewayPublisher {
         closeEldest();
         return RxFutureAdapter.toFuture(context, write.apply(cached.writer))
                 .onComplete(done -> cached.inFlight--)
-                .onFailure(failure -> {
+                .recover(failure -> {
                     if (!(failure instanceof OverloadedException || failure instanceof IllegalArgumentException)) {
                         // A writer rejects all events after a failed write, so replace it.
-                        writers.remove(stream, cached);
+                        boolean isOnlyWrite = writers.remove(stream, cached) && cached.inFlight == 0;
+                        // The peer knows nothing of the cached writer. With other writes, a retry could change their
+                        // order.
+                        if (isOnlyWrite && failure instanceof RecreatedException) {
+                            return withWriter(stream, write);
+                        }
                     }
+                    return Future.failedFuture(failure);
                 });
     }
 

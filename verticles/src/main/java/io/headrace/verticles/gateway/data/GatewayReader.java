@@ -5,6 +5,7 @@ import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.EventReader;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.ProtocolException;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
@@ -155,8 +156,20 @@ final class GatewayReader implements FeedEnvironment {
         return RxFutureAdapter.toFuture(context, client.administration().tail(stream));
     }
 
-    Flowable<Event<byte[]>> read(StreamName stream, ReadFrom from, StreamCut until) {
-        return read(stream, from, until, BUFFER_BYTES);
+    /** Reads the events of a page. Fails with {@link IllegalArgumentException} if it starts at a forged position. */
+    Flowable<Event<byte[]>> readPage(StreamName stream, PageBounds bounds) {
+        Flowable<Event<byte[]>> events = read(stream, bounds.start(), bounds.tail(), BUFFER_BYTES);
+        if (!(bounds.start() instanceof ReadFrom.At at)) {
+            return events;
+        }
+        if (StreamCursor.of(at.position().toStreamCut(stream)).isBeyond(StreamCursor.of(bounds.tail()))) {
+            return Flowable.error(ReadPositionFormat.invalidPosition("is beyond the end of stream " + stream));
+        }
+        return events.onErrorResumeNext(cause -> Flowable.error(
+                cause instanceof ProtocolException
+                        ? ReadPositionFormat.invalidPosition(
+                                "is not at the start of an event (" + cause.getMessage() + ")")
+                        : cause));
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.headrace.client.ProtocolException;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
+import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
 import io.headrace.verticles.gateway.data.format.StreamCursor;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
@@ -142,7 +143,7 @@ public final class FeedSubscription {
     }
 
     private void failOnPosition(String problem) {
-        fail(new IllegalArgumentException("the position " + problem + "; use a position that the server has returned"));
+        fail(ReadPositionFormat.invalidPosition(problem));
     }
 
     // ---- Choosing a source
@@ -168,7 +169,10 @@ public final class FeedSubscription {
             fail(found.cause());
         } else if (state == State.RESOLVING) {
             // One lookup is not proof, because a previous owner of the segment may have answered it.
-            if (tail != null && isUnconfirmed() && position.isBeyond(tail) && position.isBeyond(found.result())) {
+            if (tail != null
+                    && isUnconfirmed()
+                    && position.cursor().isBeyond(tail)
+                    && position.cursor().isBeyond(found.result())) {
                 failOnPosition("is beyond the end of stream " + stream);
                 return;
             }

@@ -35,18 +35,6 @@ final class SubscriberPosition {
         return Objects.requireNonNull(cursor);
     }
 
-    /** Returns whether an offset exceeds the length of its segment. */
-    boolean isBeyond(StreamCursor tail) {
-        for (int i = 0; i < tail.size(); i++) {
-            int index = cursor().indexOf(tail.segmentAt(i));
-            long offset = index < 0 ? 0 : cursor().offsetAt(index);
-            if (offset != Long.MAX_VALUE && offset > tail.offsetAt(i)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /** Moves to a copy of the given cursor. Returns whether the segments have changed. */
     boolean moveTo(StreamCursor target) {
         boolean hasChanged = cursor == null || !cursor.hasSameSegments(target);

@@ -44,6 +44,12 @@ public final class ReadPositionFormat {
         };
     }
 
+    /** Creates the error for a well-formed position that does not match the stream's events. */
+    public static IllegalArgumentException invalidPosition(String problem) {
+        return new IllegalArgumentException(
+                "the position " + problem + "; use a position that the server has returned");
+    }
+
     /** Formats a position for {@link #parse}. */
     public static String format(Position position) {
         return POSITION + Base64.getUrlEncoder().withoutPadding().encodeToString(position.toBytes());

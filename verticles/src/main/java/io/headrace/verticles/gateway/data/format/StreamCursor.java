@@ -155,6 +155,18 @@ public final class StreamCursor {
         return true;
     }
 
+    /** Returns whether an offset exceeds the length of its segment. */
+    public boolean isBeyond(StreamCursor tail) {
+        for (int i = 0; i < tail.size(); i++) {
+            int index = indexOf(tail.segmentAt(i));
+            long offset = index < 0 ? 0 : offsetAt(index);
+            if (offset != Long.MAX_VALUE && offset > tail.offsetAt(i)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     public StreamCut toCut() {
         SortedMap<Long, Long> byId = new TreeMap<>();
         for (int i = 0; i < segments.length; i++) {
