@@ -130,7 +130,7 @@ public final class ClusterOperations {
      * Prints pending moves until every partition is on its assigned node. This method only observes; nodes move
      * partitions automatically, a few at a time.
      *
-     * @return false if pending moves made no progress for a minute
+     * @return false if pending moves made no progress for a minute, or a drained node has no successor
      */
     public boolean rebalance() throws InterruptedException {
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
@@ -139,10 +139,10 @@ public final class ClusterOperations {
             Set<String> printed = new HashSet<>();
             long deadline = System.nanoTime() + STALL_TIMEOUT_NANOS;
             while (true) {
-                Map<String, String> moves = pendingMoves(cluster, admin.view());
+                ClusterView view = admin.view();
+                Map<String, String> moves = pendingMoves(cluster, view);
                 if (moves.isEmpty()) {
-                    out.println("all partitions are on their assigned nodes");
-                    return true;
+                    return printOutcome(view);
                 }
                 if (!moves.equals(previous)) {
                     moves.keySet().stream()
@@ -158,6 +158,20 @@ public final class ClusterOperations {
                 TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             }
         }
+    }
+
+    private boolean printOutcome(ClusterView view) {
+        List<String> stuck = view.nodes().values().stream()
+                .filter(node -> node.weight() == 0 && view.owners().containsValue(node.id()))
+                .map(NodeInfo::id)
+                .sorted()
+                .toList();
+        out.println(
+                stuck.isEmpty()
+                        ? "all partitions are on their assigned nodes"
+                        : "no node can take the partitions of " + String.join(", ", stuck)
+                                + "; start a node, or undo a drain with headrace cluster weigh NODE 1");
+        return stuck.isEmpty();
     }
 
     private static Map<String, String> pendingMoves(ClusterMetadata cluster, ClusterView view) {

@@ -92,6 +92,8 @@ final class LoadBalancingTest {
                                 current.getJsonObject("partitions").getMap().values(), "serving")
                         == 33;
             });
+            cluster.expect(0, "cluster drain node-0");
+            assertThat(cluster.expect(1, "cluster rebalance")).contains("no node can take the partitions of node-0");
         }
     }
 
