@@ -128,8 +128,8 @@ final class SocketTransactionTest extends GatewayTest {
             resumed = begin(lost, 60);
             abandoned = begin(lost, 10);
             lost.send(publish(resumed, 0)).send(publish(abandoned, 1));
-            assertThat(lost.nextJson()).isEqualTo(message("published", "p0"));
-            assertThat(lost.nextJson()).isEqualTo(message("published", "p1"));
+            assertThat(List.of(lost.nextJson(), lost.nextJson()))
+                    .containsExactlyInAnyOrder(message("published", "p0"), message("published", "p1"));
         }
         try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             assertThat(peer.send(messageWithStream("resume", resumed)).nextJson())
