@@ -2,6 +2,7 @@
 package io.headrace.verticles.cluster;
 
 import io.headrace.engine.partition.Loop;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -102,6 +103,9 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
 
     /** The rejected partitions, each with the number of checks remaining until this node retries it. */
     private final Map<String, Integer> rejected = new TreeMap<>();
+
+    /** Released partitions without a new owner. They count as moves, so that a slow receiver leaves few unavailable. */
+    private final Set<String> unclaimed = new HashSet<>();
 
     private ClusterView view = ClusterView.EMPTY;
     private Map<String, String> targets = Map.of();
@@ -225,6 +229,8 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
         if (!shuttingDown && view.nodes().isEmpty()) {
             return;
         }
+        unclaimed.removeIf(partition -> !nodeId.equals(view.owners().getOrDefault(partition, nodeId))
+                || nodeId.equals(targets.getOrDefault(partition, nodeId)));
         partitionsByRole
                 .values()
                 .forEach(partitions -> partitions.forEach(partition -> reconcile(partition, targets.get(partition))));
@@ -251,11 +257,12 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
     }
 
     private long movesInProgress() {
-        return owned.values().stream()
-                .filter(ownership -> ownership.state == State.DRAINING
-                        || ownership.state == State.CLOSING
-                        || ownership.state == State.RELEASING)
-                .count();
+        return unclaimed.size()
+                + owned.values().stream()
+                        .filter(ownership -> ownership.state == State.DRAINING
+                                || ownership.state == State.CLOSING
+                                || ownership.state == State.RELEASING)
+                        .count();
     }
 
     private void claim(String partition) {
@@ -293,7 +300,7 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
             return;
         }
         if (isDrained || shuttingDown) {
-            close(partition, ownership, () -> {});
+            close(partition, ownership, () -> unclaimed.add(partition));
             return;
         }
         LOG.info(

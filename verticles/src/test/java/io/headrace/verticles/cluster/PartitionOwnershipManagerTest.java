@@ -88,6 +88,20 @@ final class PartitionOwnershipManagerTest {
     }
 
     @Test
+    void pausesHandoversUntilTheNextOwnerHasClaimed() {
+        ClusterSimulation cluster = new ClusterSimulation(1);
+        Member a = cluster.startNode("a");
+        cluster.settle();
+        int before = a.open.size();
+        cluster.nodes.put("slow", node("slow", 1));
+        cluster.publishView();
+        cluster.run();
+        assertThat(a.open).hasSize(before - ClusterSimulation.MOVES);
+        cluster.startNode("slow");
+        cluster.settle();
+    }
+
+    @Test
     void keepsServingUntilHandoverSucceeds() {
         ClusterSimulation cluster = new ClusterSimulation(1);
         Member a = cluster.startNode("a");
