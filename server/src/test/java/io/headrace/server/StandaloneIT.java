@@ -45,7 +45,8 @@ final class StandaloneIT {
     @Tag("smoke")
     void printsReadyLineServesRequestsAndExitsOnSigterm() throws Exception {
         Path data = temporary.resolve("data");
-        try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
+        // With the default, the server rightly warns on machines that allow fewer than 22,240 open files.
+        try (ServerProcess server = ServerProcess.standalone(temporary, data, "--http-connections", "4096")) {
             ReadyLine addresses = server.awaitReady();
             assertThat(List.of(addresses.controller(), addresses.store(), addresses.http()))
                     .allSatisfy(address -> assertThat(address).matches("127\\.0\\.0\\.1:[1-9][0-9]*"))
