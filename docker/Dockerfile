@@ -37,7 +37,7 @@ EXPOSE 9090 12345 10081
 ENV HEADRACE_SECURITY=on
 # For servers only; override it for a bookie or ZooKeeper. Crash recovery may take minutes.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=10m --start-interval=1s \
-    CMD [ "$HEADRACE_SECURITY" = on ] && scheme=https || scheme=http; \
+    CMD case "$HEADRACE_SECURITY" in on | tls) scheme=https ;; *) scheme=http ;; esac; \
         curl -fsSk "$scheme://127.0.0.1:${HEADRACE_HTTP_PORT:-10081}/health/ready"
 ENTRYPOINT ["headrace"]
 CMD ["standalone", "--host", "0.0.0.0", "--advertised-host", "localhost"]
