@@ -127,7 +127,8 @@ Resources:
               tar -xzf /tmp/headrace.tar.gz -C /opt/headrace --strip-components=1 --no-same-owner
               /opt/headrace/aws/boot install '${Disk}' '${Names}' 'one.${AWS::StackName}.internal' '/headrace/${AWS::StackName}' standalone ${Tier2}
               signal SUCCESS
-            - Tier2: !If [OnDisk, "", !Sub "--tier2 's3://${Storage}/data?region=${AWS::Region}'"]
+            # With the 3,000 IOPS of gp3, reading smaller appends in place would not reach the throughput of the volume.
+            - Tier2: !If [OnDisk, "--write-once-kib 64", !Sub "--tier2 's3://${Storage}/data?region=${AWS::Region}'"]
   Group: # a single-instance group replaces a lost instance; updates stop the old instance first
     Type: AWS::AutoScaling::AutoScalingGroup
     DependsOn: Rights

@@ -168,7 +168,14 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Stream data in long-term storage is corrupt or missing: see headrace damage list; restore the chunks from a backup, or run headrace damage skip'
+          summary: 'Stream data in long-term storage is corrupt or missing: see headrace damage list; restore the files from a backup, or run headrace damage skip'
+      - alert: HeadraceCleaningBlocked
+        expr: 'headrace_problems{kind="cleaning_blocked"} > 0'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Retained journal files cannot be freed, so deleted data keeps using disk space: fix the reported error; the server retries automatically'
       - alert: HeadraceStorageFailing
         expr: 'headrace_problems{kind="storage_fails"} > 0'
         for: 5m

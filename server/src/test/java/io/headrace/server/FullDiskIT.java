@@ -35,6 +35,7 @@ final class FullDiskIT {
     private static final int MEDIUM_MIB = 1200;
     private static final int LARGE_MIB = 4 * MEDIUM_MIB;
     private static final int WRITERS = 4;
+    private static final int EVENT_BYTES = 64 << 10;
 
     /** Enough events to prove progress: roughly a writer's in-flight window. */
     private static final int MORE_EVENTS = 40;
@@ -65,7 +66,7 @@ final class FullDiskIT {
 
     /** Creates a rate-limited writer that cannot fill the disk before the test stops it. */
     private ReconnectingWriter throttledWriter(int number) {
-        return new ReconnectingWriter(() -> addresses.store(), number, 0, 64 << 10, 5);
+        return new ReconnectingWriter(() -> addresses.store(), number, 0, EVENT_BYTES, 5);
     }
 
     @AfterEach
@@ -99,29 +100,36 @@ final class FullDiskIT {
     }
 
     @Test
-    void keepsDataInJournalUpToOneTenthOfDisk() throws Exception {
+    void limitsJournalToOneTenthOfDisk() throws Exception {
         long tenth = Files.getFileStore(disk.path()).getTotalSpace() / 10;
-        assertThat(storage().getLong("staysInLogBytes")).isEqualTo(tenth);
-        server.kill();
+        // The limit is fixed at startup. With ample space, nothing else makes the journal release files.
         disk.resize(LARGE_MIB);
-        startServer();
-        // Write more than the flush threshold for remote storage, but far less than the new journal limit.
-        try (ReconnectingWriter deleted = throttledWriter(0);
-                StoreClient client = new StoreClient(addresses.store())) {
-            eventually(server, () -> storage().getLong("logBytes") > tenth);
-            deleted.stop();
-            deleted.join();
-            assertThat(storage().getInteger("chunks")).isZero();
-            assertThat(storage().getLong("waitingBytes")).isZero();
-            deleted.delete(client);
-        }
-        eventually(server, () -> storage().getLong("logBytes") == 0);
-        assertThat(storage().getInteger("chunks")).isZero();
+        ReconnectingWriter writer = throttledWriter(0);
+        writers.add(writer);
+        eventually(server, () -> writer.acknowledged() * EVENT_BYTES > 2 * tenth);
+        writer.stop();
+        writer.join();
+        eventually(server, () -> StandaloneFiles.bytes(files().journal()) <= tenth);
+        eventually(server, () -> storage().getLong("retainedBytes") > 0);
+        assertNothingLost();
+    }
 
-        server.kill();
-        startServer("--journal-mib", "64");
-        writers.add(new ReconnectingWriter(() -> addresses.store(), 1));
-        eventually(server, () -> storage().getInteger("chunks") > 0);
+    /** The remaining segment has data in every retained file, so the deletion alone frees none of them. */
+    @Test
+    void resumesByCleaningAfterInterleavedSegmentsAreDeleted() throws Exception {
+        writers.add(throttledWriter(0));
+        try (ReconnectingWriter first = throttledWriter(1);
+                ReconnectingWriter second = throttledWriter(2);
+                StoreClient client = new StoreClient(addresses.store())) {
+            eventually(server, () -> areWritersPaused());
+            for (ReconnectingWriter deleted : List.of(first, second)) {
+                deleted.stop();
+                deleted.delete(client);
+            }
+            eventually(server, () -> !areWritersPaused());
+        }
+        eventually(server, () -> StandaloneFiles.bytes(files().dataFiles()) > 0);
+        awaitProgress();
         assertNothingLost();
     }
 
@@ -167,6 +175,25 @@ final class FullDiskIT {
             });
         }
         assertNothingLost();
+    }
+
+    @Test
+    void rejectsCompactionBeforeItWritesToFullDisk() throws Exception {
+        // The remainder keeps the server's periodic writes from failing.
+        disk.fill(disk.path().resolve("filler"), MIN_FREE_BYTES);
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create("http://" + addresses.http() + "/v1/integrity/compaction"))
+                .version(HttpClient.Version.HTTP_1_1)
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(
+                        new JsonObject().put("run", "full").encode()))
+                .build();
+        JsonObject status;
+        do {
+            status = new JsonObject(
+                    http.send(request, HttpResponse.BodyHandlers.ofString()).body());
+        } while (!status.getBoolean("done"));
+        assertThat(status.getString("error")).startsWith("the disk is full");
     }
 
     @Test
@@ -226,6 +253,10 @@ final class FullDiskIT {
                 .timeout(Duration.ofSeconds(30))
                 .build();
         return http.send(request, HttpResponse.BodyHandlers.ofString());
+    }
+
+    private StandaloneFiles files() {
+        return new StandaloneFiles(disk.path().resolve("data"));
     }
 
     private JsonObject storage() throws Exception {

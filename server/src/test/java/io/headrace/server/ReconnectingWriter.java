@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class ReconnectingWriter implements AutoCloseable {
     private static final int EVENT_BYTES = 64 << 10;
     private static final int BYTES_IN_FLIGHT = 2 << 20;
+    private static final int READ_BYTES = 1 << 20;
     private static final long SETUP = 1;
 
     private final Supplier<String> store;
@@ -53,6 +54,7 @@ final class ReconnectingWriter implements AutoCloseable {
     private volatile long acknowledged;
     private final AtomicInteger connections = new AtomicInteger();
     private volatile boolean stopped;
+    private volatile boolean suspended;
     private volatile @Nullable AssertionError failure;
 
     /** The number of events for which truncation has been requested. */
@@ -100,6 +102,11 @@ final class ReconnectingWriter implements AutoCloseable {
         stopped = true;
     }
 
+    /** Sets whether the writer stays disconnected once it has lost its connection. */
+    void setSuspended(boolean isSuspended) {
+        suspended = isSuspended;
+    }
+
     /** Waits for the writer thread to exit. */
     void join() throws InterruptedException {
         thread.join();
@@ -112,6 +119,10 @@ final class ReconnectingWriter implements AutoCloseable {
 
     private void run() {
         while (!stopped) {
+            if (suspended) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+                continue;
+            }
             try (StoreClient client = new StoreClient(store.get())) {
                 connections.incrementAndGet();
                 write(client);
@@ -197,7 +208,8 @@ final class ReconnectingWriter implements AutoCloseable {
         ByteBuf unread = Unpooled.EMPTY_BUFFER;
         long last = acknowledged();
         while (events < last) {
-            client.send(new ReadSegment(segment, offset, size, "", SETUP));
+            int length = (int) Math.min(last * size - offset, Math.max(size, READ_BYTES));
+            client.send(new ReadSegment(segment, offset, length, "", SETUP));
             Reply reply = client.read(Reply.class);
             assertThat(reply).isInstanceOf(SegmentRead.class);
             ByteBuf data = ((SegmentRead) reply).data();

@@ -79,8 +79,11 @@ final class StoreClient implements AutoCloseable {
     }
 
     private void write(ByteBuf frames) throws IOException {
-        frames.readBytes(out, frames.readableBytes());
-        frames.release();
+        try {
+            frames.readBytes(out, frames.readableBytes());
+        } finally {
+            frames.release();
+        }
     }
 
     @Override

@@ -2,11 +2,15 @@
 package io.headrace.tiering;
 
 import io.headrace.tiering.file.FileChunkStorage;
+import io.headrace.tiering.retained.RetainedFileManager;
+import io.headrace.tiering.retained.RetainedFileOptions;
+import io.headrace.tiering.retained.SharedJournal;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
 
@@ -54,7 +58,31 @@ public final class ChunkStorages {
         throw StorageAddress.invalid(address, "must begin with " + String.join(": or ", schemes) + ":");
     }
 
-    private static Path directory(URI address) {
+    /** Opens a directory on the journal's disk, with paced writes and deletions. Blocks. */
+    public static ChunkStorage openPaced(Path directory, DiskPacer pacer) {
+        return FileChunkStorage.open(directory, StorageOptions.DEFAULTS, pacer);
+    }
+
+    /**
+     * A storage and the manager of its retained files, if this process manages any.
+     *
+     * @param retained must be started by the caller, and is closed with the storage
+     */
+    public record Opened(ChunkStorage storage, Optional<RetainedFileManager> retained) {}
+
+    /** Opens a directory whose chunks may refer to journal files; see {@link RetainedFileManager#open}. Blocks. */
+    public static Opened openShared(
+            Path directory, DiskPacer pacer, SharedJournal journal, RetainedFileOptions options) {
+        FileChunkStorage storage = FileChunkStorage.open(directory, StorageOptions.DEFAULTS, pacer);
+        return new Opened(storage, storage.shareFilesWith(journal, options));
+    }
+
+    /**
+     * Returns the directory of a {@code file:} address.
+     *
+     * @throws StorageException BAD_REQUEST if the address is invalid
+     */
+    public static Path directory(URI address) {
         StorageAddress.parameters(address, Set.of());
         String host = address.getAuthority();
         if (host != null && !host.equals("localhost")) {

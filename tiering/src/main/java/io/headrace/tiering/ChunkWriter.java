@@ -30,6 +30,16 @@ public interface ChunkWriter {
     void write(long offset, ByteBuf bytes, Callback<Long> written);
 
     /**
+     * Appends bytes that are also in the log. A storage with {@link StorageTraits#referencesLog} may store references
+     * instead of copying the bytes. The log may be truncated afterwards in either case.
+     *
+     * @param origin the location of the bytes in the log; ignored unless it covers all of them
+     */
+    default void write(long offset, ByteBuf bytes, LogRanges origin, Callback<Long> written) {
+        write(offset, bytes, written);
+    }
+
+    /**
      * Seals the chunk, making it immutable.
      *
      * @param sealed receives the final length. Fails with ALREADY_EXISTS if another writer has created the chunk in the

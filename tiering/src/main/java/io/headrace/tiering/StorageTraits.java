@@ -10,10 +10,23 @@ package io.headrace.tiering;
  * @param minimumWriteBytes the minimum size of each {@link ChunkWriter} write except the last
  * @param merges whether {@link ChunkStorage#merge} is supported; data stays within the backend where possible
  * @param mergeConsumesSources whether a successful merge deletes its sources
+ * @param referencesLog whether large writes can refer to their {@link LogRanges} instead of being copied
  */
 public record StorageTraits(
         boolean readableBeforeSeal,
         int openChunks,
         int minimumWriteBytes,
         boolean merges,
-        boolean mergeConsumesSources) {}
+        boolean mergeConsumesSources,
+        boolean referencesLog) {
+
+    /** Describes a storage that copies all data. */
+    public StorageTraits(
+            boolean readableBeforeSeal,
+            int openChunks,
+            int minimumWriteBytes,
+            boolean merges,
+            boolean mergeConsumesSources) {
+        this(readableBeforeSeal, openChunks, minimumWriteBytes, merges, mergeConsumesSources, false);
+    }
+}

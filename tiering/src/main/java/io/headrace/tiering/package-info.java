@@ -40,8 +40,9 @@
  * <p>Segment data is written to the storage configured by {@code tier2}. Checkpoints use a separate storage: a
  * directory next to the log or, in a cluster, next to the data.
  *
- * <p>{@link io.headrace.tiering.LargeFiles} is a utility for any file-based component, and may only be used on threads
- * that can block.
+ * <p>On a standalone server, chunks on the journal's disk refer to journal files ({@code tiering.retained}), and one
+ * {@link io.headrace.tiering.DiskPacer} paces the background I/O on that disk. It may only be used on threads that can
+ * block.
  */
 @NullMarked
 package io.headrace.tiering;

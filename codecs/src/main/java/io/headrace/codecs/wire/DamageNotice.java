@@ -46,7 +46,7 @@ public record DamageNotice(String segment, long from, long to, long resumeOffset
         return "damaged data: " + stream + "segment " + segment + ", offsets " + from + " to " + to + ": " + cause
                 + "; "
                 + (resumeOffset < 0
-                        ? "restore the chunk, or see headrace damage skip"
+                        ? "restore the file, or see headrace damage skip"
                         : "skipped, resume at offset " + resumeOffset
                                 + " (for a reader group: close its readers and run headrace reader-group skip-damage)");
     }

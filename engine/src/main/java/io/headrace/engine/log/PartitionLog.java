@@ -70,6 +70,14 @@ public interface PartitionLog {
     void read(long frame, int maxBytes, Callback<List<ByteBuf>> read);
 
     /**
+     * Returns whether {@link #read} verifies every byte of a frame against a checksum that is at least as strong as
+     * CRC32C, in the buffer that it returns. If so, only recovery also verifies the frame's own checksum.
+     */
+    default boolean verifiesChecksums() {
+        return false;
+    }
+
+    /**
      * Replaces the published checkpoints by compare-and-set. The next owner recovers from the first one in the list.
      *
      * @param checkpoints 1 to {@value #MAX_CHECKPOINTS} checkpoints, newest first
@@ -81,20 +89,11 @@ public interface PartitionLog {
     void truncate(long frame, Callback<Done> truncated);
 
     /**
-     * Returns the frame below which space must be reclaimed because the log exceeds its budget, or 0 if the log has
+     * Returns the frame below which space must be reclaimed because the log nears its budget, or 0 if the log has
      * free space or no budget. The owner should move data out of those frames promptly and call {@link #truncate}.
-     * While the value is nonzero, new data should also be moved out of the log while it is still in memory.
      */
     default long reclaimBelow() {
         return 0;
-    }
-
-    /**
-     * Returns whether writers are paused until the log is truncated to {@link #reclaimBelow}, which makes checkpoints
-     * urgent.
-     */
-    default boolean isShortOfSpace() {
-        return false;
     }
 
     /** Closes the log without waiting for in-flight appends. No callbacks are invoked afterwards. */

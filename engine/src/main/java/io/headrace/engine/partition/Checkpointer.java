@@ -151,7 +151,7 @@ final class Checkpointer {
         return policy.isDue()
                 || store.isCorrupt()
                 || (rows != null && rows.isDue())
-                || (log.isShortOfSpace() && policy.freesSpace(CheckpointRun.oldestFrame(machine, committed)))
+                || (log.reclaimBelow() > 0 && policy.freesSpace(CheckpointRun.oldestFrame(machine, committed)))
                 || (policy.isIdle()
                         && policy.shouldCheckpointForTruncation(CheckpointRun.oldestFrame(machine, committed)));
     }

@@ -52,6 +52,14 @@ public final class Frame {
 
     /** Verifies that {@code frame} is intact and has the expected {@code number}. */
     static void verify(ByteBuf frame, long number) {
+        verifyHeader(frame, number);
+        if (frame.getInt(frame.readerIndex() + CRC_OFFSET) != checksum(frame)) {
+            throw corrupt(number, "checksum mismatch");
+        }
+    }
+
+    /** Verifies the format, number and length of {@code frame}, but not its checksum. */
+    static void verifyHeader(ByteBuf frame, long number) {
         int start = frame.readerIndex();
         if (frame.readableBytes() < HEADER_BYTES || frame.getInt(start) != MAGIC) {
             throw corrupt(number, "missing frame header");
@@ -65,9 +73,6 @@ public final class Frame {
         }
         if (frame.getInt(start + 28) != frame.readableBytes() - HEADER_BYTES) {
             throw corrupt(number, "length mismatch");
-        }
-        if (frame.getInt(start + CRC_OFFSET) != checksum(frame)) {
-            throw corrupt(number, "checksum mismatch");
         }
     }
 

@@ -128,7 +128,11 @@ final class FrameLoader {
         long number = request.frame();
         try {
             for (ByteBuf bytes : read) {
-                Frame.verify(bytes, number++);
+                if (log.verifiesChecksums()) {
+                    Frame.verifyHeader(bytes, number++);
+                } else {
+                    Frame.verify(bytes, number++);
+                }
             }
         } catch (RuntimeException e) {
             read.forEach(ByteBuf::release);

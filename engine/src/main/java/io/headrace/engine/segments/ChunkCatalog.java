@@ -147,6 +147,11 @@ public final class ChunkCatalog {
         return requested;
     }
 
+    /** Returns whether a scan for unused chunks is pending. */
+    public boolean isUnusedScanRequested() {
+        return unusedScanRequested;
+    }
+
     /** Requests another scan for unused chunks. */
     public void requestUnusedScan() {
         unusedScanRequested = true;

@@ -62,7 +62,7 @@ final class PieceReader {
             ByteBuf bytes = gatherer.build();
             if (chunks != null) {
                 // Read ahead only after the blocks are retained; otherwise their memory could be reused.
-                chunks.readAhead();
+                chunks.readAhead(extents, offset + bytes.readableBytes(), segment.length, turn);
             }
             return new Data(bytes, requiredFrame);
         }

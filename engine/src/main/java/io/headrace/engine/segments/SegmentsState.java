@@ -204,7 +204,7 @@ public final class SegmentsState {
     }
 
     /** Returns the total overhead of the log extents in bytes, excluding their data. */
-    public long pieceOverheadBytes() {
+    private long pieceOverheadBytes() {
         return PIECE_OVERHEAD_BYTES * frames.extents();
     }
 

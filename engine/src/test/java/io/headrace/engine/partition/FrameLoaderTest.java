@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 
 class FrameLoaderTest {
     private static final int MIB = 1 << 20;
+    private static final int EPOCH_BYTE = 8;
+    private static final int NUMBER_BYTE = 16;
 
     private final FrameCache cache = new FrameCache(
             UnpooledByteBufAllocator.DEFAULT,
@@ -96,6 +98,28 @@ class FrameLoaderTest {
     }
 
     @Test
+    void rejectsCorruptFrameFromLogWithoutChecksums() {
+        loader.load(5, waiter("a"));
+        log.corruptByte = EPOCH_BYTE;
+        log.completeRead(0, 1);
+        log.completeRead(0, 1);
+        assertThat(notifications).containsExactly("a: cannot read log frame 5");
+    }
+
+    @Test
+    void checksOnlyHeaderIfLogVerifiesChecksums() {
+        log.verifiesChecksums = true;
+        loader.load(5, waiter("a"));
+        log.corruptByte = EPOCH_BYTE;
+        log.completeRead(0, 1);
+        loader.load(6, waiter("b"));
+        log.corruptByte = NUMBER_BYTE;
+        log.completeRead(0, 1);
+        log.completeRead(0, 1);
+        assertThat(notifications).containsExactly("a", "b: cannot read log frame 6");
+    }
+
+    @Test
     void failsPartitionWhenFenced() {
         loader.load(5, waiter("a"));
         LogException fenced = new LogException(LogException.Kind.FENCED, "fenced by another owner");
@@ -132,6 +156,15 @@ class FrameLoaderTest {
         private record Read(long frame, int bytes, Callback<List<ByteBuf>> callback) {}
 
         private final List<Read> reads = new ArrayList<>();
+        boolean verifiesChecksums;
+
+        /** The index of a byte to overwrite in each frame, or -1. */
+        int corruptByte = -1;
+
+        @Override
+        public boolean verifiesChecksums() {
+            return verifiesChecksums;
+        }
 
         /** Returns the first frame and the size in MiB of each pending read. */
         List<String> pendingReads() {
@@ -148,7 +181,7 @@ class FrameLoaderTest {
                         .heapBuffer(Frame.HEADER_BYTES)
                         .writeZero(Frame.HEADER_BYTES);
                 Frame.seal(frame, 1, read.frame() + i, 0);
-                found.add(frame);
+                found.add(corruptByte < 0 ? frame : frame.setByte(corruptByte, 1));
             }
             read.callback().done(found);
         }

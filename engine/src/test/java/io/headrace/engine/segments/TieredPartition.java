@@ -80,7 +80,11 @@ final class TieredPartition implements AutoCloseable {
 
     /** Creates a partition whose task order is independent of storage and test speed, for tests that assert counts. */
     static TieredPartition inLockstep(@Nullable ChunkStorage storage, TierOptions options) {
-        return new TieredPartition(storage, options, TierBudgets.ofBlockCache(BLOCK_CACHE_BYTES), true);
+        return inLockstep(storage, options, BLOCK_CACHE_BYTES);
+    }
+
+    static TieredPartition inLockstep(@Nullable ChunkStorage storage, TierOptions options, long blockCacheBytes) {
+        return new TieredPartition(storage, options, TierBudgets.ofBlockCache(blockCacheBytes), true);
     }
 
     private TieredPartition(
@@ -174,6 +178,11 @@ final class TieredPartition implements AutoCloseable {
             }
             runNextTask();
         }
+    }
+
+    /** Runs all queued tasks. In lockstep mode, this completes all storage calls. */
+    void runUntilIdle() {
+        runUntil("the event loop is idle", tasks::isEmpty);
     }
 
     private void runNextTask() {

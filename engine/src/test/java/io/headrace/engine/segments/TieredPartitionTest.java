@@ -124,8 +124,8 @@ class TieredPartitionTest {
     }
 
     @Test
-    void retainsDataInLogUntilSpaceIsNeeded() {
-        TierOptions options = new TierOptions(true, 64 << 20, TimeUnit.HOURS.toMillis(1), 1 << 30, TierLimits.DEFAULT);
+    void flushesEarlyWhenLogSpaceIsNeeded() {
+        TierOptions options = new TierOptions(64 << 20, TimeUnit.HOURS.toMillis(1), 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
             partition.open("a/b/quiet");
@@ -159,7 +159,7 @@ class TieredPartitionTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void flushesOlderMergedDataWhenSpaceIsNeeded(boolean isRestarted) {
-        TierOptions options = new TierOptions(true, 64 << 20, TimeUnit.HOURS.toMillis(1), 1 << 30, TierLimits.DEFAULT);
+        TierOptions options = new TierOptions(64 << 20, TimeUnit.HOURS.toMillis(1), 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
             partition.open("a/b/target");
@@ -181,20 +181,19 @@ class TieredPartitionTest {
 
     @Test
     void flushesNewDataFromMemoryWhileReloadingOldData() {
-        TierOptions options = new TierOptions(true, 64 << 10, 1, 1 << 30, TierLimits.DEFAULT);
+        TierOptions options = new TierOptions(64 << 10, 1, 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = fileStorage();
-                TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
+                TieredPartition partition = TieredPartition.inLockstep(null, options)) {
             partition.open("a/b/busy");
             int frames = 400;
             for (int i = 0; i < frames; i++) {
                 partition.append("a/b/busy", 64 << 10);
             }
-            partition.crash();
+            partition.restartWith(storage);
             partition.open("a/b/busy");
             partition.runUntil(
                     "the storage identity is verified", () -> partition.status.state() == TierStatus.State.RUNNING);
             int read = partition.framesRead();
-            partition.reclaimBelow(Long.MAX_VALUE);
             for (int i = 0; i < frames; i++) {
                 partition.append("a/b/busy", 64 << 10);
                 // Flush two frames per appended frame; otherwise new frames would be evicted.
@@ -209,55 +208,18 @@ class TieredPartitionTest {
         }
     }
 
+    /** The transaction exceeds the flush size, but would be flushed only if its data became old. */
     @Test
-    void flushesOnlyNewDataUntilOldFramesAreReclaimed() {
-        TierOptions options = new TierOptions(true, 64 << 10, 1, 1 << 30, TierLimits.DEFAULT);
-        try (ChunkStorage storage = fileStorage();
-                TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
-            partition.open("a/b/busy");
-            partition.open("a/b/small");
-            int frames = 100;
-            for (int i = 0; i < frames; i++) {
-                partition.append("a/b/busy", 64 << 10);
-            }
-            partition.crash();
-            partition.open("a/b/busy");
-            partition.open("a/b/small");
-            // Data appended before tiering has started is treated as old.
-            partition.runUntil(
-                    "the storage identity is verified", () -> partition.status.state() == TierStatus.State.RUNNING);
-            int read = partition.framesRead();
-            partition.reclaimBelow(1);
-            partition.append("a/b/small", 100);
-            for (int i = 0; i < frames; i++) {
-                partition.append("a/b/busy", 64 << 10);
-                // The first append only establishes where new data starts.
-                partition.runUntil(
-                        "new data is flushed", () -> partition.status.logBytes() < (frames + 3L) * (64 << 10));
-            }
-            assertThat(partition.status.logBytes()).isGreaterThan((long) frames * (64 << 10));
-            assertThat(partition.framesRead()).isEqualTo(read);
-
-            partition.reclaimBelow(Long.MAX_VALUE);
-            partition.awaitFlushed();
-            partition.assertContents("a/b/busy", 0);
-            partition.assertContents("a/b/small", 0);
-        }
-    }
-
-    /** The transaction exceeds the flush size, but would be flushed only if its data became the oldest in the log. */
-    @Test
-    void doesNotFlushAbortedTransactionWhenLogIsNearlyFull() {
+    void doesNotFlushAbortedTransactionBecauseOfItsSize() {
         String transaction = "a/b/busy#transaction.00000000000000000000000000000001";
-        TierOptions options = new TierOptions(true, 64 << 10, 1, 1 << 30, TierLimits.DEFAULT);
+        TierOptions options = new TierOptions(64 << 10, TimeUnit.HOURS.toMillis(1), 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = TieredPartition.inLockstep(storage, options)) {
             partition.open("a/b/busy");
             partition.open(transaction);
             partition.runUntil(
                     "the storage identity is verified", () -> partition.status.state() == TierStatus.State.RUNNING);
-            partition.reclaimBelow(1);
-            for (int i = 0; i < 20; i++) {
+            for (int i = 0; i < 4; i++) {
                 partition.append(transaction, 128 << 10);
                 partition.append("a/b/busy", 64 << 10);
                 partition.runUntil(

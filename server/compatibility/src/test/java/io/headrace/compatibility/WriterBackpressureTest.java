@@ -41,8 +41,6 @@ class WriterBackpressureTest {
                         storage.toUri().toString(),
                         "--tier2-lag-mib",
                         LAG_MIB,
-                        // By default, flushes to storage on the journal's disk are delayed, so no backlog would build
-                        // up.
                         "--tier2-delay",
                         "100ms");
                 Client client = new Client(server)) {

@@ -10,7 +10,8 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Recursively lists file names, sizes and modification times. Skips files that are deleted during the scan. */
+/** Recursively lists file names, sizes and modification times. Skips files that are deleted during the scan.
+ * The total can exceed the disk usage, because it counts every hard link and the holes of sparse files. */
 final class DirectoryListing {
     private static final int MAX_FILES = 10_000;
 

@@ -67,7 +67,12 @@ public record Problem(Kind kind, String subject, String message) {
                 true,
                 0,
                 "Stream data in long-term storage is corrupt or missing",
-                "see headrace damage list; restore the chunks from a backup, or run headrace damage skip"),
+                "see headrace damage list; restore the files from a backup, or run headrace damage skip"),
+        CLEANING_BLOCKED(
+                false,
+                5,
+                "Retained journal files cannot be freed, so deleted data keeps using disk space",
+                "fix the reported error; the server retries automatically"),
         STORAGE_FAILS(
                 false,
                 5,

@@ -6,6 +6,7 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.security.Action;
 import io.headrace.security.Operation;
+import io.headrace.server.storage.StorageCompactor;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.HttpResponses;
@@ -56,6 +57,16 @@ public final class IntegrityRoutes {
         router.post("/v1/integrity/:partition/checkpoints", Operation.ADMINISTER)
                 .handler(this::verifyCheckpoints);
         router.post("/v1/integrity/skip", Operation.SKIP_DAMAGE).handler(this::skip);
+    }
+
+    /** Registers the route that only a standalone server has. */
+    public static void mountCompaction(ApiRouter router, StorageCompactor compactor) {
+        router.post("/v1/integrity/compaction", Operation.ADMINISTER).handler(request -> {
+            String run = JsonBody.parse(request.body().asString())
+                    .allowOnly(Set.of("run"))
+                    .text("run");
+            respond(request, Future.fromCompletionStage(compactor.poll(run)));
+        });
     }
 
     private void verifyChunks(RoutingContext request) {

@@ -95,6 +95,11 @@ public final class GrafanaDashboard {
                             new Panel("Backlog size", "bytes", new Line(sum(Metric.STORAGE_BACKLOG_BYTES))),
                             new Panel("Backlog age", "s", new Line(max(Metric.STORAGE_BACKLOG_AGE_SECONDS))),
                             new Panel("Chunks", "short", new Line(sum(Metric.STORAGE_CHUNKS))),
+                            new Panel("Retained journal files", "bytes", new Line(sum(Metric.STORAGE_RETAINED_BYTES))),
+                            new Panel(
+                                    "Obsolete data in retained files",
+                                    "bytes",
+                                    new Line(sum(Metric.STORAGE_OBSOLETE_BYTES))),
                             new Panel("Corrupt or missing data", "bytes", new Line(sum(Metric.STORAGE_DAMAGED_BYTES))),
                             new Panel("Scrubber reads", "Bps", new Line(rate(Metric.SCRUB_BYTES))),
                             new Panel(

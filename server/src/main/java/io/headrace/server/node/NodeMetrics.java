@@ -98,6 +98,10 @@ final class NodeMetrics {
     void addStorage(LongTermStorage storage) {
         metrics.add(samples -> {
             samples.add(Metric.STORAGE_WRITERS_BLOCKED, storage.isThrottlingWriters());
+            storage.retainedFiles().ifPresent(files -> {
+                samples.add(Metric.STORAGE_RETAINED_BYTES, files.bytes());
+                samples.add(Metric.STORAGE_OBSOLETE_BYTES, files.obsoleteBytes());
+            });
             storage.calls().addTo(samples);
             storage.statuses().forEach((partition, status) -> addStorage(partition, status, samples));
         });

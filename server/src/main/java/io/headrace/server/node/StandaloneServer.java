@@ -29,7 +29,9 @@ import io.headrace.server.storage.DataDirectory;
 import io.headrace.server.storage.LocalClaims;
 import io.headrace.server.storage.LocalJournal;
 import io.headrace.server.storage.LongTermStorage;
+import io.headrace.server.storage.StorageCompactor;
 import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.retained.RetainedFileManager;
 import io.headrace.verticles.control.ControlVerticle;
 import io.headrace.verticles.control.EndpointDirectory;
 import io.headrace.verticles.host.HostOptions;
@@ -85,7 +87,8 @@ public final class StandaloneServer {
         PartitionCounts counts = PartitionCounts.readOrCreate(data.path(), settings);
         LocalJournal journal = started.add("journal", LocalJournal.open(data.path(), settings), LocalJournal::close);
         Path rows = data.path().resolve("rows");
-        ChunkStorage chunks = LocalClaims.openCheckpoints(data.path(), started);
+        ChunkStorage chunks =
+                LocalClaims.openCheckpoints(data.path(), journal.logs().pacer(), started);
         LongTermStorage tier2 = started.add(
                 "long-term storage",
                 LongTermStorage.open(
@@ -158,13 +161,17 @@ public final class StandaloneServer {
         listeners.monitorReaderGroups(streams, client, metrics.metrics());
         Listeners.Routes gateway = listeners.gatewayRoutes(client, streams, () -> false);
         DoctorRoute doctor = new DoctorRoute(listeners.gatewayVertx(), settings, health::reportedProblems);
+        StorageCompactor compactor = started.add(
+                "compactor", new StorageCompactor(journal, tier2, health::problems), StorageCompactor::close);
         int httpPort = listeners.startHttp(health::report, metrics.metrics(), router -> {
             gateway.mount(router);
             integrity.mount(router);
+            IntegrityRoutes.mountCompaction(router, compactor);
             doctor.mount(router);
         });
         opener.awaitServing(RECOVERY_TIMEOUT);
         tier2.awaitIdentity();
+        tier2.retainedFiles().ifPresent(RetainedFileManager::start);
         ports.startAccepting();
         health.markStarted();
         LOG.info("Server started with data directory {}", data.path());

@@ -6,6 +6,7 @@ import io.headrace.server.StartException;
 import io.headrace.server.StartedComponents;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
+import io.headrace.tiering.DiskPacer;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.SyncChunkClient;
 import io.headrace.tiering.claim.DirectoryTokenIssuer;
@@ -25,11 +26,11 @@ public final class LocalClaims {
      *
      * @throws StartException if the journal is older than the checkpoints
      */
-    public static ChunkStorage openCheckpoints(Path data, StartedComponents started) {
+    public static ChunkStorage openCheckpoints(Path data, DiskPacer pacer, StartedComponents started) {
         try {
             ChunkStorage checkpoints = started.add(
                     "chunks",
-                    ChunkStorages.open(data.resolve(LocalJournal.CHECKPOINTS).toUri()),
+                    ChunkStorages.openPaced(data.resolve(LocalJournal.CHECKPOINTS), pacer),
                     ChunkStorage::close);
             ChunkStorage tokens = started.add(
                     "journal tokens",

@@ -4,29 +4,39 @@ package io.headrace.server.storage;
 import io.headrace.persistence.disk.AtomicFileWriter;
 import io.headrace.persistence.disk.DiskSpaceMonitor;
 import io.headrace.persistence.journal.CorruptJournalException;
+import io.headrace.persistence.journal.JournalErasure;
 import io.headrace.persistence.journal.JournalLogStore;
 import io.headrace.persistence.journal.JournalLogStore.SpaceStatus;
 import io.headrace.persistence.journal.JournalOptions;
 import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
+import io.headrace.tiering.ChunkStorages;
+import io.headrace.tiering.DiskPacer;
+import io.headrace.tiering.retained.RetainedFileOptions;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The journal in a standalone server's data directory, and the monitor for its disk.
  *
  * @param logs the logs of all partitions
  * @param disk monitors the free disk space
- * @param budgetBytes the size at which the journal starts reclaiming space
+ * @param store the file system of the journal
+ * @param budgetBytes the target size of the journal
  */
-public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, long budgetBytes) implements AutoCloseable {
+public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, FileStore store, long budgetBytes)
+        implements AutoCloseable {
     /** The checkpoint directory, a sibling of the journal directory. It is created after the journal. */
     public static final String CHECKPOINTS = "chunks";
 
+    private static final Logger LOG = LoggerFactory.getLogger(LocalJournal.class);
     private static final long MIB = 1L << 20;
 
     /** Space reserved on large disks for deletions and truncations. */
@@ -34,6 +44,9 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, long bud
 
     /** Space required for startup plus a few deletions. */
     private static final long MIN_STARTUP_BYTES = 16 * MIB;
+
+    /** Space that background copies leave to the journal. */
+    private static final long COPY_RESERVE_BYTES = 2 * MIN_STARTUP_BYTES;
 
     /**
      * When disk space is low, data is moved only if this many journal files fit into the free space and as many can be
@@ -43,6 +56,17 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, long bud
 
     /** Limits the journal to one tenth of the disk, unless its size is configured. */
     private static final int DISK_SIZE_DIVISOR = 10;
+
+    /** Smaller flushes are copied, so that slow streams retain no journal files. */
+    private static final int MIN_REFERENCED_WRITE_BYTES = 256 << 10;
+
+    /** Obsolete data that retained files may always hold, unless that exceeds a twentieth of the disk. */
+    private static final long MAX_SLACK_BYTES = 4096 * MIB;
+
+    private static final int SLACK_DISK_DIVISOR = 20;
+
+    /** Limits the liveness table of retained files to a sixteenth of the heap. */
+    private static final int HEAP_DIVISOR = 16;
 
     /** The directory in which builds before 0.1.0 stored BookKeeper and ZooKeeper data. */
     private static final String LEGACY_DIRECTORY = "storage";
@@ -74,6 +98,7 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, long bud
         JournalOptions options = JournalOptions.of(directory, budgetBytes);
         if (store.getUsableSpace() < MIN_STARTUP_BYTES) {
             JournalLogStore.deleteSpares(options);
+            LongTermStorage.emptyTrash(settings, data);
         }
         long free = store.getUsableSpace();
         if (free < MIN_STARTUP_BYTES) {
@@ -81,7 +106,7 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, long bud
                     "the disk of " + data + " is full (" + free / MIB + " MiB left, at least " + MIN_STARTUP_BYTES / MIB
                             + " MiB needed): free some space, or choose another directory with --data");
         }
-        return new LocalJournal(logs(options), DiskSpaceMonitor.start(store, RESERVE_BYTES), budgetBytes);
+        return new LocalJournal(logs(options), DiskSpaceMonitor.start(store, RESERVE_BYTES), store, budgetBytes);
     }
 
     /**
@@ -101,6 +126,51 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, long bud
             boolean worthReclaiming = logs.bytes() - liveBytes.getAsLong() > RECLAIM_FILES * fileBytes;
             logs.updateSpaceStatus(hasSpace && worthReclaiming ? SpaceStatus.RECLAIM : SpaceStatus.LOW);
         });
+    }
+
+    /**
+     * Starts an erasure, which writes a new journal file and checkpoints.
+     *
+     * @throws IOException if the disk is too full for that, because a failed journal write halts the server
+     */
+    JournalErasure erase() throws IOException {
+        long free = store.getUsableSpace();
+        if (free < COPY_RESERVE_BYTES) {
+            throw new IOException("the disk is full (" + free / MIB + " MiB left); free about 100 MiB and retry");
+        }
+        return logs.erase();
+    }
+
+    /** Opens a long-term storage directory, which shares the journal's files and pacer if it is on the same disk. */
+    ChunkStorages.Opened openStorage(Path directory, Settings settings) throws IOException {
+        Path existing = directory.toAbsolutePath();
+        while (!Files.exists(existing)) {
+            existing = Objects.requireNonNull(existing.getParent());
+        }
+        FileStore target = Files.getFileStore(existing);
+        boolean isSameDisk = target.equals(store);
+        if (!isSameDisk) {
+            LOG.info("{} is not on the journal's file system, so all data is copied there", directory);
+        }
+        long slackBytes = Math.min(MAX_SLACK_BYTES, target.getTotalSpace() / SLACK_DISK_DIVISOR);
+        RetainedFileOptions options = new RetainedFileOptions(
+                MIN_REFERENCED_WRITE_BYTES,
+                isSameDisk ? settings.get(Settings.WRITE_ONCE_KIB) << 10 : 0,
+                slackBytes,
+                Runtime.getRuntime().maxMemory() / HEAP_DIVISOR,
+                () -> space(target, slackBytes));
+        return ChunkStorages.openShared(directory, isSameDisk ? logs.pacer() : DiskPacer.NONE, logs.sharing(), options);
+    }
+
+    /** Space counts as short before writers are paused, so that cleaning can prevent the pause. */
+    private RetainedFileOptions.Space space(FileStore target, long slackBytes) {
+        try {
+            long free = target.getUsableSpace();
+            return new RetainedFileOptions.Space(free < disk.resumeBytes() + slackBytes, free - COPY_RESERVE_BYTES);
+        } catch (IOException e) {
+            // Copy nothing while the free space is unknown.
+            return new RetainedFileOptions.Space(false, 0);
+        }
     }
 
     private static JournalLogStore logs(JournalOptions options) throws IOException {

@@ -21,6 +21,8 @@ import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageTraits;
 import io.headrace.tiering.claim.StorageClaim;
 import io.headrace.tiering.claim.TokenIssuer;
+import io.headrace.tiering.retained.RetainedDirectory;
+import io.headrace.tiering.retained.RetainedFileManager;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -64,9 +66,6 @@ public final class LongTermStorage implements AutoCloseable {
 
     private static final int SEALED_FLUSH_DELAY_FACTOR = 6;
 
-    /** Pieces use memory, so their overhead is limited to 1/16 of the data that may stay in the log. */
-    private static final int PIECE_OVERHEAD_DIVISOR = 16;
-
     private final URI address;
     private final @Nullable ChunkStorage storage;
     private final @Nullable StorageClaim claim;
@@ -75,9 +74,7 @@ public final class LongTermStorage implements AutoCloseable {
     private final TierBudgets budgets;
     private final BacklogLimiter limiter;
 
-    /** The number of bytes that may stay in the log without counting as backlog. */
-    private final long retainedBytes;
-
+    private final Optional<RetainedFileManager> retained;
     private final Map<String, TierStatus> partitions = new ConcurrentHashMap<>();
 
     private LongTermStorage(
@@ -88,9 +85,9 @@ public final class LongTermStorage implements AutoCloseable {
             TierOptions options,
             TierBudgets budgets,
             BacklogLimiter limiter,
-            long retainedBytes) {
+            Optional<RetainedFileManager> retained) {
         this.address = address;
-        this.retainedBytes = retainedBytes;
+        this.retained = retained;
         if (storage == null) {
             this.claim = null;
             this.storage = null;
@@ -123,19 +120,18 @@ public final class LongTermStorage implements AutoCloseable {
         URI address = configured.orElse(data.resolve("tier2").toUri());
         StorageCallMetrics calls = new StorageCallMetrics();
 
-        ChunkStorage storage = address.equals(Settings.NO_TIER2) ? null : new MeasuredStorage(open(address), calls);
-        boolean staysInLog =
-                settings.isDefault(Settings.TIER2_DELAY) && journal.isPresent() && isOnSameDisk(data, address);
-        long retained = staysInLog ? journal.get().budgetBytes() : 0;
-        long max = storage == null ? Long.MAX_VALUE : retained + settings.get(Settings.TIER2_LAG_MIB) * MIB;
+        Optional<ChunkStorages.Opened> opened =
+                address.equals(Settings.NO_TIER2) ? Optional.empty() : Optional.of(open(address, journal, settings));
+        ChunkStorage storage =
+                opened.isEmpty() ? null : new MeasuredStorage(opened.get().storage(), calls);
+        long max = storage == null ? Long.MAX_VALUE : settings.get(Settings.TIER2_LAG_MIB) * MIB;
         long flushMillis = settings.get(Settings.TIER2_DELAY).toMillis();
         boolean isReadable = storage == null || storage.traits().readableBeforeSeal();
         int openChunks = storage == null || !isReadable ? 1 : openChunks(storage.traits());
         TierOptions options = new TierOptions(
-                staysInLog,
                 isReadable ? FLUSH_BYTES : SEALED_FLUSH_BYTES,
                 isReadable ? flushMillis : SEALED_FLUSH_DELAY_FACTOR * flushMillis,
-                staysInLog ? retained / PIECE_OVERHEAD_DIVISOR : max / 2,
+                max / 2,
                 TierLimits.DEFAULT.withOpenChunks(openChunks));
         return new LongTermStorage(
                 address,
@@ -145,7 +141,7 @@ public final class LongTermStorage implements AutoCloseable {
                 options,
                 budgets(Server.cacheBytes(settings), options),
                 new BacklogLimiter(max),
-                retained);
+                opened.flatMap(ChunkStorages.Opened::retained));
     }
 
     /** Flushes mostly reference cached frames, and hold additional memory only while the storage is slow. */
@@ -159,12 +155,6 @@ public final class LongTermStorage implements AutoCloseable {
                 copies,
                 new NodeBudget(options.pressureBytes()),
                 new NodeBudget(options.limits().openChunks()));
-    }
-
-    /** Returns whether the storage is on the same disk as the directory, in which case moving data frees no space. */
-    private static boolean isOnSameDisk(Path directory, URI address) throws IOException {
-        return "file".equals(address.getScheme())
-                && Files.getFileStore(directory).equals(Files.getFileStore(Path.of(address.getPath())));
     }
 
     /**
@@ -184,9 +174,12 @@ public final class LongTermStorage implements AutoCloseable {
         return URI.create(storage.getScheme() + "://" + authority + path + query);
     }
 
-    private static ChunkStorage open(URI address) {
+    private static ChunkStorages.Opened open(URI address, Optional<LocalJournal> journal, Settings settings)
+            throws IOException {
         try {
-            return ChunkStorages.open(address);
+            return journal.isPresent() && isDirectory(address)
+                    ? journal.get().openStorage(ChunkStorages.directory(address), settings)
+                    : new ChunkStorages.Opened(ChunkStorages.open(address), Optional.empty());
         } catch (StorageException e) {
             throw new StartException(
                     "cannot open the long-term storage (--" + Settings.TIER2.name() + "): " + e.getMessage(), e);
@@ -227,6 +220,28 @@ public final class LongTermStorage implements AutoCloseable {
     /** Returns the ownership claim, or empty if long-term storage is disabled. */
     public Optional<StorageClaim> claim() {
         return Optional.ofNullable(claim);
+    }
+
+    /** Returns the manager of the journal files that chunks refer to, if this server has one. */
+    public Optional<RetainedFileManager> retainedFiles() {
+        return retained;
+    }
+
+    /** Returns whether the storage contains retained files, whichever server manages them. Blocks. */
+    boolean hasRetainedFiles() throws IOException {
+        return isDirectory(address) && new RetainedDirectory(ChunkStorages.directory(address)).hasFiles();
+    }
+
+    /** Frees the space of deleted files before the storage is opened. */
+    static void emptyTrash(Settings settings, Path data) throws IOException {
+        URI address = settings.get(Settings.TIER2).orElse(data.resolve("tier2").toUri());
+        if (isDirectory(address)) {
+            new RetainedDirectory(ChunkStorages.directory(address)).emptyTrash();
+        }
+    }
+
+    private static boolean isDirectory(URI address) {
+        return "file".equalsIgnoreCase(address.getScheme());
     }
 
     /** Creates a partition's view of the storage and resets the partition's status to starting. */
@@ -327,7 +342,7 @@ public final class LongTermStorage implements AutoCloseable {
 
     /** Returns the long-term storage section of {@code /health}. */
     public JsonObject report() {
-        long waitingBytes = Math.max(0, logBytes() - retainedBytes);
+        long waitingBytes = logBytes();
         long millis = partitions.values().stream()
                 .mapToLong(TierStatus::waitingMillis)
                 .max()
@@ -335,11 +350,14 @@ public final class LongTermStorage implements AutoCloseable {
         return new JsonObject()
                 .put("address", address.toString())
                 .put("state", state().name().toLowerCase(Locale.ROOT).replace('_', ' '))
-                .put("logBytes", logBytes())
-                .put("staysInLogBytes", retainedBytes)
+                .put("logBytes", waitingBytes)
+                .put("retainedBytes", retained.map(RetainedFileManager::bytes).orElse(0L))
+                .put(
+                        "obsoleteBytes",
+                        retained.map(RetainedFileManager::obsoleteBytes).orElse(0L))
                 .put("waitingBytes", waitingBytes)
                 .put("waitingSeconds", waitingBytes == 0 ? 0 : TimeUnit.MILLISECONDS.toSeconds(millis))
-                .put("mostWaitingBytes", storage == null ? null : limiter.maxBytes() - retainedBytes)
+                .put("mostWaitingBytes", storage == null ? null : limiter.maxBytes())
                 .put("writersWait", isThrottlingWriters())
                 .put(
                         "chunks",

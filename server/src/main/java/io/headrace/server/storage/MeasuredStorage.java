@@ -9,6 +9,7 @@ import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkWriter;
 import io.headrace.tiering.Done;
+import io.headrace.tiering.LogRanges;
 import io.headrace.tiering.StorageTraits;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
@@ -99,6 +100,11 @@ final class MeasuredStorage implements ChunkStorage {
         @Override
         public void write(long offset, ByteBuf bytes, Callback<Long> written) {
             writer.write(offset, bytes, calls.measure(Operation.WRITE, written));
+        }
+
+        @Override
+        public void write(long offset, ByteBuf bytes, LogRanges origin, Callback<Long> written) {
+            writer.write(offset, bytes, origin, calls.measure(Operation.WRITE, written));
         }
 
         @Override

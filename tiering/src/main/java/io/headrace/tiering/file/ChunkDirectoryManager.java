@@ -155,6 +155,17 @@ final class ChunkDirectoryManager implements DirectoryWalker.DirectoryReader {
         }
     }
 
+    /** Makes the absence of a chunk durable, because an earlier deletion may have stopped before its sync. */
+    void syncAbsence(ChunkName chunk) throws IOException {
+        try {
+            sync(directory(chunk));
+        } catch (IOException e) {
+            if (!isAbsent(file(chunk), e)) {
+                throw e;
+            }
+        }
+    }
+
     /** Removes the empty parent directories of a deleted chunk. Failures are harmless and ignored. */
     void prune(ChunkName chunk) {
         Path directory = directory(chunk);

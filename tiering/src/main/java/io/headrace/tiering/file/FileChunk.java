@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.file;
 
+import io.headrace.tiering.DiskPacer;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.worker.OpenChunk;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -22,11 +22,13 @@ final class FileChunk implements OpenChunk {
 
     private final Path file;
     private final FileOpener channels;
+    private final DiskPacer pacer;
 
     /** @param file an existing file */
-    FileChunk(Path file, FileOpener channels) {
+    FileChunk(Path file, FileOpener channels, DiskPacer pacer) {
         this.file = file;
         this.channels = channels;
+        this.pacer = pacer;
     }
 
     /**
@@ -50,8 +52,7 @@ final class FileChunk implements OpenChunk {
     private void write(long offset, ByteBuf bytes) throws IOException {
         try (FileChannel channel = channels.open(file, WRITE)) {
             checkLength(channel, offset);
-            writeFully(channel, offset, bytes);
-            channel.force(false);
+            pacer.write(channel, offset, bytes, false);
         }
     }
 
@@ -64,8 +65,7 @@ final class FileChunk implements OpenChunk {
     public void appendAndSeal(long offset, ByteBuf bytes) throws IOException {
         try (FileChannel channel = channels.open(file, WRITE)) {
             checkLength(channel, offset);
-            writeFully(channel, offset, bytes);
-            channel.force(true);
+            pacer.write(channel, offset, bytes, true);
         }
         setReadOnly(file);
     }
@@ -85,17 +85,6 @@ final class FileChunk implements OpenChunk {
     @Override
     public void close() {
         // No resources are held between writes.
-    }
-
-    static void writeFully(FileChannel channel, long offset, ByteBuf bytes) throws IOException {
-        long position = offset;
-        // Avoid ByteBuf's channel write: on a full disk it would write the next component directly after a partially
-        // written one.
-        for (ByteBuffer component : bytes.nioBuffers(bytes.readerIndex(), bytes.readableBytes())) {
-            while (component.hasRemaining()) {
-                position += channel.write(component, position);
-            }
-        }
     }
 
     /** Guards a sealed chunk against accidental modification. Correctness does not depend on this. */

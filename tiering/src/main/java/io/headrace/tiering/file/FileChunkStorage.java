@@ -3,11 +3,19 @@ package io.headrace.tiering.file;
 
 import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.ChunkPage;
-import io.headrace.tiering.LargeFiles;
+import io.headrace.tiering.DiskPacer;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.StorageTraits;
+import io.headrace.tiering.record.ChecksummedChunkStore;
+import io.headrace.tiering.record.ReferenceStore;
+import io.headrace.tiering.retained.ReferenceReader;
+import io.headrace.tiering.retained.RetainedDirectory;
+import io.headrace.tiering.retained.RetainedFileManager;
+import io.headrace.tiering.retained.RetainedFileOptions;
+import io.headrace.tiering.retained.SharedJournal;
+import io.headrace.tiering.retained.StoredChunks;
 import io.headrace.tiering.worker.BlockingChunkStorage;
 import io.headrace.tiering.worker.DirectoryWalker;
 import io.headrace.tiering.worker.OpenChunk;
@@ -21,7 +29,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,7 +47,6 @@ public final class FileChunkStorage extends BlockingChunkStorage {
     /** An open chunk costs a few hundred bytes of heap, and no file handle. */
     private static final int MAX_OPEN_CHUNKS = 16_384;
 
-    private static final StorageTraits TRAITS = new StorageTraits(true, MAX_OPEN_CHUNKS, 1, true, false);
     private static final Set<StandardOpenOption> READ = Set.of(StandardOpenOption.READ);
     private static final Set<StandardOpenOption> CREATE =
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
@@ -45,12 +54,24 @@ public final class FileChunkStorage extends BlockingChunkStorage {
     private final FileStorageRoot root;
     private final FileOpener channels;
     private final ChunkDirectoryManager directories;
+    private final DiskPacer pacer;
+    private final RetainedDirectory retainedDirectory;
+
+    // Set before the first operation.
+    private Optional<RetainedFileManager> retained = Optional.empty();
+    private boolean referencesLog;
 
     FileChunkStorage(FileStorageRoot root, FileOpener channels, StorageOptions options) {
+        this(root, channels, options, DiskPacer.NONE);
+    }
+
+    private FileChunkStorage(FileStorageRoot root, FileOpener channels, StorageOptions options, DiskPacer pacer) {
         super("the file system at " + root.path(), options);
         this.root = root;
         this.channels = channels;
         this.directories = new ChunkDirectoryManager(root, channels);
+        this.pacer = pacer;
+        this.retainedDirectory = new RetainedDirectory(root.path());
     }
 
     /**
@@ -59,16 +80,60 @@ public final class FileChunkStorage extends BlockingChunkStorage {
      * @throws StorageException BAD_REQUEST if the directory is unsuitable, UNAVAILABLE if it is inaccessible
      */
     public static FileChunkStorage open(Path directory, StorageOptions options) {
+        return open(directory, options, DiskPacer.NONE);
+    }
+
+    /** Opens a storage directory whose writes and deletions are paced. */
+    public static FileChunkStorage open(Path directory, StorageOptions options, DiskPacer pacer) {
         try {
-            return new FileChunkStorage(FileStorageRoot.open(directory), FileOpener.DEFAULT, options);
+            return new FileChunkStorage(FileStorageRoot.open(directory), FileOpener.DEFAULT, options, pacer);
         } catch (IOException e) {
             throw FileErrors.translate("opening " + directory, e, directory);
         }
     }
 
+    /**
+     * Lets chunks refer to journal files; see {@link RetainedFileManager#open}. Must precede all operations. Closes the
+     * storage on failure.
+     */
+    public Optional<RetainedFileManager> shareFilesWith(SharedJournal journal, RetainedFileOptions options) {
+        Instant opened = Instant.now();
+        StoredChunks chunks = new StoredChunks() {
+            @Override
+            public ChunkPage list(@Nullable String from, int limit) throws IOException {
+                ChunkPage page = DirectoryWalker.page(directories, List.of(), from, limit);
+                root.verify();
+                return page;
+            }
+
+            @Override
+            public void deleteAbandonedFiles() throws IOException {
+                root.deleteTemporaryFiles(opened);
+            }
+
+            @Override
+            public ChecksummedChunkStore records() {
+                return FileChunkStorage.this.records();
+            }
+        };
+        try {
+            retained = RetainedFileManager.open(retainedDirectory, chunks, journal, pacer, options);
+        } catch (IOException e) {
+            close();
+            throw translateException("opening " + root.path(), e);
+        }
+        referencesLog = retained.isPresent() && options.minRangeBytes() > 0;
+        return retained;
+    }
+
     @Override
     public StorageTraits traits() {
-        return TRAITS;
+        return new StorageTraits(true, MAX_OPEN_CHUNKS, 1, true, false, referencesLog);
+    }
+
+    @Override
+    protected ReferenceStore references() {
+        return retained.isPresent() ? retained.get() : new ReferenceReader(retainedDirectory);
     }
 
     @Override
@@ -78,7 +143,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected void put(ChunkName chunk, ByteBuf bytes) throws IOException {
-        createAtomically(chunk, channel -> FileChunk.writeFully(channel, 0, bytes));
+        createAtomically(chunk, channel -> pacer.write(channel, 0, bytes, true));
     }
 
     @Override
@@ -89,7 +154,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
             return file;
         });
         directories.syncEntries(chunk);
-        return new FileChunk(created, channels);
+        return new FileChunk(created, channels, pacer);
     }
 
     @Override
@@ -150,14 +215,26 @@ public final class FileChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected void delete(ChunkName chunk) throws IOException {
+        if (retained.isPresent()) {
+            retained.get().delete(chunk, () -> deleteFile(chunk));
+        } else {
+            retainedDirectory.deleteFilesOf(chunk);
+            deleteFile(chunk);
+        }
+    }
+
+    private void deleteFile(ChunkName chunk) throws IOException {
         Path file = directories.file(chunk);
         try {
-            if (Files.isRegularFile(file) && Files.size(file) > LargeFiles.PART_BYTES) {
+            long size = Files.isRegularFile(file) ? Files.size(file) : 0;
+            if (retained.isPresent() && size > DiskPacer.SLICE_BYTES) {
+                retained.get().discard(file);
+            } else if (size > DiskPacer.DELETION_STEP_BYTES) {
                 // Rename first, so that a partially truncated file cannot be opened or linked.
                 Path renamed = root.newTemporaryPath();
                 Files.move(file, renamed, StandardCopyOption.ATOMIC_MOVE);
                 directories.sync(directories.directory(chunk));
-                LargeFiles.delete(renamed);
+                pacer.delete(renamed);
             } else {
                 Files.delete(file);
                 directories.sync(directories.directory(chunk));
@@ -170,6 +247,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
                 throw e;
             }
             root.verify();
+            directories.syncAbsence(chunk);
         }
     }
 
@@ -189,6 +267,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
             for (int i = 0; i < sources.size(); i++) {
                 append(channel, sources.get(i), lengths.get(i));
             }
+            channel.force(true);
         });
     }
 
@@ -223,7 +302,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected void closeBackend() {
-        // No files remain open between calls.
+        retained.ifPresent(RetainedFileManager::close);
     }
 
     @Override
@@ -231,7 +310,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
         return FileErrors.translate(operation, cause, root.path());
     }
 
-    /** Writes the contents of a new file. */
+    /** Writes and syncs the contents of a new file. */
     private interface ContentWriter {
         void writeTo(FileChannel channel) throws IOException;
     }
@@ -242,7 +321,6 @@ public final class FileChunkStorage extends BlockingChunkStorage {
         try {
             try (FileChannel channel = channels.open(temporary, CREATE)) {
                 contents.writeTo(channel);
-                channel.force(true);
             }
             // Verifying after the write is sufficient, because a hard link cannot cross file systems.
             root.verify();

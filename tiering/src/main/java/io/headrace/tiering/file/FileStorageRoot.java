@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.file;
 
+import io.headrace.tiering.DiskPacer;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.worker.StorageMarker;
@@ -27,6 +28,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * .headrace-chunks     the marker
  * .temporary/          incomplete files, hard-linked to their final names on completion
+ * &#64;retained/           journal files that chunks refer to; see {@link io.headrace.tiering.retained}
  * a/b/c                the chunk a/b/c, segments escaped
  * </pre>
  */
@@ -61,7 +63,7 @@ final class FileStorageRoot {
             root.writeMarker();
         }
         root.identity = root.readIdentity();
-        root.deleteStaleTemporaryFiles();
+        root.deleteTemporaryFiles(Instant.now().minus(TEMPORARY_FILE_TTL));
         return root;
     }
 
@@ -129,8 +131,7 @@ final class FileStorageRoot {
         Path temporaryFile = newTemporaryPath();
         try (FileChannel channel =
                 FileChannel.open(temporaryFile, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            FileChunk.writeFully(channel, 0, Unpooled.wrappedBuffer(StorageMarker.generate()));
-            channel.force(true);
+            DiskPacer.NONE.write(channel, 0, Unpooled.wrappedBuffer(StorageMarker.generate()), true);
             Files.createLink(marker(), temporaryFile);
             ChunkDirectoryManager.sync(directory, FileOpener.DEFAULT);
         } catch (FileAlreadyExistsException e) {
@@ -170,9 +171,8 @@ final class FileStorageRoot {
                 e);
     }
 
-    /** Deletes abandoned temporary files that are more than a day old. */
-    private void deleteStaleTemporaryFiles() throws IOException {
-        Instant cutoff = Instant.now().minus(TEMPORARY_FILE_TTL);
+    /** Deletes abandoned temporary files that were last written before the cutoff. */
+    void deleteTemporaryFiles(Instant cutoff) throws IOException {
         try (DirectoryStream<Path> files = Files.newDirectoryStream(temporaryDirectory())) {
             for (Path file : files) {
                 if (isOlder(file, cutoff)) {

@@ -28,44 +28,68 @@ final class BlockIndex {
         return index;
     }
 
-    /** Decodes the contents record stored at the given position. Returns null if it is invalid. */
-    static @Nullable BlockIndex decode(RecordFormat format, ByteBuf record, long position) {
-        RecordFormat.Header header = format.parse(RecordFormat.CONTENTS, record, 0);
-        if (header == null
-                || !header.matches(record, HEADER_BYTES)
-                || header.length() / Long.BYTES != (header.offset() + BLOCK_BYTES - 1) / BLOCK_BYTES) {
-            return null;
-        }
+    /** Creates an empty index for a scan that starts at the given record. */
+    static BlockIndex startingAt(long position) {
         BlockIndex index = new BlockIndex();
-        index.blocks = header.length() / Long.BYTES;
-        index.starts = new long[index.blocks];
-        Arrays.setAll(index.starts, block -> record.getLong(HEADER_BYTES + block * Long.BYTES));
-        index.length = header.offset();
         index.storedLength = position;
         return index;
     }
 
+    /** A decoded contents record. */
+    record Contents(BlockIndex index, FileUsage usage) {}
+
+    /** Decodes the contents record stored at the given position. Returns null if it is invalid. */
+    static @Nullable Contents decode(RecordFormat format, ByteBuf record, long position) {
+        boolean hasUsage = record.getByte(1) == RecordFormat.CONTENTS_WITH_USAGE;
+        RecordFormat.Header header = format.parse(contentsType(hasUsage), record, 0);
+        if (header == null || !header.matches(record, HEADER_BYTES)) {
+            return null;
+        }
+        long blocks = -Math.floorDiv(-header.offset(), BLOCK_BYTES);
+        long usageBytes = header.length() - blocks * Long.BYTES - Integer.BYTES;
+        if (usageBytes < 0 || usageBytes % FileUsage.ENTRY_BYTES != 0 || hasUsage != (usageBytes > 0)) {
+            return null;
+        }
+        BlockIndex index = startingAt(position);
+        index.blocks = (int) blocks;
+        index.starts = new long[index.blocks];
+        Arrays.setAll(index.starts, block -> record.getLong(HEADER_BYTES + block * Long.BYTES));
+        index.length = header.offset();
+        return new Contents(
+                index, FileUsage.decode(record.slice(HEADER_BYTES + index.blocks * Long.BYTES, (int) usageBytes)));
+    }
+
     /** Encodes the contents record. */
-    ByteBuf encode(RecordFormat format) {
-        ByteBuf body = Unpooled.wrappedBuffer(new byte[blocks * Long.BYTES + Integer.BYTES])
-                .clear();
+    ByteBuf encode(RecordFormat format, FileUsage usage) {
+        int size = blocks * Long.BYTES + usage.count() * FileUsage.ENTRY_BYTES + Integer.BYTES;
+        ByteBuf body = Unpooled.wrappedBuffer(new byte[size]).clear();
         for (int block = 0; block < blocks; block++) {
             body.writeLong(starts[block]);
         }
-        body.writeInt(HEADER_BYTES + body.capacity());
-        return Unpooled.wrappedBuffer(format.header(RecordFormat.CONTENTS, length, body), body);
+        usage.encode(body);
+        body.writeInt(HEADER_BYTES + size);
+        return Unpooled.wrappedBuffer(format.header(contentsType(usage.count() > 0), length, body), body);
+    }
+
+    private static int contentsType(boolean hasUsage) {
+        return hasUsage ? RecordFormat.CONTENTS_WITH_USAGE : RecordFormat.CONTENTS;
+    }
+
+    /** Adds the next record, whose body is its data. */
+    void add(long position, long offset, int bytes) {
+        add(position, bytes, offset, offset + bytes);
     }
 
     /** Adds the next record. Preceding blocks without an intact record are indexed as empty. */
-    void add(long position, long offset, int bytes) {
+    void add(long position, int bodyBytes, long offset, long end) {
         while (blocks <= offset / BLOCK_BYTES) {
             if (blocks == starts.length) {
                 starts = Arrays.copyOf(starts, 2 * blocks + 1);
             }
             starts[blocks++] = position;
         }
-        length = offset + bytes;
-        storedLength = position + HEADER_BYTES + bytes;
+        length = end;
+        storedLength = position + HEADER_BYTES + bodyBytes;
     }
 
     BlockIndex copy() {

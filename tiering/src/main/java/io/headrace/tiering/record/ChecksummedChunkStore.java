@@ -2,6 +2,7 @@
 package io.headrace.tiering.record;
 
 import io.headrace.tiering.ChunkName;
+import io.headrace.tiering.LogRanges;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.worker.OpenChunk;
 import io.netty.buffer.ByteBuf;
@@ -9,6 +10,7 @@ import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,8 +34,9 @@ public final class ChecksummedChunkStore {
 
     /** Creates a sealed chunk. The caller keeps ownership of the data. */
     public void put(ChunkName chunk, ByteBuf data) throws IOException {
+        raw.references().requireSpace(data.readableBytes());
         BlockIndex index = new BlockIndex();
-        ByteBuf records = encode(chunk, index, data, true);
+        ByteBuf records = encode(chunk, index, data, true, FileUsage.NONE);
         try {
             raw.put(chunk, records);
         } finally {
@@ -48,7 +51,8 @@ public final class ChecksummedChunkStore {
     }
 
     /** Frames data as records without copying it, and adds them to the index. */
-    private static ByteBuf encode(ChunkName chunk, BlockIndex index, ByteBuf data, boolean withContents) {
+    private static ByteBuf encode(
+            ChunkName chunk, BlockIndex index, ByteBuf data, boolean withContents, FileUsage usage) {
         RecordFormat format = new RecordFormat(chunk);
         CompositeByteBuf records = Unpooled.compositeBuffer(Integer.MAX_VALUE);
         for (int position = data.readerIndex(); position < data.writerIndex(); ) {
@@ -61,7 +65,7 @@ public final class ChecksummedChunkStore {
             index.add(index.storedLength(), index.length(), count);
             position += count;
         }
-        return withContents ? records.addComponent(true, index.encode(format)) : records;
+        return withContents ? records.addComponent(true, index.encode(format, usage)) : records;
     }
 
     /**
@@ -94,10 +98,10 @@ public final class ChecksummedChunkStore {
 
     private BlockIndex load(ChunkName chunk, RecordReader reader, BlockIndex scanned, long length) throws IOException {
         long size = raw.length(chunk);
-        BlockIndex contents = reader.readContents(size);
+        BlockIndex.Contents contents = reader.readContents(size);
         if (contents != null) {
-            cache(chunk, contents);
-            return contents;
+            cache(chunk, contents.index());
+            return contents.index();
         }
         try {
             reader.scan(scanned, length, size);
@@ -106,6 +110,39 @@ public final class ChecksummedChunkStore {
             cache(chunk, scanned);
         }
         return scanned;
+    }
+
+    /** Reads which retained files a chunk refers to, from its contents record or else from its intact records. */
+    public FileUsage readUsage(ChunkName chunk) throws IOException {
+        RecordReader reader = new RecordReader(raw, chunk);
+        long size = raw.length(chunk);
+        BlockIndex.Contents contents = reader.readContents(size);
+        if (contents != null) {
+            return contents.usage();
+        }
+        FileUsage[] usage = {FileUsage.NONE};
+        reader.scan(
+                new BlockIndex(), size, () -> true, (ranges, position) -> usage[0] = usage[0].plus(ranges, position));
+        return usage[0];
+    }
+
+    /**
+     * Reads a chunk's references to the file with the given index in its usage. If records are corrupt, the ranges add
+     * up to fewer bytes than the usage states.
+     */
+    public List<RangeReference> readReferences(ChunkName chunk, FileUsage usage, int index) throws IOException {
+        List<RangeReference> found = new ArrayList<>();
+        long[] missing = {usage.bytes(index)};
+        BlockIndex start = BlockIndex.startingAt(usage.firstRecord(index));
+        new RecordReader(raw, chunk).scan(start, raw.length(chunk), () -> missing[0] > 0, (ranges, position) -> {
+            for (RangeReference range : ranges) {
+                if (range.file() == usage.file(index)) {
+                    found.add(range);
+                    missing[0] -= range.length();
+                }
+            }
+        });
+        return found;
     }
 
     /**
@@ -163,9 +200,9 @@ public final class ChecksummedChunkStore {
             throw e;
         }
         // A file can look complete although its last sync failed. Only objects appear atomically and durably.
-        BlockIndex contents =
+        BlockIndex.Contents contents =
                 raw.traits().readableBeforeSeal() ? null : new RecordReader(raw, target).readContents(size);
-        if (contents == null || contents.length() != total) {
+        if (contents == null || contents.index().length() != total) {
             throw new StorageException(
                     StorageException.Kind.ALREADY_EXISTS,
                     "chunk " + target.name()
@@ -185,10 +222,11 @@ public final class ChecksummedChunkStore {
         }
     }
 
-    private final class Writer implements OpenChunk {
+    private final class Writer implements OpenChunk, ReferenceStore.Appender {
         private final ChunkName chunk;
         private final OpenChunk stored;
         private BlockIndex index = new BlockIndex();
+        private FileUsage usage = FileUsage.NONE;
         private boolean acceptsMore = true;
 
         Writer(ChunkName chunk, OpenChunk stored) {
@@ -203,13 +241,64 @@ public final class ChecksummedChunkStore {
         }
 
         @Override
+        public void append(long offset, ByteBuf data, LogRanges origin) throws IOException {
+            boolean fits =
+                    Math.max(length(), storedLength()) + data.readableBytes() <= RecordFormat.MAX_REFERENCED_BYTES;
+            if (!fits || !raw.references().write(this, data, origin)) {
+                append(offset, data);
+            }
+        }
+
+        @Override
+        public ChunkName name() {
+            return chunk;
+        }
+
+        @Override
+        public long length() {
+            return index.length();
+        }
+
+        @Override
+        public long storedLength() {
+            return index.storedLength();
+        }
+
+        @Override
+        public long appendReferences(List<RangeReference> ranges) throws IOException {
+            RecordFormat format = new RecordFormat(chunk);
+            BlockIndex next = index.copy();
+            ByteBuf records = PooledByteBufAllocator.DEFAULT.directBuffer();
+            try {
+                int first = 0;
+                for (int last = 0; last < ranges.size(); last++) {
+                    long end = ranges.get(last).end();
+                    if (end % RecordFormat.BLOCK_BYTES == 0 || last == ranges.size() - 1) {
+                        int body = records.writerIndex() + RecordFormat.HEADER_BYTES;
+                        format.encodeReferences(ranges.subList(first, last + 1), records);
+                        next.add(next.storedLength(), records.writerIndex() - body, next.length(), end);
+                        first = last + 1;
+                    }
+                }
+                stored.append(index.storedLength(), records);
+            } finally {
+                records.release();
+            }
+            usage = usage.plus(ranges, index.storedLength());
+            index = next;
+            cache(chunk, next);
+            return usage.totalBytes();
+        }
+
+        @Override
         public void appendAndSeal(long offset, ByteBuf data) throws IOException {
             write(data, true);
         }
 
         private void write(ByteBuf data, boolean seals) throws IOException {
+            raw.references().requireSpace(data.readableBytes());
             BlockIndex next = index.copy();
-            ByteBuf records = encode(chunk, next, data, seals);
+            ByteBuf records = encode(chunk, next, data, seals, usage);
             try {
                 if (seals) {
                     stored.appendAndSeal(index.storedLength(), records);

@@ -14,6 +14,11 @@ public interface RawChunkStore {
     /** Returns whether a scattering read into many small buffers is about as fast as a read into one buffer. */
     boolean supportsScatteringReads();
 
+    /** Returns the store for data that chunks refer to. */
+    default ReferenceStore references() {
+        return ReferenceStore.NONE;
+    }
+
     void put(ChunkName chunk, ByteBuf bytes) throws IOException;
 
     OpenChunk create(ChunkName chunk) throws IOException;

@@ -6,6 +6,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -15,19 +17,27 @@ final class RecordFormat {
     static final int HEADER_BYTES = 22;
     static final int BYTES = 1;
     static final int CONTENTS = 2;
+    static final int REFERENCES = 3;
+    static final int CONTENTS_WITH_USAGE = 4;
+
+    /** References are used only below this chunk offset and file position, so that {@link FileUsage} fits 32 bits. */
+    static final int MAX_REFERENCED_BYTES = 1 << 30;
+
+    private static final int RANGE_BYTES = 20;
 
     private static final int VERSION = 1;
     private static final int CHECKED_BYTES = HEADER_BYTES - Integer.BYTES;
 
     /** A header whose own checksum is valid. */
-    record Header(long offset, int length, int checksum) {
+    record Header(int type, long offset, int length, int checksum) {
+        /** Returns the chunk offset after the data of a bytes record. */
         long end() {
             return offset + length;
         }
 
         /** Returns whether the buffer contains this record's intact body at the given index. */
         boolean matches(ByteBuf buffer, int index) {
-            return length <= buffer.capacity() - index && checksum == crc(new CRC32C(), buffer, index, length);
+            return length <= buffer.capacity() - index && checksum == crc(buffer, index, length);
         }
     }
 
@@ -41,7 +51,7 @@ final class RecordFormat {
     ByteBuf header(int type, long offset, ByteBuf body) {
         ByteBuf header = Unpooled.wrappedBuffer(new byte[HEADER_BYTES]).clear();
         header.writeByte(VERSION).writeByte(type).writeLong(offset).writeInt(body.readableBytes());
-        header.writeInt(crc(new CRC32C(), body, body.readerIndex(), body.readableBytes()));
+        header.writeInt(crc(body, body.readerIndex(), body.readableBytes()));
         return header.writeInt(headerChecksum(header, 0));
     }
 
@@ -58,14 +68,58 @@ final class RecordFormat {
         boolean valid = offset >= 0
                 && length > 0
                 && (type != BYTES || offset % BLOCK_BYTES + length <= BLOCK_BYTES)
+                && (type != REFERENCES || (length % RANGE_BYTES == 0 && length / RANGE_BYTES <= BLOCK_BYTES))
                 && buffer.getInt(index + CHECKED_BYTES) == headerChecksum(buffer, index);
-        return valid ? new Header(offset, length, buffer.getInt(index + 14)) : null;
+        return valid ? new Header(type, offset, length, buffer.getInt(index + 14)) : null;
+    }
+
+    /** Decodes the header of a bytes or references record, like {@link #parse}. */
+    @Nullable
+    Header parseData(ByteBuf buffer, int index) {
+        return parse(buffer.getByte(index + 1) == REFERENCES ? REFERENCES : BYTES, buffer, index);
+    }
+
+    /** Writes a references record for consecutive ranges within one block. */
+    void encodeReferences(List<RangeReference> ranges, ByteBuf target) {
+        ByteBuf body =
+                Unpooled.wrappedBuffer(new byte[ranges.size() * RANGE_BYTES]).clear();
+        for (RangeReference range : ranges) {
+            body.writeLong(range.file())
+                    .writeInt(range.position())
+                    .writeInt(range.length())
+                    .writeInt(range.checksum());
+        }
+        target.writeBytes(header(REFERENCES, ranges.get(0).offset(), body)).writeBytes(body);
+    }
+
+    /** Decodes the body of a references record at the given index. Returns an empty list if it is corrupt. */
+    static List<RangeReference> decodeReferences(Header header, ByteBuf buffer, int index) {
+        if (!header.matches(buffer, index)) {
+            return List.of();
+        }
+        List<RangeReference> ranges = new ArrayList<>(header.length() / RANGE_BYTES);
+        long offset = header.offset();
+        long blockEnd = offset - offset % BLOCK_BYTES + BLOCK_BYTES;
+        for (ByteBuf body = buffer.slice(index, header.length()); body.isReadable(); ) {
+            RangeReference range =
+                    new RangeReference(offset, body.readLong(), body.readInt(), body.readInt(), body.readInt());
+            if (range.position() < 0 || range.length() < 1 || range.end() > blockEnd) {
+                return List.of();
+            }
+            ranges.add(range);
+            offset = range.end();
+        }
+        return ranges;
     }
 
     private int headerChecksum(ByteBuf buffer, int index) {
         CRC32C crc = new CRC32C();
         crc.update(name);
         return crc(crc, buffer, index, CHECKED_BYTES);
+    }
+
+    static int crc(ByteBuf buffer, int index, int length) {
+        return crc(new CRC32C(), buffer, index, length);
     }
 
     private static int crc(CRC32C crc, ByteBuf buffer, int index, int length) {

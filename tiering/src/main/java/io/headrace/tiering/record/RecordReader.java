@@ -13,6 +13,8 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Locates and verifies the records of one chunk. */
@@ -46,8 +48,7 @@ final class RecordReader {
     }
 
     /** Reads the contents record of a chunk with the given stored size. Returns null if it is missing or corrupt. */
-    @Nullable
-    BlockIndex readContents(long size) {
+    BlockIndex.@Nullable Contents readContents(long size) {
         if (size < HEADER_BYTES + Integer.BYTES) {
             return null;
         }
@@ -69,27 +70,52 @@ final class RecordReader {
 
     /** Extends an index until it covers {@code length} bytes of data or all complete records. */
     void scan(BlockIndex index, long length, long size) {
+        scan(index, size, () -> index.length() < length, (ranges, position) -> {});
+    }
+
+    /**
+     * Extends an index while a condition holds and complete records remain.
+     *
+     * @param onReferences receives the ranges and the position of each intact references record
+     */
+    void scan(
+            BlockIndex index, long size, BooleanSupplier proceed, ObjLongConsumer<List<RangeReference>> onReferences) {
         long position = index.storedLength();
         long windowStart = position;
         ByteBuf window = Unpooled.EMPTY_BUFFER;
         boolean large = true;
-        while (index.length() < length && position + HEADER_BYTES < size) {
+        while (proceed.getAsBoolean() && position + HEADER_BYTES < size) {
             if (position + HEADER_BYTES > windowStart + window.capacity()) {
                 windowStart = position;
                 window = fetch(position, (int) Math.min(size - position, large ? HEADER_BYTES : SCAN_BYTES));
             }
-            Header header = format.parse(RecordFormat.BYTES, window, (int) (position - windowStart));
+            Header header = format.parseData(window, (int) (position - windowStart));
             if (header == null
                     || header.offset() < index.length()
-                    || header.offset() > position
+                    || header.offset() > position + RecordFormat.MAX_REFERENCED_BYTES
                     || position + HEADER_BYTES + header.length() > size) {
                 large = false;
                 position++;
-            } else {
-                large = header.length() >= LARGE_RECORD_BYTES;
-                index.add(position, header.offset(), header.length());
-                position = index.storedLength();
+                continue;
             }
+            large = header.length() >= LARGE_RECORD_BYTES;
+            if (header.type() == RecordFormat.BYTES) {
+                index.add(position, header.offset(), header.length());
+            } else {
+                int body = (int) (position - windowStart) + HEADER_BYTES;
+                List<RangeReference> ranges = body + header.length() <= window.capacity()
+                        ? RecordFormat.decodeReferences(header, window, body)
+                        : RecordFormat.decodeReferences(header, fetch(position + HEADER_BYTES, header.length()), 0);
+                if (!ranges.isEmpty()) {
+                    index.add(
+                            position,
+                            header.length(),
+                            header.offset(),
+                            ranges.get(ranges.size() - 1).end());
+                    onReferences.accept(ranges, position);
+                }
+            }
+            position += HEADER_BYTES + header.length();
         }
     }
 
@@ -141,7 +167,11 @@ final class RecordReader {
             if (size > 0) {
                 raw.read(chunk, position, all.clear());
             }
-            parts.forEach(part -> verify(part, index));
+            List<RangeReference> referenced = new ArrayList<>();
+            parts.forEach(part -> verify(part, index, referenced));
+            if (!referenced.isEmpty()) {
+                raw.references().read(chunk, referenced, offset, into);
+            }
             return done;
         } finally {
             all.release();
@@ -166,9 +196,10 @@ final class RecordReader {
         return PooledByteBufAllocator.DEFAULT.directBuffer(bytes, bytes).writerIndex(bytes);
     }
 
-    private void verify(Part part, BlockIndex index) {
+    /** Fills a part from its bytes records, and collects the ranges that hold the rest of it. */
+    private void verify(Part part, BlockIndex index, List<RangeReference> referenced) {
         if (!part.inPlace) {
-            verifyAndCopy(part, index);
+            verifyAndCopy(part, index, referenced);
             return;
         }
         Header header = format.parse(RecordFormat.BYTES, part.stored, 0);
@@ -176,11 +207,15 @@ final class RecordReader {
                 || header.offset() != part.offset
                 || header.length() != part.target.capacity()
                 || !header.matches(part.target, 0)) {
-            throw corrupt(part.offset, part.offset + part.target.capacity());
+            // A block with references can have the stored size of a single bytes record by coincidence.
+            ByteBuf stored = Unpooled.wrappedBuffer(new byte[HEADER_BYTES + part.target.capacity()])
+                    .setBytes(0, part.stored, 0, HEADER_BYTES)
+                    .setBytes(HEADER_BYTES, part.target, 0, part.target.capacity());
+            verifyAndCopy(new Part(part.offset, part.target, stored, false), index, referenced);
         }
     }
 
-    private void verifyAndCopy(Part part, BlockIndex index) {
+    private void verifyAndCopy(Part part, BlockIndex index, List<RangeReference> referenced) {
         long blockStart = part.offset - part.offset % BLOCK_BYTES;
         long blockEnd = Math.min(blockStart + BLOCK_BYTES, index.length());
         long end = part.offset + part.target.capacity();
@@ -190,7 +225,7 @@ final class RecordReader {
             if (position + HEADER_BYTES > part.stored.capacity()) {
                 throw corrupt(located, blockEnd);
             }
-            Header header = format.parse(RecordFormat.BYTES, part.stored, position);
+            Header header = format.parseData(part.stored, position);
             if (header == null || header.offset() < located || header.offset() >= blockEnd) {
                 position++;
                 continue;
@@ -200,6 +235,17 @@ final class RecordReader {
                 throw corrupt(located, header.offset());
             }
             position += HEADER_BYTES;
+            if (header.type() == RecordFormat.REFERENCES) {
+                // A corrupt body yields no ranges, which leaves a gap before the next record.
+                for (RangeReference range : RecordFormat.decodeReferences(header, part.stored, position)) {
+                    if (range.end() > next && range.offset() < end) {
+                        referenced.add(range);
+                    }
+                    located = range.end();
+                }
+                position += header.length();
+                continue;
+            }
             if (header.end() > next) {
                 if (!header.matches(part.stored, position)) {
                     throw corrupt(header.offset(), header.end());

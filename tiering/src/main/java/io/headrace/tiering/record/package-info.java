@@ -12,7 +12,13 @@
  * bytes      type 1. The body is the chunk's data at the offset. It never crosses a multiple of 256 KiB (a block).
  * contents   type 2, written last, at sealing. The offset is the length of the chunk's data. Body:
  *            per block: i64 position of its first record | i32 size of this whole record
+ * references type 3. Like bytes, but the data is in retained files. Body, for consecutive ranges from the offset:
+ *            i64 file ID | i32 position in the file | i32 length | i32 CRC32C of the data
+ * contents   type 4 replaces type 2 in a chunk with references. Between the blocks and the size it has, per file:
+ *            i64 file ID | i32 position of a record at or before its first reference | i32 referenced bytes
  * </pre>
+ *
+ * <p>Only a standalone server writes references; see {@code tiering.retained}.
  *
  * <p>Because the header checksum covers the name and offset, an intact record from another chunk or position is
  * rejected. A chunk without a valid contents record, for example after a crash, is scanned when it is read. A corrupt

@@ -15,6 +15,7 @@ import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.StorageTraits;
 import io.headrace.tiering.record.ChecksummedChunkStore;
 import io.headrace.tiering.record.RawChunkStore;
+import io.headrace.tiering.record.ReferenceStore;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -95,6 +96,16 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     /** Returns whether a scattering read into many small buffers is about as fast as a read into one buffer. */
     protected boolean supportsScatteringReads() {
         return false;
+    }
+
+    /** Returns the store for data that chunks refer to. */
+    protected ReferenceStore references() {
+        return ReferenceStore.NONE;
+    }
+
+    /** Returns blocking access to the records of checksummed chunks. */
+    protected final ChecksummedChunkStore records() {
+        return records;
     }
 
     /** Releases backend resources after the workers have stopped. */
@@ -333,6 +344,11 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
         @Override
         public StorageTraits traits() {
             return BlockingChunkStorage.this.traits();
+        }
+
+        @Override
+        public ReferenceStore references() {
+            return BlockingChunkStorage.this.references();
         }
 
         @Override

@@ -4,6 +4,7 @@ package io.headrace.tiering.worker;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkWriter;
+import io.headrace.tiering.LogRanges;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import io.netty.buffer.ByteBuf;
@@ -44,6 +45,15 @@ final class BlockingWriter implements ChunkWriter {
 
     @Override
     public void write(long offset, ByteBuf bytes, Callback<Long> written) {
+        submitWrite(offset, bytes, open -> open.append(offset, bytes), written);
+    }
+
+    @Override
+    public void write(long offset, ByteBuf bytes, LogRanges origin, Callback<Long> written) {
+        submitWrite(offset, bytes, open -> open.append(offset, bytes, origin), written);
+    }
+
+    private void submitWrite(long offset, ByteBuf bytes, OpenChunkHandle.ChunkAction append, Callback<Long> written) {
         int count = bytes.readableBytes();
         String operation = "writing " + count + " bytes at offset " + offset + " to chunk " + chunk;
         StorageException rejection = checkState(operation);
@@ -79,7 +89,7 @@ final class BlockingWriter implements ChunkWriter {
                             written.failed(failure);
                         }),
                 () -> {
-                    handle.use(open -> open.append(offset, bytes));
+                    handle.use(append);
                     return end;
                 },
                 lateResult -> handle.retire(),

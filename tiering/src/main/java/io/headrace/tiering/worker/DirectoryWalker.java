@@ -39,7 +39,10 @@ public final class DirectoryWalker {
         List<Entry> entries(List<String> directory, String after, int max) throws IOException;
     }
 
-    private static final int BATCH_SIZE = 1_000;
+    /** Keeps the number of reads low if a directory has many entries that are not chunks. */
+    private static final int MIN_BATCH_SIZE = 100;
+
+    private static final int MAX_BATCH_SIZE = 1_000;
 
     private final DirectoryReader directories;
     private final int limit;
@@ -93,16 +96,18 @@ public final class DirectoryWalker {
                         cursor.subList(1, cursor.size()));
             }
         }
+        // Each entry may cost a system call, so read no more than a page and the entry that follows it.
+        int batchSize = (int) Math.max(MIN_BATCH_SIZE, Math.min(limit + 1L, MAX_BATCH_SIZE));
         boolean more = true;
         while (more && found.size() <= limit) {
-            List<Entry> entries = directories.entries(directory, after, BATCH_SIZE);
+            List<Entry> entries = directories.entries(directory, after, batchSize);
             for (Entry entry : entries) {
                 if (found.size() <= limit) {
                     add(directory, path, entry);
                     after = entry.name();
                 }
             }
-            more = entries.size() == BATCH_SIZE;
+            more = entries.size() == batchSize;
         }
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.worker;
 
+import io.headrace.tiering.LogRanges;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 
@@ -15,6 +16,11 @@ public interface OpenChunk {
      * @throws io.headrace.tiering.StorageException if the implementation can classify the failure
      */
     void append(long offset, ByteBuf bytes) throws IOException;
+
+    /** Appends and syncs bytes, or references to their location in the log. */
+    default void append(long offset, ByteBuf bytes, LogRanges origin) throws IOException {
+        append(offset, bytes);
+    }
 
     /** Seals the chunk. Always followed by {@link #close}. */
     void seal(long length) throws IOException;

@@ -8,7 +8,7 @@ import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorageContract;
 import io.headrace.tiering.ChunkWriter;
-import io.headrace.tiering.LargeFiles;
+import io.headrace.tiering.DiskPacer;
 import io.headrace.tiering.SeededBytes;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.StorageOptions;
@@ -141,7 +141,7 @@ final class FileChunkStorageTest extends ChunkStorageContract {
                 Unpooled.wrappedBuffer(all, 0, 1_000),
                 Unpooled.wrappedBuffer(all, 1_000, 500),
                 Unpooled.wrappedBuffer(all, 1_500, 1_500));
-        FileChunk chunk = new FileChunk(file, partialWrites);
+        FileChunk chunk = new FileChunk(file, partialWrites, DiskPacer.NONE);
         chunk.append(0, pieces);
         chunk.close();
         assertThat(Files.readAllBytes(file)).isEqualTo(all);
@@ -158,7 +158,8 @@ final class FileChunkStorageTest extends ChunkStorageContract {
                 StandardOpenOption.WRITE,
                 StandardOpenOption.SPARSE)) {
             sparse.write(ByteBuffer.allocate(1), length - 11);
-            FileChunk chunk = new FileChunk(root().resolve(directory).resolve("sparse"), FileChannel::open);
+            FileChunk chunk =
+                    new FileChunk(root().resolve(directory).resolve("sparse"), FileChannel::open, DiskPacer.NONE);
             for (long offset : new long[] {(1L << 31) - 1, (1L << 31) + 1, length - 10}) {
                 chunk.append(offset, Unpooled.wrappedBuffer(SeededBytes.of(1, offset, 10)));
             }
@@ -187,7 +188,7 @@ final class FileChunkStorageTest extends ChunkStorageContract {
     @Test
     void preservesHardLinkWhenDeletingLargeChunk() throws IOException {
         TestChunkClient chunks = newClient();
-        byte[] all = SeededBytes.of(1, 0, 2 * LargeFiles.PART_BYTES + 1);
+        byte[] all = SeededBytes.of(1, 0, 2 * DiskPacer.DELETION_STEP_BYTES + 1);
         chunks.put("large/copied", all);
         chunks.put("large/single", all);
         Path copy = temporary.resolve("copy");
@@ -333,7 +334,7 @@ final class FileChunkStorageTest extends ChunkStorageContract {
     private FileChunk chunk(String name, FileOpener channels) throws IOException {
         Path file = temporary.resolve(name);
         Files.createFile(file);
-        return new FileChunk(file, channels);
+        return new FileChunk(file, channels, DiskPacer.NONE);
     }
 
     @Test

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Schedules reads across a subscription's segments, with one lane per segment. Lanes with buffered events emit in
- * round-robin order. A lane fetches only in a turn with demand, and only if the response fits its read-ahead share or
+ * round-robin order. A lane fetches only while there is demand, and only if the response fits its read-ahead share or
  * it has no complete event; see {@link LargeEventReservations}. Read-ahead is therefore bounded and demand-driven. Confined
  * to the event loop.
  */
@@ -180,6 +180,20 @@ public final class LaneScheduler<T> {
             pending.forEach(lane -> lane.read(nextReadBytes(lane)));
         }
         hadDemand = false;
+    }
+
+    /**
+     * Sends the next fetch of a lane that is catching up, before its events are emitted. If the fetch waited for the end
+     * of the turn, the client and the segment store would take turns instead of working at the same time.
+     */
+    void fetchAhead(SegmentLane<T> lane, int receivedBytes, long bufferedBytes) {
+        int bytes = readBytes();
+        // A lane can skip a large value only between fetches.
+        boolean skipsValues = options.maxValueBytes() < options.maxEventBytes();
+        boolean isCatchingUp = receivedBytes >= bytes / 2;
+        if (isCatchingUp && !skipsValues && bufferedBytes + bytes <= shareBytes() && subscription.hasDemand()) {
+            lane.read(bytes);
+        }
     }
 
     private int nextReadBytes(SegmentLane<T> lane) {

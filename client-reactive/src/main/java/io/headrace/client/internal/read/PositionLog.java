@@ -34,6 +34,9 @@ public final class PositionLog {
         private Map<String, SegmentPosition> positions() {
             Map<String, SegmentPosition> positions = new HashMap<>(history.base);
             for (int i = 0; i < steps; i++) {
+                if (i + 1 < steps && history.segments[i].equals(history.segments[i + 1])) {
+                    continue; // superseded by the next step
+                }
                 long offset = history.offsets[i];
                 positions.computeIfPresent(
                         history.segments[i], (segment, position) -> new SegmentPosition(offset, position.range()));

@@ -289,6 +289,9 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
     @Override
     public void onBytes(ByteBuf bytes) {
         frames.add(bytes);
+        if (!isPaused) {
+            scheduler.fetchAhead(this, bytes.readableBytes(), frames.bufferedBytes());
+        }
         markReady();
     }
 

@@ -191,8 +191,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         return isShortOfSpace() ? current.firstFrame() : 0;
     }
 
-    @Override
-    public boolean isShortOfSpace() {
+    private boolean isShortOfSpace() {
         return context.space().isLowOnSpace();
     }
 

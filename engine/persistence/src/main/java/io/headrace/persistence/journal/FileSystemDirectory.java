@@ -1,7 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.journal;
 
-import io.headrace.tiering.LargeFiles;
+import io.headrace.tiering.DiskPacer;
+import io.headrace.tiering.HardLinks;
 import java.io.IOException;
 import java.io.SyncFailedException;
 import java.nio.ByteBuffer;
@@ -17,9 +18,15 @@ import java.util.stream.Stream;
 /** A {@link JournalDirectory} backed by the local file system. */
 final class FileSystemDirectory implements JournalDirectory {
     private final Path path;
+    private final DiskPacer pacer;
 
     /** Creates the directory if it does not exist. */
     FileSystemDirectory(Path path) throws IOException {
+        this(path, DiskPacer.NONE);
+    }
+
+    FileSystemDirectory(Path path, DiskPacer pacer) throws IOException {
+        this.pacer = pacer;
         this.path = Files.createDirectories(path);
     }
 
@@ -58,8 +65,13 @@ final class FileSystemDirectory implements JournalDirectory {
     public void delete(String name) throws IOException {
         Path file = path.resolve(name);
         if (Files.exists(file)) {
-            LargeFiles.delete(file);
+            pacer.delete(file);
         }
+    }
+
+    @Override
+    public boolean isShared(String name) throws IOException {
+        return !HardLinks.isOnlyLink(path.resolve(name));
     }
 
     @Override

@@ -37,8 +37,10 @@ final class Journal {
     private static final int PAGE_BYTES = 4_096;
     private static final int PREALLOCATION_BYTES = 1 << 20;
 
-    /** Writes of at least this size skip preallocation. */
-    private static final int LARGE_WRITE_BYTES = 256 << 10;
+    /** Zero-filling writes every byte twice, so it stops when a write, or the recent average, has this size. */
+    private static final int LARGE_WRITE_BYTES = 8 << 10;
+
+    private static final int AVERAGED_WRITES = 64;
 
     private final JournalDirectory directory;
     private final JournalFormat format;
@@ -78,6 +80,11 @@ final class Journal {
 
     /** The highest file number used so far. */
     private long newest;
+
+    /** Exponential moving average of the write size. */
+    private long averageWriteBytes;
+
+    private volatile boolean reusesFiles = true;
 
     private record PendingFrame(String partition, FrameIndex index, long frame, long position, int length) {}
 
@@ -124,10 +131,41 @@ final class Journal {
         return newest;
     }
 
+    /** Returns whether new files are made from spares, which contain old data. Thread-safe. */
+    boolean reusesFiles() {
+        return reusesFiles;
+    }
+
+    void setReusesFiles(boolean value) {
+        reusesFiles = value;
+    }
+
+    /**
+     * Returns whether a file of the given size is worth reusing. An oversized file from a previous, larger budget would
+     * be only partly filled, appear mostly obsolete, and be copied needlessly.
+     */
+    boolean fitsSpare(long bytes) {
+        return bytes <= fileBytes / 4 * 5;
+    }
+
+    /**
+     * Returns whether a header belongs to an earlier file of this journal. The stale entries of any other file could be
+     * mistaken for new ones. Thread-safe.
+     */
+    boolean hasReleased(FileHeader header) {
+        return header.journal() == format.identity()
+                && files.higherKey(header.file()) != null
+                && files.floorKey(header.file()) == null;
+    }
+
+    /** Returns whether all added frames have been synced. */
+    boolean isDurable() {
+        return added.isEmpty() && unsynced.isEmpty();
+    }
+
     /** Returns whether a frame of the given length can be added now. Always true if all previous frames are durable. */
     boolean hasCapacity(int length) {
-        return (added.isEmpty() && unsynced.isEmpty())
-                || (added.size() < MAX_FRAMES && addedEnd + EntryHeader.MAX_BYTES + length <= fileBytes);
+        return isDurable() || (added.size() < MAX_FRAMES && addedEnd + EntryHeader.MAX_BYTES + length <= fileBytes);
     }
 
     /**
@@ -180,7 +218,8 @@ final class Journal {
         }
         JournalChannel channel = currentFile().channel();
         long page = JournalFile.roundUp(addedEnd, PAGE_BYTES);
-        if (page - end < LARGE_WRITE_BYTES) {
+        averageWriteBytes += (addedEnd - end - averageWriteBytes) / AVERAGED_WRITES;
+        if (Math.max(addedEnd - end, averageWriteBytes) < LARGE_WRITE_BYTES) {
             preallocate(channel, page);
         }
         buffers.add(zeros((int) (page - addedEnd)));
@@ -247,7 +286,7 @@ final class Journal {
     private void startFile() throws IOException {
         long number = ++newest;
         String name = JournalFile.name(number);
-        String spare = spares.poll();
+        String spare = reusesFiles ? takeSpare() : null;
         if (spare == null) {
             spare = JournalFile.spareName(number);
             directory.open(spare).close();
@@ -255,7 +294,6 @@ final class Journal {
         directory.rename(spare, name);
         JournalChannel channel = directory.open(name);
         size = channel.size();
-        preallocate(channel, PAGE_BYTES);
         ByteBuffer header = ByteBuffer.allocateDirect(JournalFile.SECTOR_BYTES);
         new FileHeader(format.identity(), number, lastFile, lastEnd).encode(header);
         channel.write(new ByteBuffer[] {header.clear()}, 0);
@@ -263,7 +301,29 @@ final class Journal {
         files.put(number, newFile);
         file = newFile;
         end = JournalFile.SECTOR_BYTES;
+        size = Math.max(size, end);
         synced = 0;
+    }
+
+    /** Returns a spare that may be overwritten. A crash can leave spares that long-term storage still uses. */
+    private @Nullable String takeSpare() throws IOException {
+        String spare = spares.poll();
+        while (spare != null && directory.isShared(spare)) {
+            directory.delete(spare);
+            spare = spares.poll();
+        }
+        return spare;
+    }
+
+    /** Completes the current file and durably starts an empty one. Requires {@link #isDurable}. */
+    void roll() throws IOException {
+        if (file != null) {
+            completeFile(file);
+        }
+        startFile();
+        Sync sync = nextSync();
+        sync.run();
+        onSynced(sync);
     }
 
     /** Preallocates blocks up to the given position. */

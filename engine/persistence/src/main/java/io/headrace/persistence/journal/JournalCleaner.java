@@ -10,9 +10,7 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,12 +18,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Frees journal files, oldest first. Runs on the background thread, which may block.
  *
- * <p>When the journal exceeds its budget, the cleaner signals owners which frames to move. It also copies the live
- * frames of idle partitions forward if they are small relative to the space freed. If the oldest file is mostly
- * obsolete, it is copied earlier; for an active partition, this happens only if the next file is mostly obsolete too.
- *
- * <p>Once the journal is nearly full, and as long as the write rate would soon fill it again, owners move new data
- * while it is still in memory, to avoid reading it back later.
+ * <p>Above three quarters of the budget, the cleaner signals owners to move their data out of the oldest files and to
+ * truncate their logs. If the journal still exceeds its budget, for example without long-term storage, it copies the
+ * live frames of idle partitions forward if they are small relative to the space freed.
  */
 final class JournalCleaner {
     private static final Logger LOG = LoggerFactory.getLogger(JournalCleaner.class);
@@ -33,23 +28,8 @@ final class JournalCleaner {
     /** A file is copied if at most 1/n of the file, or of the whole journal, is live. */
     private static final int LIVE_DATA_DIVISOR = 4;
 
-    /**
-     * When the budget is exceeded, an extra 1/n of it is reclaimed, so that cleaning is not triggered again
-     * immediately.
-     */
-    private static final int HEADROOM_DIVISOR = 16;
-
     /** A partition is considered idle after this many file rollovers without a log truncation. */
     private static final int IDLE_ROLLOVERS = 2;
-
-    /** Budget usage, in sixteenths, above which a mostly obsolete oldest file is copied. */
-    private static final int COPY_THRESHOLD_SIXTEENTHS = 12;
-
-    /** Budget usage, in sixteenths, above which new data must be moved promptly. */
-    private static final int NEARLY_FULL_SIXTEENTHS = 14;
-
-    /** New data may remain in the journal again once the projected time to fill it exceeds this value. */
-    private static final long MIN_FILL_TIME_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /** Maximum frames in flight while copying. */
     private static final int MAX_COPIES_IN_FLIGHT = 8;
@@ -60,25 +40,21 @@ final class JournalCleaner {
     private final Collection<JournaledPartition> partitions;
     private final JournalWriter writer;
     private final Executor reader;
-    private final LongSupplier nanoClock;
+    private final Executor deleter;
+    private final JournalPressure pressure;
     private final Consumer<String> onFailure;
     private volatile long bytes;
     private volatile SpaceStatus space = SpaceStatus.SUFFICIENT;
 
-    /** Whether the journal became nearly full and the write rate has remained high since. */
-    private volatile boolean isFilling;
-
-    /** Time of the last file rollover. */
-    private volatile long lastRolloverNanos;
-
-    private long newestFile;
+    /** Files below this number are reclaimed regardless of the budget; see {@link JournalErasure}. */
+    private volatile long eraseBelow;
 
     /** Accessed only on the reader thread. */
     private boolean isFreeingDisabled;
 
     /**
      * @param reader the executor for all frame reads; files are freed on it to avoid racing with a read
-     * @param nanoClock a time source such as {@link System#nanoTime}
+     * @param deleter the executor for deletions, which wait for the pacer
      * @param onFailure notified if a sync fails
      */
     JournalCleaner(
@@ -88,7 +64,8 @@ final class JournalCleaner {
             Collection<JournaledPartition> partitions,
             JournalWriter writer,
             Executor reader,
-            LongSupplier nanoClock,
+            Executor deleter,
+            JournalPressure pressure,
             Consumer<String> onFailure) {
         this.directory = directory;
         this.journal = journal;
@@ -96,7 +73,8 @@ final class JournalCleaner {
         this.partitions = partitions;
         this.writer = writer;
         this.reader = reader;
-        this.nanoClock = nanoClock;
+        this.deleter = deleter;
+        this.pressure = pressure;
         this.onFailure = onFailure;
     }
 
@@ -109,11 +87,12 @@ final class JournalCleaner {
     boolean updateSpaceStatus(SpaceStatus status) {
         SpaceStatus previous = space;
         space = status;
+        updatePressure();
         return status != SpaceStatus.SUFFICIENT || previous != SpaceStatus.SUFFICIENT;
     }
 
     /**
-     * Frees obsolete files and, if the journal is too large, starts reclaiming more. Copies and deletes at most one
+     * Frees obsolete files and, if the journal is too large, starts reclaiming more. Copies at most one
      * file per call, because descriptor updates share this thread.
      *
      * @return whether to run again after the reader thread has turned the freed files into spares
@@ -121,50 +100,49 @@ final class JournalCleaner {
     boolean clean() {
         try {
             boolean hasFreed = removeObsoleteFiles();
-            if (isReclaiming() || bytes > budgetBytes / 16 * COPY_THRESHOLD_SIXTEENTHS) {
-                // A few live frames can pin many files, which must not count towards journal usage.
+            // During an erasure, a copy would carry deleted data into the new files.
+            if ((bytes > budgetBytes || space == SpaceStatus.RECLAIM) && journal.reusesFiles()) {
                 copyOldest();
                 hasFreed |= removeObsoleteFiles();
             }
-            updateFillState();
-            long excess = bytes - budgetBytes;
-            if (isReclaiming()) {
-                // Below the budget, reclaim one file at a time: moved data uses additional disk space until its file is
-                // freed.
-                reclaimBelow(firstRetainedFile(excess > 0 ? excess + budgetBytes / HEADROOM_DIVISOR : 1));
-            } else {
-                partitions.forEach(partition -> partition.reclaimBelow(0));
-            }
-            return deleteSpare(space == SpaceStatus.SUFFICIENT ? Math.max(0, -excess) : 0) || hasFreed;
+            updatePressure();
+            reclaimBelow(Math.max(eraseBelow, firstRemainingFile(excessBytes())));
+            deleteExcessSpares();
+            return hasFreed;
         } catch (IOException | LogException e) {
             LOG.warn("Failed to clean the journal in {}, will retry", directory, e);
             return false;
         }
     }
 
-    /** Returns whether space must be reclaimed now. */
-    private boolean isReclaiming() {
-        return bytes > budgetBytes || space == SpaceStatus.RECLAIM;
+    private void updatePressure() {
+        pressure.setNeedsSpace(bytes > budgetBytes || space != SpaceStatus.SUFFICIENT);
     }
 
-    /** Returns whether new data should be moved promptly because the journal is full or filling up. Thread-safe. */
-    boolean isFilling() {
-        return isFilling && isWriteRateHigh();
-    }
-
-    /** Returns whether the journal would soon be full at the write rate implied by the last rollover. */
-    private boolean isWriteRateHigh() {
-        return nanoClock.getAsLong() - lastRolloverNanos
-                < MIN_FILL_TIME_NANOS / Math.max(1, budgetBytes / journal.fileBytes());
-    }
-
-    private void updateFillState() {
-        if (journal.newestFile() != newestFile) {
-            isFilling &= isWriteRateHigh();
-            newestFile = journal.newestFile();
-            lastRolloverNanos = nanoClock.getAsLong();
+    /** Returns the number of bytes that owners should free. */
+    private long excessBytes() {
+        boolean isNearlyFull = bytes > budgetBytes / 4 * 3;
+        if (space != SpaceStatus.SUFFICIENT) {
+            // One file at a time: copied data uses additional disk space until its file is freed.
+            return isNearlyFull || space == SpaceStatus.RECLAIM ? 1 : 0;
         }
-        isFilling |= bytes > budgetBytes / 16 * NEARLY_FULL_SIXTEENTHS;
+        // An owner checkpoints once it has met the whole request, so a long backlog is freed in parts.
+        return isNearlyFull ? Math.max(1, budgetBytes / 4) : 0;
+    }
+
+    /** Reclaims all files below the given number, or cancels that if it is 0. Thread-safe. */
+    void eraseBelow(long file) {
+        eraseBelow = file;
+    }
+
+    /** Returns whether the budget has room for another spare after the next rollover. Thread-safe. */
+    boolean wantsSpare() {
+        return journal.spares().size() + 1 < maxSpares();
+    }
+
+    private long maxSpares() {
+        boolean keepsSpares = space == SpaceStatus.SUFFICIENT && journal.reusesFiles();
+        return keepsSpares ? Math.max(0, budgetBytes - bytes) / journal.fileBytes() : 0;
     }
 
     /** Removes obsolete files and returns whether any were removed. */
@@ -195,14 +173,15 @@ final class JournalCleaner {
             return;
         }
         try {
-            // An oversized file from a previous, larger budget would be only partly reused, appear mostly obsolete, and
-            // be copied needlessly.
-            boolean isTooLarge = file.channel().size() > journal.fileBytes() / 4 * 5;
+            file.retire();
+            boolean fits = journal.fitsSpare(file.channel().size());
             file.channel().close();
             String spare = JournalFile.spareName(file.number());
             directory.rename(JournalFile.name(file.number()), spare);
-            if (isTooLarge) {
+            if (directory.isShared(spare)) {
                 directory.delete(spare);
+            } else if (!fits) {
+                deleteLater(spare);
             } else {
                 journal.spares().add(spare);
             }
@@ -217,7 +196,7 @@ final class JournalCleaner {
     }
 
     /** Returns the number of the first file that remains after freeing {@code excess} bytes, oldest files first. */
-    private long firstRetainedFile(long excess) throws IOException {
+    private long firstRemainingFile(long excess) throws IOException {
         long freed = 0;
         long kept = 0;
         for (JournalFile file : journal.files().values()) {
@@ -237,8 +216,7 @@ final class JournalCleaner {
     }
 
     /**
-     * Copies the oldest file's live frames to the newest file if it is mostly obsolete, or if space must be reclaimed
-     * and the journal as a whole is mostly obsolete.
+     * Copies the oldest file's live frames to the newest file if it, or the journal as a whole, is mostly obsolete.
      */
     private void copyOldest() throws IOException {
         Map.Entry<Long, JournalFile> oldest = journal.files().firstEntry();
@@ -247,11 +225,7 @@ final class JournalCleaner {
         }
         JournalFile file = oldest.getValue();
         boolean shouldCopy = isMostlyObsolete(file)
-                || (isReclaiming()
-                        && journal.files().values().stream()
-                                        .mapToLong(this::liveBytes)
-                                        .sum()
-                                <= bytes / LIVE_DATA_DIVISOR);
+                || journal.files().values().stream().mapToLong(this::liveBytes).sum() <= bytes / LIVE_DATA_DIVISOR;
         if (shouldCopy) {
             for (JournaledPartition partition : partitions) {
                 for (FrameRun run : partition.frames().runsIn(file)) {
@@ -305,15 +279,26 @@ final class JournalCleaner {
         partition.frames().remove(run);
     }
 
-    /** Deletes one spare file if the spares exceed {@code maxBytes} bytes, and returns whether one was deleted. */
-    private boolean deleteSpare(long maxBytes) throws IOException {
-        String spare = journal.spares().size() > maxBytes / journal.fileBytes()
-                ? journal.spares().poll()
-                : null;
-        if (spare != null) {
-            directory.delete(spare);
+    private void deleteExcessSpares() {
+        for (long excess = journal.spares().size() - maxSpares(); excess > 0; excess--) {
+            String spare = journal.spares().poll();
+            if (spare != null) {
+                deleteLater(spare);
+            }
         }
-        return spare != null;
+    }
+
+    private void deleteLater(String spare) {
+        deleter.execute(() -> {
+            try {
+                directory.delete(spare);
+            } catch (IOException e) {
+                if (!Thread.currentThread().isInterrupted()) {
+                    LOG.warn("Failed to delete {} in {}, will retry", spare, directory, e);
+                }
+                journal.spares().add(spare);
+            }
+        });
     }
 
     /** Lets the background thread wait until copied frames have been written. */

@@ -29,6 +29,11 @@ interface JournalDirectory {
     /** Deletes a file if it exists. The deletion may not survive a power failure. */
     void delete(String name) throws IOException;
 
+    /** Returns whether a file has other hard links, in which case it must not be overwritten. */
+    default boolean isShared(String name) throws IOException {
+        return false;
+    }
+
     /** Returns a description for log and error messages. */
     @Override
     String toString();

@@ -6,6 +6,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** An open journal file. Frames may be read from any thread. */
@@ -25,6 +27,9 @@ final class JournalFile {
     private final AtomicInteger runs = new AtomicInteger();
 
     private volatile boolean complete;
+
+    /** Guarded by this. */
+    private boolean retired;
 
     JournalFile(String directory, JournalFormat format, long number, JournalChannel channel) {
         this.directory = directory;
@@ -88,6 +93,19 @@ final class JournalFile {
     /** Decrements the count of live runs. */
     void release() {
         runs.decrementAndGet();
+    }
+
+    /** Creates a hard link to this file in the given journal directory. Returns false if the file is retired. */
+    synchronized boolean link(Path journal, Path link) throws IOException {
+        if (!retired) {
+            Files.createLink(link, journal.resolve(name(number)));
+        }
+        return !retired;
+    }
+
+    /** Prevents new links, so that the link count tells whether the file can be reused. */
+    synchronized void retire() {
+        retired = true;
     }
 
     boolean isNeeded() {

@@ -7,6 +7,8 @@ import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.LogStore;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.partition.Loop;
+import io.headrace.tiering.DiskPacer;
+import io.headrace.tiering.retained.SharedJournal;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.io.IOException;
@@ -26,7 +28,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -49,17 +50,21 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
     private final Journal journal;
     private final JournalWriter writer;
     private final JournalCleaner cleaner;
+    private final JournalPressure pressure;
+    private final SharedJournal sharing;
     private final Map<String, JournaledPartition> partitions = new ConcurrentHashMap<>();
     private final Set<JournalPartitionLog> openLogs = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isCleanQueued = new AtomicBoolean();
+    private final AtomicBoolean isRolloverQueued = new AtomicBoolean();
     private final ExecutorService reader = newExecutor("journal-reader");
     private final ExecutorService background = newExecutor("journal-background");
+    private final ExecutorService deleter = newExecutor("journal-deleter");
 
     private JournalLogStore(
             JournalDirectory directory,
             JournalRecovery.RecoveryResult recovered,
-            long budgetBytes,
-            LongSupplier nanoClock,
+            JournalOptions options,
+            JournalPressure pressure,
             Consumer<String> onFailure) {
         this.directory = directory;
         this.onFailure = onFailure;
@@ -67,7 +72,17 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         this.journal = recovered.journal();
         this.writer = new JournalWriter(journal, newExecutor("journal-sync"), this::onRollover, onFailure);
         this.cleaner = new JournalCleaner(
-                directory, journal, budgetBytes, partitions.values(), writer, reader, nanoClock, onFailure);
+                directory,
+                journal,
+                options.budgetBytes(),
+                partitions.values(),
+                writer,
+                reader,
+                deleter,
+                pressure,
+                onFailure);
+        this.pressure = pressure;
+        this.sharing = new JournalFileSharing(options.directory(), journal, cleaner, partitions);
     }
 
     private static ExecutorService newExecutor(String name) {
@@ -96,19 +111,20 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
      * @throws IOException if the directory cannot be read or written
      */
     public static JournalLogStore open(JournalOptions options, Consumer<String> onFailure) throws IOException {
-        return open(new FileSystemDirectory(options.directory()), options, onFailure);
+        JournalPressure pressure = new JournalPressure();
+        return open(new FileSystemDirectory(options.directory(), pressure.pacer()), options, pressure, onFailure);
     }
 
     static JournalLogStore open(JournalDirectory directory, JournalOptions options, Consumer<String> onFailure)
             throws IOException {
-        return open(directory, options, System::nanoTime, onFailure);
+        return open(directory, options, new JournalPressure(), onFailure);
     }
 
-    static JournalLogStore open(
-            JournalDirectory directory, JournalOptions options, LongSupplier nanoClock, Consumer<String> onFailure)
+    private static JournalLogStore open(
+            JournalDirectory directory, JournalOptions options, JournalPressure pressure, Consumer<String> onFailure)
             throws IOException {
         JournalRecovery.RecoveryResult recovered = JournalRecovery.open(directory, options.fileBytes());
-        return new JournalLogStore(directory, recovered, options.budgetBytes(), nanoClock, onFailure);
+        return new JournalLogStore(directory, recovered, options, pressure, onFailure);
     }
 
     /** Returns whether a directory contains a journal, even an incomplete one. */
@@ -233,9 +249,25 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         });
     }
 
-    /** Returns whether new data should be moved out of the journal promptly. */
-    boolean isFilling() {
-        return cleaner.isFilling();
+    /** Returns the pacer for all background I/O on the journal's disk. */
+    public DiskPacer pacer() {
+        return pressure.pacer();
+    }
+
+    /** Returns the interface through which long-term storage shares the journal's files. */
+    public SharedJournal sharing() {
+        return sharing;
+    }
+
+    /** Starts removing all current journal files. The caller must poll and close the result. */
+    public JournalErasure erase() {
+        JournalErasure erasure = new JournalErasure(directory, journal, cleaner, this::scheduleClean);
+        background.execute(() -> erasure.start(writer));
+        return erasure;
+    }
+
+    JournalPressure pressure() {
+        return pressure;
     }
 
     JournalWriter writer() {
@@ -246,9 +278,12 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
         openLogs.remove(log);
     }
 
-    /** Updates one descriptor after a rollover, so that recovery can detect a missing newest file. */
+    /**
+     * Updates one descriptor after a rollover, so that recovery can detect a missing newest file. Small files can roll
+     * over faster than that, and a backlog of updates would delay the truncations that free them.
+     */
     private void onRollover() {
-        background.execute(() -> {
+        scheduleOnce(isRolloverQueued, () -> {
             partitions.values().stream()
                     .max(Comparator.comparingLong(JournaledPartition::newestFile))
                     .ifPresent(this::recordLogEnd);
@@ -270,7 +305,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
     public enum SpaceStatus {
         /** The journal may use its full budget. */
         SUFFICIENT,
-        /** The journal deletes its spare files. */
+        /** The journal deletes its spare files, and background I/O is no longer paced. */
         LOW,
         /**
          * The journal also requests that the data in its oldest file be moved, regardless of the budget, so that later
@@ -287,10 +322,14 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
     }
 
     private void scheduleClean() {
-        if (!isCleanQueued.getAndSet(true)) {
+        scheduleOnce(isCleanQueued, this::clean);
+    }
+
+    private void scheduleOnce(AtomicBoolean isQueued, Runnable task) {
+        if (!isQueued.getAndSet(true)) {
             background.execute(() -> {
-                isCleanQueued.set(false);
-                clean();
+                isQueued.set(false);
+                task.run();
             });
         }
     }
@@ -338,6 +377,9 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
             terminated &= writer.stop(deadline);
             reader.shutdown();
             terminated &= reader.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+            // Spares that have not been deleted yet are found again at the next startup.
+            deleter.shutdownNow();
+            terminated &= deleter.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
             if (terminated) {
                 journal.close();
             } else {

@@ -72,9 +72,7 @@ final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener 
 
     @Override
     public long reclaimBelow() {
-        // Frame numbers start at 1, so a value of 1 reclaims no existing frames but signals that new data must be moved
-        // promptly.
-        return Math.max(partition.reclaimBelow(), store.isFilling() ? 1 : 0);
+        return partition.reclaimBelow();
     }
 
     @Override
@@ -91,6 +89,7 @@ final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener 
     public void append(long frame, ByteBuf bytes, Callback<Done> appended) {
         assert loop.inLoop();
         if (pending.add(frame, bytes, appended)) {
+            store.pressure().onAppend();
             store.writer().append(partition, epoch(), frame, bytes, this);
         }
     }
@@ -157,6 +156,11 @@ final class JournalPartitionLog implements PartitionLog, JournalWriter.Listener 
                             }
                         }),
                         cause -> loop.execute(() -> whileOpen(read).failed(cause))));
+    }
+
+    @Override
+    public boolean verifiesChecksums() {
+        return true;
     }
 
     @Override

@@ -57,10 +57,10 @@ final class JournalRecovery {
                 .max()
                 .orElse(0);
         recovery.sealTail();
-        if (format.isVersion1()) {
+        if (!format.isCurrent()) {
             long lastFile =
                     recovery.files.stream().mapToLong(JournalFile::number).max().orElse(0);
-            format = new JournalFormat(format.identity(), lastFile + 1);
+            format = format.upgrade(lastFile);
             format.write(directory);
         }
         Journal journal =

@@ -95,6 +95,11 @@ final class JournalWriter {
         queue.add(new AcquireOwnership(partition, epoch, callback));
     }
 
+    /** Starts a new file, and passes its number to the callback once it is durable. */
+    void roll(Callback<Long> callback) {
+        queue.add(new Roll(callback));
+    }
+
     /** Returns how long the current I/O has been pending. Thread-safe. */
     long pendingIoMillis() {
         long startNanos = ioStartNanos;
@@ -325,6 +330,33 @@ final class JournalWriter {
                 callback.failed(cause);
             } else {
                 callback.done(partition.nextFrame());
+            }
+        }
+    }
+
+    private final class Roll extends Request {
+        private final Callback<Long> callback;
+
+        Roll(Callback<Long> callback) {
+            this.callback = callback;
+        }
+
+        @Override
+        boolean canStart() {
+            return journal.isDurable();
+        }
+
+        @Override
+        void begin() throws IOException {
+            journal.roll();
+        }
+
+        @Override
+        void complete(@Nullable LogException cause) {
+            if (cause != null) {
+                callback.failed(cause);
+            } else {
+                callback.done(journal.newestFile());
             }
         }
     }

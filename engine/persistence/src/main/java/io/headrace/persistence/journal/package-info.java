@@ -7,7 +7,8 @@
  * <p><b>Threads.</b> {@link io.headrace.persistence.journal.JournalLogStore} is called on event loops, runs its
  * callbacks there, and never blocks them. The writer thread ({@code JournalWriter}) writes and syncs, and offloads
  * large syncs to the sync thread. The reader thread serves reads, and the background thread updates descriptors and
- * frees files. Only {@link io.headrace.persistence.journal.JournalLogStore#openLogs} and {@code close} block. Frames are
+ * frees files, which the deleter thread removes if they are not reused.
+ * Only {@link io.headrace.persistence.journal.JournalLogStore#openLogs} and {@code close} block. Frames are
  * opaque to this package.
  *
  * <p><b>Files.</b> The directory contains:
@@ -47,11 +48,14 @@
  * truncation of the newest file after a kill.
  *
  * <p><b>Space.</b> Files are freed oldest first, once no partition needs their frames, and are reused later. Their
- * blocks are already allocated, so a sync does not have to wait for the file system's journal. Before the budget is
- * exceeded, owners are signalled to move their data ({@code PartitionLog.reclaimBelow}) and to keep moving new data
- * promptly until the write rate drops. Any small amount of live data in the oldest file that is not being moved is then
- * copied to the newest file. If live entries occupy at most a quarter of the file, copying starts at three quarters of
- * the budget. When disk space is low, files are reclaimed in the same way even below the budget, one at a time.
+ * blocks are already allocated, so a sync does not have to wait for the file system's journal. {@code JournalCleaner}
+ * keeps the files within the budget, by signalling owners to move their data ({@code PartitionLog.reclaimBelow}) and, as
+ * a last resort, by copying small amounts of live data to the newest file. When disk space is low, files are reclaimed
+ * in the same way even below the budget, one at a time.
+ *
+ * <p><b>Sharing.</b> Long-term storage may hold a hard link to a journal file ({@code tiering.retained}). The journal
+ * then only unlinks the file when it becomes obsolete, and may receive it back as a spare much later. Format version 3
+ * keeps out older servers, which would overwrite such a file.
  */
 @NullMarked
 package io.headrace.persistence.journal;

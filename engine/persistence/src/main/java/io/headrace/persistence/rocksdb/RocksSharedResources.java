@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.rocksdb;
 
+import io.headrace.tiering.DiskPacer;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -103,6 +104,9 @@ final class RocksSharedResources implements AutoCloseable {
                 .setCompressionType(CompressionType.LZ4_COMPRESSION)
                 .setMaxManifestFileSize(MANIFEST_BYTES)
                 .setManifestPreallocationSize(MANIFEST_PREALLOCATION_BYTES)
+                // Native threads cannot use the DiskPacer, but they can observe its limit on unsynced data.
+                .setBytesPerSync(DiskPacer.SLICE_BYTES)
+                .setStrictBytesPerSync(true)
                 .setAvoidFlushDuringShutdown(true)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setKeepLogFileNum(1)

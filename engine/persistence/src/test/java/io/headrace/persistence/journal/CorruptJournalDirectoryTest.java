@@ -127,8 +127,8 @@ class CorruptJournalDirectoryTest {
 
     @Test
     void rejectsNewerFormatVersion() throws IOException {
-        ChecksummedTextFile.write(new FileSystemDirectory(directory), "format", "headrace journal 3\nidentity 1\n");
-        assertRejected("another version of Headrace (\"headrace journal 3\")");
+        ChecksummedTextFile.write(new FileSystemDirectory(directory), "format", "headrace journal 4\nidentity 1\n");
+        assertRejected("another version of Headrace (\"headrace journal 4\")");
     }
 
     @Test

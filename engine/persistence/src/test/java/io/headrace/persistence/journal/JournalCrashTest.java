@@ -122,7 +122,7 @@ class JournalCrashTest {
             partition = recovered.partitions().get(0);
             assertThat(partition.frames().firstMissing(1)).isEqualTo(frame + 1);
         }
-        assertThat(JournalFormat.read(disk)).isEqualTo(new JournalFormat(42, 2));
+        assertThat(JournalFormat.read(disk)).isEqualTo(new JournalFormat(42, 2, true));
         assertThat(LongStream.of(1, 2, 3).map(file -> ByteBuffer.wrap(disk.bytes(JournalFile.name(file)))
                         .getLong(JournalFile.SECTOR_BYTES + 8)))
                 .as("file tags, with the second and third masked by 0x2a")

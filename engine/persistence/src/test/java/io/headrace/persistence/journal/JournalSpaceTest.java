@@ -15,8 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -82,12 +80,11 @@ class JournalSpaceTest {
 
     @Test
     void requestsReclaimUntilOldestFramesAreTruncated() throws IOException {
-        AtomicLong nanos = new AtomicLong();
-        try (JournalLogStore store = JournalLogStore.open(new MemoryDirectory(1), OPTIONS, nanos::get, reason -> {})) {
+        try (JournalLogStore store = JournalLogStore.open(new MemoryDirectory(1), OPTIONS, reason -> {})) {
             PartitionLog log = owner.open(store, "busy");
             owner.append(log, bytes(1));
             assertThat(log.reclaimBelow()).isZero();
-            while (log.reclaimBelow() <= 1) {
+            while (log.reclaimBelow() == 0) {
                 owner.append(log, bytes(log.nextFrame()));
                 owner.truncate(log, 1); // no-op truncation to wait for the cleaner
             }
@@ -95,34 +92,35 @@ class JournalSpaceTest {
             assertThat(log.reclaimBelow()).isBetween(2L, log.nextFrame() / 2);
             owner.truncate(log, log.nextFrame() - 2);
             owner.truncate(log, log.nextFrame() - 1);
-            assertThat(log.reclaimBelow())
-                    .as("no frames to reclaim, but the write rate is still high")
-                    .isOne();
-            nanos.set(TimeUnit.MINUTES.toNanos(2));
-            owner.append(log, bytes(log.nextFrame()));
-            owner.truncate(log, log.nextFrame() - 1);
-            owner.truncate(log, log.nextFrame());
-            assertThat(log.reclaimBelow()).as("write rate has dropped").isZero();
+            assertThat(log.reclaimBelow()).isZero();
         }
     }
 
-    /** Otherwise a single old frame followed only by deleted data would force owners to move all new data. */
+    /** Its frames may hold data that has been flushed already, so a copy would write that data again. */
     @Test
-    void doesNotRequestReclaimBecauseOfIdlePartition() throws IOException {
-        try (JournalLogStore store = JournalLogStore.open(new MemoryDirectory(1), LARGE, () -> 0, reason -> {})) {
+    void asksIdlePartitionToTruncateBeforeCopyingItsFrames() throws IOException {
+        try (JournalLogStore store = JournalLogStore.open(new MemoryDirectory(1), LARGE, reason -> {})) {
             PartitionLog quiet = owner.open(store, "quiet");
             PartitionLog busy = owner.open(store, "busy");
             owner.append(quiet, bytes(1));
-            for (int frame = 1; frame <= 2 * LARGE.budgetBytes() / FRAME_BYTES; frame++) {
+            for (int frame = 1; frame <= LARGE.budgetBytes() / 5 * 4 / FRAME_BYTES; frame++) {
                 owner.append(busy, bytes(frame));
                 owner.truncate(busy, frame);
-                assertThat(busy.reclaimBelow()).as("at frame " + frame).isZero();
             }
-            assertThat(owner.read(quiet, 1)).isEqualTo(bytes(1));
+            assertThat(quiet.reclaimBelow()).isEqualTo(2);
         }
     }
 
-    /** Otherwise the journal would still be full when writes resume, and all new data would be moved. */
+    @ParameterizedTest
+    @ValueSource(ints = {100, 20_000})
+    void fillsWithZerosOnlyAheadOfSmallWrites(int frameBytes) throws IOException {
+        MemoryDirectory disk = new MemoryDirectory(1);
+        try (JournalLogStore store = JournalLogStore.open(disk, LARGE, reason -> {})) {
+            owner.append(owner.open(store, "log"), new byte[frameBytes]);
+            assertThat(disk.bytes(JournalFile.name(1)).length).isEqualTo(frameBytes == 100 ? FILE_BYTES : 24_576);
+        }
+    }
+
     @Test
     void freesDeletedDataWithoutFurtherWrites() throws IOException {
         MemoryDirectory disk = new MemoryDirectory(1);
@@ -139,14 +137,11 @@ class JournalSpaceTest {
             owner.truncate(kept, 2);
             owner.truncate(deleted, deleted.nextFrame());
 
-            eventually(() -> store.bytes() <= LARGE.budgetBytes() / 4 * 3);
+            eventually(() -> store.bytes() <= LARGE.budgetBytes());
             eventually(() -> disk.list().stream()
                             .filter(name -> JournalFile.isJournalName(name) || JournalFile.isSpareName(name))
                             .count()
                     <= 64 + 2);
-            assertThat(disk.list().stream().filter(JournalFile::isSpareName))
-                    .as("spare files")
-                    .hasSizeGreaterThan(10);
             for (long frame = 2; frame < kept.nextFrame(); frame++) {
                 assertThat(owner.read(kept, frame)).isEqualTo(bytes(frame));
             }
@@ -163,7 +158,7 @@ class JournalSpaceTest {
         try (JournalLogStore store = JournalLogStore.open(disk, OPTIONS, reason -> {})) {
             PartitionLog quiet = owner.open(store, "quiet");
             PartitionLog other = owner.open(store, "other");
-            for (int frame = 0; frame < (BUDGET_BYTES - FILE_BYTES) / JournalFile.SECTOR_BYTES; frame++) {
+            for (int frame = 0; frame < (BUDGET_BYTES + FILE_BYTES) / JournalFile.SECTOR_BYTES; frame++) {
                 owner.append(quiet, new byte[20]);
             }
             for (int round = 0; round < 3; round++) {
@@ -171,7 +166,7 @@ class JournalSpaceTest {
                 owner.truncate(other, other.nextFrame()); // waits for the cleaner
             }
             assertThat(owner.read(quiet, 1)).hasSize(20); // waits for the reader thread, which frees files
-            assertThat(store.bytes()).isGreaterThan(BUDGET_BYTES / 4 * 3);
+            assertThat(store.bytes()).isGreaterThan(BUDGET_BYTES);
             assertThat(disk.list()).contains(JournalFile.name(1));
         }
     }
@@ -193,6 +188,7 @@ class JournalSpaceTest {
                 owner.append(log, bytes(frame));
                 owner.truncate(log, frame);
             }
+            eventually(() -> disk.list().stream().noneMatch(name -> name.matches("0+[12]\\..*")));
         }
         for (String name : disk.list()) {
             assertThat(disk.open(name).size()).as(name).isLessThan(2 * FILE_BYTES);

@@ -158,7 +158,7 @@ final class MemoryDirectory implements JournalDirectory {
         public void read(ByteBuffer target, long position) {
             synchronized (MemoryDirectory.this) {
                 int length = (int) Math.max(0, Math.min(target.remaining(), content.bytes.length - position));
-                target.put(content.bytes, (int) position, length);
+                target.put(content.bytes, (int) Math.min(position, content.bytes.length), length);
             }
         }
 

@@ -18,6 +18,7 @@ final class SlowJournalDirectory implements JournalDirectory {
     private boolean blocked;
     private boolean removed;
     private boolean failsOnce;
+    private volatile Runnable descriptorHook = () -> {};
 
     SlowJournalDirectory(JournalDirectory disk, long seed) {
         this.disk = disk;
@@ -34,6 +35,11 @@ final class SlowJournalDirectory implements JournalDirectory {
         operationsUntilBlock = 0;
         delayWrites = false;
         writes = 0;
+    }
+
+    /** Runs an action at the end of each descriptor update, on the thread that writes the descriptor. */
+    void onDescriptorUpdate(Runnable action) {
+        descriptorHook = action;
     }
 
     synchronized void awaitWrites(long count) throws InterruptedException {
@@ -130,6 +136,9 @@ final class SlowJournalDirectory implements JournalDirectory {
     public void rename(String from, String to) throws IOException {
         beforeMutation();
         disk.rename(from, to);
+        if (!JournalFile.isJournalName(to) && !JournalFile.isSpareName(to)) {
+            descriptorHook.run();
+        }
     }
 
     @Override

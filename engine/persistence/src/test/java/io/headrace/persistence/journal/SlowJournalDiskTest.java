@@ -26,6 +26,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -157,6 +158,30 @@ class SlowJournalDiskTest {
             assertThat(failures).hasSize(fails ? 1 : 0);
         } finally {
             disk.unblock();
+        }
+    }
+
+    @Test
+    void servesTruncationWhenRolloversOutpaceDescriptorUpdates() throws Exception {
+        SlowJournalDirectory disk = new SlowJournalDirectory(memory, 1);
+        try (JournalLogStore store = JournalLogStore.open(disk, OPTIONS, failures::add)) {
+            PartitionLog log = owner.open(store, "a");
+            CompletableFuture<Boolean> rolledOver = new CompletableFuture<>();
+            AtomicInteger updates = new AtomicInteger();
+            disk.onDescriptorUpdate(() -> {
+                rolledOver.join();
+                updates.incrementAndGet();
+                owner.append(log, new byte[1]); // as under load, the descriptor is outdated at once
+            });
+            for (int file = 0; file < 7; file++) {
+                owner.append(log, new byte[FILE_BYTES / 2]);
+            }
+            owner.append(log, new byte[1]); // ensures that the last rollover has been reported
+            rolledOver.complete(true);
+            owner.truncate(log, 2);
+            assertThat(updates)
+                    .as("the running update, one more, the checkpoint and the truncation")
+                    .hasValueLessThanOrEqualTo(4);
         }
     }
 

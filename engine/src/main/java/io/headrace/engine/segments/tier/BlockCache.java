@@ -6,9 +6,11 @@ import io.headrace.engine.segments.Chunk;
 import io.headrace.engine.segments.ExtentList;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +25,7 @@ public final class BlockCache {
 
     public static final int BLOCK_BYTES = 256 << 10;
 
-    /** Number of blocks guaranteed to a partition while it is being read, enough for one reader's read-ahead. */
+    /** Number of blocks guaranteed to a partition while it is being read, enough for one full fetch. */
     public static final int GUARANTEED_BLOCKS = 8;
 
     private static final int BLOCK_BITS = Integer.numberOfTrailingZeros(ExtentList.MAX_CHUNK_BYTES / BLOCK_BYTES);
@@ -38,14 +40,16 @@ public final class BlockCache {
      * A cached block.
      *
      * @param from the index of the first valid byte; nonzero only after a damaged range
-     * @param chunk the chunk that contains the block
      * @param sequential whether the block was fetched for a sequential reader
      */
-    record Block(ByteBuf bytes, int from, Chunk chunk, boolean sequential) {}
+    record Block(ByteBuf bytes, int from, boolean sequential) {}
 
     private final NodeBudget.Share share;
     private final ByteBufAllocator allocator;
     private final Map<Long, Block> blocks = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** Keys of the cached blocks that have been read at least once. */
+    private final Set<Long> read = new HashSet<>();
 
     /** Number of blocks acquired from the budget, whether cached or being filled. */
     private int held;
@@ -74,7 +78,25 @@ public final class BlockCache {
     @Nullable
     Block get(long key) {
         ticksSinceRead = 0;
-        return blocks.get(key);
+        Block block = blocks.get(key);
+        if (block != null) {
+            read.add(key);
+        }
+        return block;
+    }
+
+    /** Marks a block as recently used, if it is cached, without counting it as read. */
+    void touch(long key) {
+        var unused = blocks.get(key);
+    }
+
+    /**
+     * Returns whether the blocks that are unread or being filled would still fit into half of the cache after another
+     * fetch. Beyond that, readers would evict each other's read-ahead.
+     */
+    boolean hasRoomForReadAhead() {
+        int unread = held - read.size();
+        return unread + ChunkFetcher.MAX_FETCH_BLOCKS <= maxBlocks() / 2;
     }
 
     /**
@@ -135,6 +157,7 @@ public final class BlockCache {
     void release() {
         blocks.values().forEach(block -> releaseBlock(block.bytes));
         blocks.clear();
+        read.clear();
         share.close();
     }
 
@@ -148,11 +171,13 @@ public final class BlockCache {
     }
 
     private @Nullable ByteBuf removeEldest() {
-        Iterator<Block> eldest = blocks.values().iterator();
+        Iterator<Map.Entry<Long, Block>> eldest = blocks.entrySet().iterator();
         if (!eldest.hasNext()) {
             return null;
         }
-        ByteBuf bytes = eldest.next().bytes;
+        Map.Entry<Long, Block> entry = eldest.next();
+        ByteBuf bytes = entry.getValue().bytes;
+        read.remove(entry.getKey());
         eldest.remove();
         return bytes;
     }

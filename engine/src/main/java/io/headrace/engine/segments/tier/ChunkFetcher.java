@@ -9,6 +9,7 @@ import io.headrace.engine.segments.BindingRegistry;
 import io.headrace.engine.segments.Chunk;
 import io.headrace.engine.segments.ChunkCatalog;
 import io.headrace.engine.segments.ChunkDamage;
+import io.headrace.engine.segments.ExtentList;
 import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentCommand.Read;
@@ -30,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches chunk blocks into the cache. A read that misses the cache is deferred until its block is loaded, and all
- * reads waiting for the same block share one storage call. Sequential readers trigger read-ahead unless other fetches
- * are queued.
+ * reads waiting for the same block share one storage call. {@link ReadAhead} adds fetches for sequential readers unless
+ * other fetches are queued.
  *
  * <p>A failed fetch is retried until it succeeds or the chunk is no longer referenced, so an unavailable chunk is never
  * mistaken for a missing one. If the storage reports a damaged range, the fetch shrinks to the intact bytes around the
@@ -40,7 +41,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ChunkFetcher {
     private static final int MAX_FETCHES = 8;
-    private static final int READ_AHEAD_BLOCKS = 8;
+
+    /** Maximum number of blocks in one storage call. */
+    static final int MAX_FETCH_BLOCKS = 8;
 
     /** Smaller reads are copied, because a slice would pin the whole block. */
     private static final int MIN_SLICE_BYTES = BlockCache.BLOCK_BYTES / 4;
@@ -95,6 +98,7 @@ public final class ChunkFetcher {
     private final ChunkStorageAdapter access;
     private final BlockCache cache;
     private final CommandExecutor executor;
+    private final ReadAhead readAhead;
     /** Pending fetches, indexed by each of their block keys. */
     private final Map<Long, Fetch> fetches = new HashMap<>();
 
@@ -114,16 +118,15 @@ public final class ChunkFetcher {
     /** Set while re-executing the reads whose fetch found a damaged range. */
     private @Nullable ChunkDamage damage;
 
-    /** Chunk of the last block served to a sequential reader, or null if none. */
-    private @Nullable Chunk readAheadChunk;
-
-    private int readAheadBlock;
+    /** The number of sequentially fetched blocks that the current read has gathered to their end. */
+    private int finishedBlocks;
 
     public ChunkFetcher(ChunkCatalog chunks, ChunkStorageAdapter access, BlockCache cache, CommandExecutor executor) {
         this.chunks = chunks;
         this.access = access;
         this.cache = cache;
         this.executor = executor;
+        this.readAhead = new ReadAhead(chunks, cache, this);
     }
 
     /** Returns the number of reads whose first bytes were cached. */
@@ -153,9 +156,6 @@ public final class ChunkFetcher {
         int position = offset;
         int end = offset + length;
         boolean isFirst = target.isEmpty();
-        if (length < MIN_SLICE_BYTES) {
-            target.forceCopy();
-        }
         while (position < end && !target.isFull()) {
             int number = position / BlockCache.BLOCK_BYTES;
             int blockOffset = position % BlockCache.BLOCK_BYTES;
@@ -166,10 +166,12 @@ public final class ChunkFetcher {
             int count = Math.min(end - position, block.bytes().readableBytes() - blockOffset);
             target.add(block.bytes(), blockOffset, count);
             position += count;
-            if (block.sequential()) {
-                readAheadChunk = block.chunk();
-                readAheadBlock = number;
+            if (block.sequential() && blockOffset + count == block.bytes().readableBytes()) {
+                finishedBlocks++;
             }
+        }
+        if (position > offset && length < MIN_SLICE_BYTES) {
+            target.forceCopy();
         }
         if (isFirst && position > offset && !reExecuting) {
             hits++;
@@ -180,12 +182,15 @@ public final class ChunkFetcher {
     /**
      * Starts read-ahead for the read that was just served. Must not be called while gathering, because the blocks are
      * not retained yet and their memory could be reused.
+     *
+     * @param offset the segment offset at which the read ended
      */
-    public void readAhead() {
-        Chunk chunk = readAheadChunk;
-        readAheadChunk = null;
-        if (chunk != null) {
-            readAhead(chunk, readAheadBlock);
+    public void readAhead(
+            ExtentList extents, long offset, long segmentLength, Turn<SegmentCommand, SegmentReply> turn) {
+        int finished = finishedBlocks;
+        finishedBlocks = 0;
+        if (finished > 0 && offset < segmentLength) {
+            readAhead.extend(extents, offset, segmentLength, finished, turn);
         }
     }
 
@@ -285,29 +290,26 @@ public final class ChunkFetcher {
         cache.release();
     }
 
-    /** Prefetches the blocks after the given one, unless enough of them are cached or in flight. */
-    private void readAhead(Chunk chunk, int block) {
-        if (!queue.isEmpty() || inFlight >= MAX_FETCHES / 2) {
-            return;
-        }
-        int next = block + 1;
-        while (next <= block + READ_AHEAD_BLOCKS && isCachedOrPending(chunk.number(), next)) {
-            next++;
-        }
-        if (next <= block + READ_AHEAD_BLOCKS / 2 && (long) next * BlockCache.BLOCK_BYTES < chunk.length()) {
-            fetch(chunk, next * BlockCache.BLOCK_BYTES, true);
-            readNext();
-        }
+    /** Returns whether another prefetch leaves enough storage calls and cache blocks for other reads. */
+    boolean canPrefetch() {
+        return queue.isEmpty() && inFlight < MAX_FETCHES / 2 && cache.hasRoomForReadAhead();
     }
 
-    private boolean isCachedOrPending(long chunk, int block) {
+    /** Starts a fetch at a chunk offset whose block is neither cached nor pending, and returns its number of blocks. */
+    int prefetch(Chunk chunk, int offset) {
+        Fetch fetch = fetch(chunk, offset, true);
+        readNext();
+        return fetch.count;
+    }
+
+    boolean isCachedOrPending(long chunk, int block) {
         long key = BlockCache.key(chunk, block);
         return cache.contains(key) || fetches.containsKey(key);
     }
 
     private Fetch fetch(Chunk chunk, int offset, boolean sequential) {
         int block = offset / BlockCache.BLOCK_BYTES;
-        int maxBlocks = sequential && queue.isEmpty() ? READ_AHEAD_BLOCKS : 1;
+        int maxBlocks = sequential && queue.isEmpty() ? MAX_FETCH_BLOCKS : 1;
         int last = BlockCache.lastBlock(chunk);
         int count = 1;
         while (count < maxBlocks && block + count <= last && !isCachedOrPending(chunk.number(), block + count)) {
@@ -416,9 +418,7 @@ public final class ChunkFetcher {
         int block = fetch.block;
         for (ByteBuf content : fetch.memory) {
             int from = Math.max(0, fetch.window.from() - block * BlockCache.BLOCK_BYTES);
-            cache.put(
-                    BlockCache.key(fetch.chunk.number(), block),
-                    new Block(content, from, fetch.chunk, fetch.sequential));
+            cache.put(BlockCache.key(fetch.chunk.number(), block), new Block(content, from, fetch.sequential));
             block++;
         }
         fetch.memory = List.of();

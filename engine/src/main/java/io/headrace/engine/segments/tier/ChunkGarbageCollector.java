@@ -67,6 +67,19 @@ public final class ChunkGarbageCollector {
         this.writer = writer;
     }
 
+    /** Returns whether unused chunks or orphans may still await deletion. */
+    boolean isBusy() {
+        boolean isSearching = scanning || listing || nextPageToken != null || chunks.isUnusedScanRequested();
+        // The chunks of a deleted segment become unused only when their join has ended.
+        boolean isJoining = chunks.joins().stream().anyMatch(join -> join.segment() == 0);
+        return isSearching
+                || isJoining
+                || backoff.isFailing()
+                || inFlight > 0
+                || !unused.isEmpty()
+                || !orphans.isEmpty();
+    }
+
     void tick(Turn<SegmentCommand, SegmentReply> turn) {
         if (backoff.isBackingOff(turn.now())) {
             return;
@@ -178,8 +191,9 @@ public final class ChunkGarbageCollector {
 
     private void onPageListed(ChunkPage page, long now) {
         Map<String, ParsedName> candidates = new LinkedHashMap<>();
+        String prefix = access.prefix();
         for (ChunkInfo info : page.chunks()) {
-            ParsedName parsed = parseName(info.chunk());
+            ParsedName parsed = parseName(prefix, info.chunk());
             if (parsed != null && Epochs.mayCollect(access.epoch(), parsed.epoch)) {
                 candidates.put(info.chunk(), parsed);
             }
@@ -207,10 +221,8 @@ public final class ChunkGarbageCollector {
      * Parses a chunk name. Returns null if the name does not follow this partition's scheme; such files must not be
      * deleted.
      */
-    private @Nullable ParsedName parseName(String name) {
-        String fileName = name.startsWith(access.prefix())
-                ? name.substring(access.prefix().length())
-                : "";
+    private static @Nullable ParsedName parseName(String prefix, String name) {
+        String fileName = name.startsWith(prefix) ? name.substring(prefix.length()) : "";
         if (fileName.endsWith(ChunkName.CHECKSUM_SUFFIX)) {
             fileName = fileName.substring(0, fileName.length() - ChunkName.CHECKSUM_SUFFIX.length());
         }

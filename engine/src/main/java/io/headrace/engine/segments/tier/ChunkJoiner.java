@@ -47,7 +47,8 @@ final class ChunkJoiner {
 
     /**
      * On storage that creates one object per flush, objects of at least this size are not joined. A join streams the
-     * data through this process for verification, which would triple the traffic of a busy stream.
+     * data through this process for verification, which would triple the traffic of a busy stream. The limit also
+     * applies where chunks refer to the log, because a join would write their data a second time.
      */
     private static final int LARGE_OBJECT_BYTES = 4 << 20;
 
@@ -238,7 +239,7 @@ final class ChunkJoiner {
 
     private boolean isSmall(Chunk chunk) {
         return chunk.length() <= limits.rolloverBytes() / 2
-                && (access.readableBeforeSeal() || chunk.length() < LARGE_OBJECT_BYTES)
+                && ((access.readableBeforeSeal() && !access.referencesLog()) || chunk.length() < LARGE_OBJECT_BYTES)
                 && state.chunks().hasChecksums(chunk.number())
                 && !excluded.contains(chunk.number())
                 && !state.chunks().isJoining(chunk.number())

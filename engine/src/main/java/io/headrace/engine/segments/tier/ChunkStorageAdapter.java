@@ -16,6 +16,7 @@ import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkWriter;
 import io.headrace.tiering.Done;
+import io.headrace.tiering.LogRanges;
 import io.headrace.tiering.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
@@ -83,6 +84,10 @@ final class ChunkStorageAdapter {
         return storage().traits().readableBeforeSeal();
     }
 
+    boolean referencesLog() {
+        return storage().traits().referencesLog();
+    }
+
     boolean supportsMerge() {
         return storage().traits().merges();
     }
@@ -142,10 +147,16 @@ final class ChunkStorageAdapter {
                         completions.callback(onSuccess, trackError(onFailure), ChunkWriter::close));
     }
 
-    void write(ChunkWriter writer, ByteBuf data, SuccessHandler<Long> onSuccess, FailureHandler onFailure) {
+    void write(
+            ChunkWriter writer,
+            ByteBuf data,
+            LogRanges origin,
+            SuccessHandler<Long> onSuccess,
+            FailureHandler onFailure) {
         writer.write(
                 writer.length(),
                 data,
+                origin,
                 completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 

@@ -6,6 +6,7 @@ import io.headrace.engine.segments.ExtentList;
 import io.headrace.engine.segments.Segment;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
+import io.headrace.tiering.LogRanges;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.CompositeByteBuf;
@@ -23,12 +24,14 @@ final class FlushBatch {
     private static final int MIN_SLICE_BYTES = 1 << 20;
 
     private final ByteBufAllocator allocator;
+    private final LogRanges origin;
     private final long from;
     private long to;
     private @Nullable ByteBuf bytes;
 
     /** @param from the segment offset at which the batch starts */
-    FlushBatch(ByteBufAllocator allocator, long from) {
+    FlushBatch(ByteBufAllocator allocator, String partition, long from) {
+        this.origin = new LogRanges(partition);
         this.allocator = allocator;
         this.from = from;
         this.to = from;
@@ -41,6 +44,11 @@ final class FlushBatch {
     /** Returns the end offset (exclusive) of the batch in the segment. */
     long to() {
         return to;
+    }
+
+    /** Returns the location of the gathered bytes in the log. */
+    LogRanges origin() {
+        return origin;
     }
 
     long size() {
@@ -83,6 +91,7 @@ final class FlushBatch {
                 break;
             }
             gatherer.add(frame, extents.position(current), length);
+            origin.add(number, extents.position(current), length);
         }
         if (!gatherer.isEmpty()) {
             if (gatherer.total() < MIN_SLICE_BYTES || shouldCopy(gatherer, frameBytes)) {

@@ -101,9 +101,4 @@ public final class FlushPipeline {
     long findOldestFrame() {
         return frameTracker.find(segment);
     }
-
-    /** Returns the number of unflushed bytes at or after {@link #outOfOrderOffset}. */
-    long newBytes() {
-        return Math.min(segment.logBytes(), segment.length() - outOfOrderOffset);
-    }
 }

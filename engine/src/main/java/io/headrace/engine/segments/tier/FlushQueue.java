@@ -11,8 +11,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the next segment to flush, based on the age and size of its unflushed data. If data is configured to stay in
- * the log, only segments that block log reclamation are due, plus segments with new data when the log is nearly full.
+ * Selects the next segment to flush, based on the age and size of its unflushed data. Segments that block log
+ * reclamation are always due.
  *
  * <p>Age is measured both in time and in bytes appended to all segments. The log is retained from the oldest unflushed
  * data onward, so a few bytes in a quiet segment would otherwise retain gigabytes written by a busy one. The allowed
@@ -56,20 +56,9 @@ final class FlushQueue {
         (pipeline.delayed ? delayed : regular).remove(pipeline);
     }
 
-    /**
-     * Returns whether a queued segment's oldest data may stay in the log regardless of age.
-     *
-     * @param reclaimBelow the frame below which the log needs to reclaim space
-     */
-    boolean canStayInLog(FlushPipeline pipeline, long reclaimBelow) {
-        return options.retainInLog() && pipeline.oldestFrame >= reclaimBelow;
-    }
-
     /** Schedules an early flush if the segment has reached the size threshold. */
-    void expediteIfLarge(FlushPipeline pipeline, long reclaimBelow) {
-        boolean keepNewData = options.retainInLog() && reclaimBelow == 0;
-        long bytes = canStayInLog(pipeline, reclaimBelow) ? pipeline.newBytes() : pipeline.segment.logBytes();
-        if (!keepNewData && bytes >= options.flushBytes() && !pipeline.delayed) {
+    void expediteIfLarge(FlushPipeline pipeline) {
+        if (pipeline.segment.logBytes() >= options.flushBytes() && !pipeline.delayed) {
             expedite(pipeline);
         }
     }
@@ -118,7 +107,7 @@ final class FlushQueue {
         boolean isDue = oldest != null
                 && (isBacklogHigh
                         || oldest.oldestFrame < reclaimBelow
-                        || (!options.retainInLog() && isOld(oldest.pendingSince, now, millis, queue.size())));
+                        || isOld(oldest.pendingSince, now, millis, queue.size()));
         return isDue ? oldest : null;
     }
 

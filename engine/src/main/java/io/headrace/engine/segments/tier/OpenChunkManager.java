@@ -11,6 +11,7 @@ import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsState;
 import io.headrace.engine.segments.TierRecord;
 import io.headrace.tiering.ChunkWriter;
+import io.headrace.tiering.LogRanges;
 import io.headrace.tiering.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.util.HashSet;
@@ -123,13 +124,14 @@ final class OpenChunkManager {
     /**
      * Returns whether the storage was recently full. An open chunk can reserve far more space than it uses (one block
      * per replica in HDFS), so in this state open chunks are sealed and new data is written as complete chunks.
+     * This does not apply if open chunks can refer to the log, which takes less space.
      */
     boolean isLowOnSpace(long now) {
         return now < wholeChunksUntil;
     }
 
     private void onFailed(FlushPipeline pipeline, StorageException failure, Turn<SegmentCommand, SegmentReply> turn) {
-        if (failure.kind() == StorageException.Kind.FULL) {
+        if (failure.kind() == StorageException.Kind.FULL && !access.referencesLog()) {
             wholeChunksUntil = turn.now() + IDLE_PERIODS_AFTER_FULL * limits.idleMillis();
         }
         listener.onFailed(pipeline, turn);
@@ -173,21 +175,23 @@ final class OpenChunkManager {
      *
      * @param from the segment offset of the data
      * @param data the bytes to write; ownership passes to the storage, which releases them
+     * @param origin the location of the data in the log
      */
-    void write(FlushPipeline pipeline, long from, ByteBuf data) {
+    void write(FlushPipeline pipeline, long from, ByteBuf data, LogRanges origin) {
         if (pipeline.chunk == null) {
             put(pipeline, from, data);
         } else {
-            append(pipeline, pipeline.chunk, from, data);
+            append(pipeline, pipeline.chunk, from, data, origin);
         }
     }
 
-    private void append(FlushPipeline pipeline, OpenChunk chunk, long from, ByteBuf data) {
+    private void append(FlushPipeline pipeline, OpenChunk chunk, long from, ByteBuf data, LogRanges origin) {
         long to = from + data.readableBytes();
         int offset = (int) chunk.writer.length();
         access.write(
                 chunk.writer,
                 data,
+                origin,
                 (length, turn) -> {
                     chunk.lastWriteMillis = turn.now();
                     openPipelines.remove(pipeline);

@@ -37,6 +37,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
     private static final int FLUSHES_PER_TURN = 64;
 
     private final SegmentsState state;
+    private final String partition;
     private final TierOptions options;
     private final TierLimits limits;
     private final NodeBudget.Share flushShare;
@@ -80,6 +81,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
             RecentExtentCache recent,
             Consumer<Segment> sealListener) {
         this.state = state;
+        this.partition = tier.partition();
         this.options = tier.options();
         this.limits = options.limits();
         this.flushShare = tier.budgets().flushes().newShare(limits.bytesInFlight());
@@ -125,7 +127,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
             pipeline.pendingSince = timestamp(turn.now());
             queue.add(pipeline);
         }
-        queue.expediteIfLarge(pipeline, turn.reclaimBelow());
+        queue.expediteIfLarge(pipeline);
     }
 
     private Timestamp timestamp(long now) {
@@ -238,12 +240,8 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
             }
             next.flushStart = now;
             next.flushStartLength = next.segment.length();
-            if (!isBacklogHigh() && queue.canStayInLog(next, turn.reclaimBelow()) && isOldestEvicted(next, turn)) {
-                flushNew(next, turn);
-            } else {
-                next.outOfOrder = shouldFlushOutOfOrder(next, turn);
-                flush(next, turn);
-            }
+            next.outOfOrder = shouldFlushOutOfOrder(next, turn);
+            flush(next, turn);
         }
         if (hasCapacity()) {
             reloader.readNext(turn);
@@ -251,7 +249,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
         uncommitted.forEach(queue::expedite);
         uncommitted.clear();
         flushShare.setUsed(gatheredBytes + bytesInFlight);
-        backlogShare.setUsed(backlogBytes());
+        backlogShare.setUsed(state.backlogBytes());
     }
 
     /**
@@ -259,39 +257,12 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
      * be waiting for a pipeline.
      */
     private boolean isBacklogHigh() {
-        return backlogBytes() >= backlogShare.limit() || pipelines.isSaturated();
-    }
-
-    private long backlogBytes() {
-        return options.retainInLog() ? state.pieceOverheadBytes() : state.backlogBytes();
+        return state.backlogBytes() >= backlogShare.limit() || pipelines.isSaturated();
     }
 
     /** Returns whether the memory limit allows gathering more data. */
     private boolean hasCapacity() {
         return gatheredBytes + bytesInFlight < flushShare.limit();
-    }
-
-    /**
-     * Flushes only new, in-memory data. Older data stays in the log, since it may be deleted before its space is
-     * needed.
-     */
-    private void flushNew(FlushPipeline pipeline, Turn<SegmentCommand, SegmentReply> turn) {
-        ExtentList extents = pipeline.segment.extents();
-        int from = extents == null ? 0 : outOfOrderIndex(pipeline, extents);
-        pipeline.leadBytes = 0;
-        pipeline.outOfOrder = extents != null && from < extents.count() && frameToReload(extents, from, turn) == 0;
-        if (pipeline.outOfOrder) {
-            flush(pipeline, turn);
-        } else {
-            pipeline.outOfOrderOffset = pipeline.segment.length();
-            queue.add(pipeline);
-        }
-    }
-
-    /** Returns whether the segment's oldest unflushed data has been evicted from memory. */
-    private static boolean isOldestEvicted(FlushPipeline pipeline, Turn<SegmentCommand, SegmentReply> turn) {
-        ExtentList extents = pipeline.segment.extents();
-        return extents != null && frameToReload(extents, extents.firstInLog(), turn) > 0;
     }
 
     /**
@@ -380,7 +351,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
         if (batch != null) {
             batch.release();
         }
-        return new FlushBatch(allocator, from);
+        return new FlushBatch(allocator, partition, from);
     }
 
     private @Nullable FlushBatch takeBatch(FlushPipeline pipeline) {
@@ -426,7 +397,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
             pipeline.leadBytes = Math.max(0, pipeline.leadBytes - batch.size());
         }
         markInFlight(pipeline);
-        chunks.write(pipeline, batch.from(), batch.take());
+        chunks.write(pipeline, batch.from(), batch.take(), batch.origin());
     }
 
     private void markInFlight(FlushPipeline pipeline) {
@@ -461,14 +432,11 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
             markIdle(pipeline);
         } else {
             queue.add(pipeline);
-            boolean hasOlderData = hasOlderUnflushedData(pipeline);
-            if (!hasOlderData) {
-                pipeline.pendingSince = pipeline.flushStart;
-            }
-            if (hasOlderData && !queue.canStayInLog(pipeline, turn.reclaimBelow())) {
+            if (hasOlderUnflushedData(pipeline)) {
                 queue.expedite(pipeline);
             } else {
-                queue.expediteIfLarge(pipeline, turn.reclaimBelow());
+                pipeline.pendingSince = pipeline.flushStart;
+                queue.expediteIfLarge(pipeline);
             }
         }
         startFlushes(turn);

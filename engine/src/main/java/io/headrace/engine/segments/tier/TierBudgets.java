@@ -15,7 +15,7 @@ import io.headrace.engine.partition.NodeBudget;
  */
 public record TierBudgets(
         NodeBudget blocks, NodeBudget flushes, NodeBudget copies, NodeBudget backlog, NodeBudget openChunks) {
-    /** Creates budgets that limit only the block cache, to at least one reader's read-ahead. */
+    /** Creates budgets that limit only the block cache, to at least one full fetch. */
     public static TierBudgets ofBlockCache(long bytes) {
         return new TierBudgets(
                 new NodeBudget(Math.max(bytes, (long) BlockCache.GUARANTEED_BLOCKS * BlockCache.BLOCK_BYTES)),

@@ -11,6 +11,7 @@ import java.util.List;
  * @param backlogBytes the unflushed bytes plus 256 per piece, so that a limit on this value also bounds the piece count
  * @param waitingMillis the age of the oldest unflushed data tracked by this owner
  * @param chunks the number of chunks, including those pending deletion
+ * @param isDeleting whether unused chunks may still await deletion
  * @param hits the number of chunk reads that this owner served from the cache
  * @param misses the number of chunk reads that waited for the storage
  * @param problem a human-readable reason why data cannot be flushed, or an empty string
@@ -22,6 +23,7 @@ public record TierStatus(
         long backlogBytes,
         long waitingMillis,
         int chunks,
+        boolean isDeleting,
         long hits,
         long misses,
         String problem,
@@ -43,5 +45,5 @@ public record TierStatus(
         NONE
     }
 
-    public static final TierStatus NEW = new TierStatus(State.STARTING, 0, 0, 0, 0, 0, 0, "", List.of());
+    public static final TierStatus NEW = new TierStatus(State.STARTING, 0, 0, 0, 0, true, 0, 0, "", List.of());
 }

@@ -235,6 +235,7 @@ public final class TieringManager {
                 state.backlogBytes(),
                 now - writer.oldestPendingMillis(now),
                 (int) Math.min(state.chunks().count(), Integer.MAX_VALUE),
+                garbageCollector.isBusy(),
                 fetcher.hits(),
                 fetcher.misses(),
                 problem,

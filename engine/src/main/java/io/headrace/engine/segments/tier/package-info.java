@@ -13,8 +13,8 @@
  * <ul>
  *   <li><b>Flush triggers.</b> A segment is flushed after a few seconds, after a few megabytes, or after heavy appends
  *       to other segments, because the log is retained from the oldest unflushed data onward. Transactions wait longer,
- *       since most are merged first. If the journal and long-term storage share a disk, flushing frees no space, so
- *       data stays in the journal until the journal needs the space; much of it is deleted before then.
+ *       since most are merged first. Each write includes the log positions of its data, so that a storage on
+ *       the journal's disk can refer to them instead of copying. The result is an ordinary chunk to this package.
  *   <li><b>Flush order.</b> The oldest data is flushed first, since it prevents log truncation. If it has been evicted,
  *       flushes alternate between it and data still in memory. Otherwise, under sustained load, all data would have to
  *       be read back from the log.
@@ -28,6 +28,8 @@
  *   <li><b>Joins.</b> Consecutive small chunks are joined unless the first is larger than the rest combined, so each
  *       byte is copied only a few times. A join is logged first and retried until its outcome is known. The storage
  *       verifies and copies the data; only a join started by version 0.1.0 on HDFS consumes its sources.
+ *   <li><b>Read-ahead.</b> {@code ReadAhead} prefetches up to 8 MiB for a sequential reader, across chunks. It stops
+ *       while unread blocks fill half of the {@code BlockCache}, or half of the concurrent fetches are in use.
  *   <li><b>Corruption.</b> The storage verifies checksums on every read. {@code ChunkFetcher} and {@code ChunkVerifier}
  *       narrow a failure down to the damaged range ({@code ReadWindow}) and record it in the partition's
  *       {@code DamageTable}.

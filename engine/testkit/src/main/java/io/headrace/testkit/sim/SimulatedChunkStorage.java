@@ -10,6 +10,7 @@ import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkWriter;
 import io.headrace.tiering.Done;
+import io.headrace.tiering.LogRanges;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.StorageTraits;
@@ -47,6 +48,7 @@ public final class SimulatedChunkStorage implements ChunkStorage {
     private String identity = "simulated";
     private boolean unavailable;
     private int writes;
+    private @Nullable SimulatedLogStore logs;
 
     /** Chunks that must not be consumed by a merge. */
     private List<String> snapshot = List.of();
@@ -57,6 +59,11 @@ public final class SimulatedChunkStorage implements ChunkStorage {
     public SimulatedChunkStorage(Simulation simulation, StorageTraits traits) {
         this.simulation = simulation;
         this.traits = traits;
+    }
+
+    /** Makes it a violation if the {@link LogRanges} of a write do not denote exactly its bytes in these logs. */
+    public void checkOriginsAgainst(SimulatedLogStore logStore) {
+        logs = logStore;
     }
 
     /** Sets the faults to inject into subsequent operations. */
@@ -244,6 +251,23 @@ public final class SimulatedChunkStorage implements ChunkStorage {
         return stored;
     }
 
+    private void checkOrigin(SimulatedLogStore logStore, LogRanges origin, ByteBuf bytes) {
+        ByteArrayOutputStream denoted = new ByteArrayOutputStream();
+        for (int i = 0; i < origin.count(); i++) {
+            byte[] frame = logStore.stored(origin.log(), origin.frame(i));
+            if (frame == null
+                    || origin.frame(i) > logStore.durableFrame(origin.log())
+                    || origin.position(i) + origin.length(i) > frame.length) {
+                throw simulation.violation(
+                        "a write refers to bytes of frame " + origin.frame(i) + " that are not durable");
+            }
+            denoted.write(frame, origin.position(i), origin.length(i));
+        }
+        if (!Arrays.equals(denoted.toByteArray(), ByteBufUtil.getBytes(bytes))) {
+            throw simulation.violation("a write of " + bytes.readableBytes() + " bytes differs from its log ranges");
+        }
+    }
+
     private static byte[] copyAndRelease(ByteBuf bytes) {
         byte[] content = ByteBufUtil.getBytes(bytes);
         bytes.release();
@@ -326,6 +350,14 @@ public final class SimulatedChunkStorage implements ChunkStorage {
         @Override
         public long length() {
             return length;
+        }
+
+        @Override
+        public void write(long offset, ByteBuf bytes, LogRanges origin, Callback<Long> written) {
+            if (logs != null) {
+                checkOrigin(logs, origin, bytes);
+            }
+            write(offset, bytes, written);
         }
 
         @Override

@@ -78,13 +78,15 @@ final class SimulatedLog implements PartitionLog {
     }
 
     /**
-     * Cycles through four modes: reclaim nothing, move only new data, reclaim the older half, and reclaim everything.
+     * Cycles through reclaiming nothing, the older half, and everything.
      */
     @Override
     public long reclaimBelow() {
+        if (!store.reclaimsSpace) {
+            return 0;
+        }
         return switch ((int) (simulation.micros() / RECLAIM_MODE_INTERVAL_MICROS % 4)) {
-            case 0 -> 0;
-            case 1 -> 1;
+            case 0, 1 -> 0;
             case 2 -> (firstFrame + durable) / 2 + 1;
             default -> durable + 1;
         };

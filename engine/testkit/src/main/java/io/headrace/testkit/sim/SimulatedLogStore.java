@@ -31,6 +31,9 @@ public final class SimulatedLogStore implements LogStore {
     /** Number of reads started across all logs. */
     int reads;
 
+    /** Whether the logs periodically ask their owners for space, which causes early flushes and checkpoints. */
+    boolean reclaimsSpace = true;
+
     private Faults faults = Faults.NONE;
     private LogContractViolation violation = LogContractViolation.NONE;
 

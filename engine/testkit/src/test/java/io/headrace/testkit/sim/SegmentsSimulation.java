@@ -48,6 +48,9 @@ final class SegmentsSimulation {
                 tier.storage.faults(faults.get());
             }
         });
+        if (tier != null) {
+            tier.storage.checkOriginsAgainst(cluster.logs);
+        }
         world = new SegmentsEnvironment(simulation, cluster.partition);
         var random = simulation.random();
         for (SegmentsEnvironment.Lane lane : world.lanes) {

@@ -31,10 +31,10 @@ final class SimulatedTier {
     SimulatedTier(Simulation simulation) {
         RandomGenerator random = simulation.random();
         boolean merges = random.nextInt(4) != 0;
-        StorageTraits traits = new StorageTraits(random.nextInt(3) != 0, 4, 1, merges, merges && random.nextBoolean());
+        StorageTraits traits = new StorageTraits(
+                random.nextInt(3) != 0, 4, 1, merges, merges && random.nextBoolean(), random.nextBoolean());
         this.storage = new SimulatedChunkStorage(simulation, traits);
         this.options = new TierOptions(
-                random.nextBoolean(),
                 1 + random.nextInt(4_000),
                 random.nextInt(100),
                 1 + random.nextInt(100_000),

@@ -32,6 +32,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests long-term storage edge cases that randomized simulations rarely reach. */
 class TieringTest {
@@ -71,6 +73,7 @@ class TieringTest {
     }
 
     private SimulatedPartition<SegmentCommand, SegmentReply>.Owner start() {
+        tier.storage.checkOriginsAgainst(logs);
         var started = partition.start();
         simulation.runUntil(started::isServing, MAX_STEPS, "serving");
         return started;
@@ -494,6 +497,7 @@ class TieringTest {
 
     @Test
     void mergesSmallChunks() {
+        logs.reclaimsSpace = false;
         create("a");
         byte[] data = new byte[0];
         for (int i = 0; i < 6; i++) {
@@ -528,6 +532,24 @@ class TieringTest {
         simulation.runUntil(
                 () -> tier.hasSettled() && operationCount("merge") > 0, MAX_STEPS, "small chunks are merged");
         assertThat(tier.storage.names()).containsAll(large);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 4096, 0", "true, 4095, 1", "false, 4096, 1"})
+    void mergesLargeChunksOnlyIfStorageCopiesData(boolean referencesLog, int chunkKib, int merges) {
+        TierLimits limits = new TierLimits(8 << 20, 8 << 20, 32 << 20, 4, 4, 1_000, 2);
+        StorageTraits traits = new StorageTraits(true, 4, 1, true, false, referencesLog);
+        tier = new SimulatedTier(simulation, new TierOptions(100_000, 50, 8 << 20, limits), traits);
+        create("a");
+        restart();
+        for (int i = 0; i < 2; i++) {
+            append("a", chunkKib << 10);
+            // The chunk is sealed once it is idle.
+            simulation.runFor(5_000_000);
+        }
+        settle();
+        assertThat(operationCount("merge")).isEqualTo(merges);
+        assertThat(tier.storage.names()).hasSize(2 - merges);
     }
 
     @Test

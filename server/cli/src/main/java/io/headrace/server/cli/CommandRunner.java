@@ -28,6 +28,7 @@ public final class CommandRunner {
             ReadCommands.Tail.class,
             TierCommand.class,
             VerifyCommand.class,
+            CompactCommand.class,
             AuditCommand.class,
             CompletionCommand.class,
             ScopeCommands.class,

@@ -40,7 +40,7 @@ final class StorageVerification {
         this.progress = progress;
     }
 
-    static void verify(ServerOptions connection) throws InterruptedException {
+    static StorageVerification run(ServerOptions connection) throws InterruptedException {
         OutputPrinter printer = connection.printer();
         boolean showProgress = printer.output() == OutputFormat.TABLE
                 && connection.console().environment().containsKey(EnvVariables.PROGRESS);
@@ -52,7 +52,7 @@ final class StorageVerification {
         verification.forEach(partitions.getJsonArray("segments"), verification::verifyCheckpoints);
         verification.forEach(partitions.getJsonArray("streams"), verification::verifyCheckpoints);
         verification.progress.clear();
-        verification.report(printer);
+        return verification;
     }
 
     private interface Check {
@@ -112,7 +112,7 @@ final class StorageVerification {
         }
     }
 
-    private void report(OutputPrinter printer) {
+    void print(OutputPrinter printer) {
         printer.show(new OutputRow()
                 .withBytes("intactBytes", intactBytes)
                 .withBytes("bytesWithoutChecksums", uncheckedBytes)
@@ -121,6 +121,10 @@ final class StorageVerification {
                 .withJsonOnly("uncheckedPartitions", List.copyOf(failures.keySet()))
                 .with("damagedRanges", DamageCommands.rows(ranges))
                 .with("damagedCheckpointFiles", damagedFiles));
+    }
+
+    /** @throws CommandException if a partition was not checked, or has damage that is neither repaired nor skipped */
+    void requireIntact() {
         DamageCommands.failIfIncomplete(failures.entrySet().stream()
                 .map(failure -> failure.getKey() + ": " + failure.getValue())
                 .toList());
@@ -129,9 +133,8 @@ final class StorageVerification {
                 .mapToLong(range -> range.getLong("to") - range.getLong("from"))
                 .sum();
         if (damagedBytes > listedBytes || ranges.stream().anyMatch(range -> !range.getBoolean("skipped"))) {
-            throw CommandException.failed(
-                    "data is corrupt or missing; restore the chunks from a backup, or see headrace"
-                            + " damage skip --help");
+            throw CommandException.failed("data is corrupt or missing; restore the files from a backup, or see headrace"
+                    + " damage skip --help");
         }
         if (lostFiles > 0) {
             throw CommandException.failed(

@@ -55,12 +55,15 @@ final class TierCommand implements Callable<Integer> {
         return row.with("address", tier.getString("address"))
                 .with("state", tier.getString("state"))
                 .withBytes("logBytes", tier.getLong("logBytes"))
-                .withBytes("staysInLogBytes", tier.getLong("staysInLogBytes"))
+                // Only 0.2 servers report this field, but fields are never removed from the JSON output.
+                .withJsonOnly("staysInLogBytes", tier.getLong("staysInLogBytes", 0L))
                 .withBytes("waitingBytes", tier.getLong("waitingBytes"))
                 .withBytes("mostWaitingBytes", tier.getLong("mostWaitingBytes"))
                 .with("waitingSeconds", tier.getLong("waitingSeconds"))
                 .with("writersWait", tier.getBoolean("writersWait"), yesNo(tier.getBoolean("writersWait", false)))
                 .with("chunks", tier.getInteger("chunks"))
+                .withBytes("retainedBytes", tier.getLong("retainedBytes"))
+                .withBytes("obsoleteBytes", tier.getLong("obsoleteBytes"))
                 .with("problem", problem, problem.isEmpty() ? "none" : problem);
     }
 

@@ -21,7 +21,9 @@ final class VerifyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
-        StorageVerification.verify(connection);
+        StorageVerification verification = StorageVerification.run(connection);
+        verification.print(connection.printer());
+        verification.requireIntact();
         return ExitCode.OK;
     }
 }

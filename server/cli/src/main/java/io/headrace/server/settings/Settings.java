@@ -75,7 +75,7 @@ public final class Settings {
     public static final Setting<InetAddress> HOST = Setting.host(
             "host",
             "127.0.0.1",
-            "Bind address for all listeners. A non-loopback address requires security=on or" + " security=open.");
+            "Bind address for all listeners. A non-loopback address requires a security mode other than loopback.");
 
     public static final Setting<Optional<String>> ADVERTISED_HOST = Setting.text(
             "advertised-host",
@@ -254,10 +254,19 @@ public final class Settings {
             "N",
             64,
             1 << 24,
-            8192,
-            "Journal size at which a standalone server starts reclaiming space, in MiB. Limited to a"
-                    + " tenth of the disk unless set explicitly. If long-term storage is on the same disk, data"
-                    + " stays in the journal until this size is reached.");
+            2048,
+            "Target size of a standalone server's journal, including files kept for reuse, in MiB. Limited to a"
+                    + " tenth of the disk unless set explicitly. Files that only long-term storage retains do not count.");
+
+    public static final Setting<Integer> WRITE_ONCE_KIB = Setting.number(
+            "write-once-kib",
+            "N",
+            0,
+            1024,
+            2,
+            "Minimum average append size, in KiB, at which long-term storage on the journal's disk refers to"
+                    + " journal files instead of copying the data. Reading such data later can take one disk read per"
+                    + " append, so use 64 on spinning disks and volumes with few IOPS. 0 copies all data.");
 
     /** The value of {@link #TIER2} that disables long-term storage. */
     public static final URI NO_TIER2 = URI.create("none");
@@ -269,7 +278,7 @@ public final class Settings {
             "Long-term storage for data moved out of the log: file:///DIR,"
                     + " hdfs://HOST:PORT/DIR?conf=CONFDIR, s3://BUCKET/PREFIX?region=REGION, or"
                     + " s3://BUCKET/PREFIX?endpoint=URL for S3-compatible storage. Defaults to tier2 in the data"
-                    + " directory; none keeps all data in the log. Cannot be changed once the storage holds data.");
+                    + " directory; none keeps all data in the log. Once the storage holds data, its contents must move with it.");
 
     public static final Setting<Integer> TIER2_LAG_MIB = Setting.number(
             "tier2-lag-mib",
@@ -279,7 +288,7 @@ public final class Settings {
             4096,
             "Maximum backlog of log data awaiting long-term storage, in MiB, across all partitions."
                     + " Each append counts an additional 256 bytes. Writers are blocked while the backlog exceeds"
-                    + " this limit. Data retained in the journal because of journal-mib is not counted.");
+                    + " this limit.");
 
     public static final Setting<Duration> TIER2_DELAY = Setting.duration(
             "tier2-delay",
@@ -287,9 +296,7 @@ public final class Settings {
             Duration.ofHours(1),
             Duration.ofSeconds(10),
             "Time after which data moves from the log to long-term storage regardless of its size. The"
-                    + " delay is multiplied by 6 for s3 and by 12 for open transactions. If a standalone server's"
-                    + " journal and storage share a disk, data stays in the journal until it is full, unless this"
-                    + " value is set explicitly.");
+                    + " delay is multiplied by 6 for s3 and by 12 for open transactions.");
 
     public static final Setting<Integer> SCRUB_RATE_MIB = Setting.number(
             "scrub-rate-mib",
@@ -416,8 +423,8 @@ public final class Settings {
 
     public static final Setting<Optional<Path>> CLUSTER_CERTIFICATE = Setting.file(
             "cluster-certificate",
-            "PEM file with the certificate and private key that identify this process in a cluster with"
-                    + " security=on. Required by all cluster processes and by commands that inspect the cluster."
+            "PEM file with the certificate and private key that identify this process in a secured"
+                    + " cluster. Required by all cluster processes and by commands that inspect the cluster."
                     + " Create it with headrace cluster certificate.");
 
     public static final Setting<Optional<Path>> CLUSTER_TRUST = Setting.file(
@@ -453,10 +460,10 @@ public final class Settings {
             EnumSet.allOf(ClusterManager.class),
             ClusterManager.HAZELCAST,
             "Cluster only: hazelcast lets Vert.x applications join the event bus; zookeeper limits it to the"
-                    + " nodes. Nodes with security=on always use zookeeper.");
+                    + " nodes. Secured nodes always use zookeeper.");
 
     public static final Setting<Integer> HAZELCAST_PORT =
-            Setting.port("hazelcast-port", 5701, "Cluster only: port for Hazelcast. Not opened with security=on.");
+            Setting.port("hazelcast-port", 5701, "Cluster only: port for Hazelcast. Secured nodes do not open it.");
 
     public static final Setting<Optional<Endpoint>> ADVERTISED_HAZELCAST = Setting.endpoint(
             "advertised-hazelcast",
@@ -519,6 +526,7 @@ public final class Settings {
             STREAMS_PARTITIONS,
             CACHE_MIB,
             JOURNAL_MIB,
+            WRITE_ONCE_KIB,
             TIER2,
             TIER2_LAG_MIB,
             TIER2_DELAY,

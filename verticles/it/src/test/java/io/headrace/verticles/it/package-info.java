@@ -2,8 +2,7 @@
 
 /**
  * Tests the HTTP and WebSocket API against an in-process server, using Java clients and, if installed, Chromium and
- * Node.js ({@link ExternalClientsIT}). {@code ConsoleIT} drives the console in Chromium. The soak tier
- * runs 5,000 idle WebSockets alongside 200 stalled ones.
+ * Node.js ({@link ExternalClientsIT}). {@code ConsoleIT} drives the console in Chromium.
  */
 @NullMarked
 package io.headrace.verticles.it;

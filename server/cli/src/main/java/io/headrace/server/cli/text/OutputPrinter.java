@@ -27,7 +27,7 @@ public final class OutputPrinter {
             Map.entry("mostWaitingBytes", "backlog limit"),
             Map.entry("scalingNow", "in progress"),
             Map.entry("secondsBehind", "lag"),
-            Map.entry("staysInLogBytes", "retained in log"),
+            Map.entry("retainedBytes", "retained files"),
             Map.entry("unreadBytesThen", "unread after reset"),
             Map.entry("waitingBytes", "backlog"),
             Map.entry("waitingSeconds", "backlog age (s)"),
