@@ -4,6 +4,7 @@ package io.headrace.mirror;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
+import io.headrace.client.spi.mirror.AsyncRepeater;
 import io.headrace.client.spi.mirror.MirrorSource;
 import io.headrace.client.spi.mirror.StreamEpoch;
 import io.headrace.codecs.name.SegmentName;

@@ -5,7 +5,6 @@ import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamName;
-import io.headrace.client.TableName;
 import io.headrace.client.spi.mirror.MirrorLoop;
 import io.headrace.client.spi.mirror.MirrorSource;
 import io.headrace.client.spi.mirror.MirrorTarget;
@@ -13,37 +12,48 @@ import io.headrace.codecs.name.Names;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /** Replicates a set of scopes from a source until stopped. Confined to the event loop. */
 public final class Mirror {
     private static final Duration MIN_PASS_INTERVAL = Duration.ofMillis(250);
     private static final Duration MAX_PASS_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     /** The interval between lag reports. */
     private static final Duration LAG_REPORT_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * Reports that the target has caught up with the source as of the start of a sync pass.
+     * Reports that the target has caught up with the source as of the start of a sync pass, except for any failures.
      *
-     * @param changed the streams and tables that changed since the previous pass
+     * @param changed the streams and tables that changed since the previous pass; empty after the first pass
      * @param idleTime how long the source has been unchanged
      * @param isFinal whether the pass started after {@link #sealSource} completed
+     * @param failures one line for each scope, stream or table that cannot be copied, with its name and the reason
      */
-    public record Progress(Set<String> changed, Duration idleTime, boolean isFinal) {}
+    public record Progress(Set<String> changed, Duration idleTime, boolean isFinal, List<String> failures) {}
 
     private final MirrorRegistry registry;
-    private final List<String> scopes;
+    private final MirrorSelection selection;
+    private final PreflightCheck preflight;
+    private final MirrorFailureTracker failureTracker;
     private final Consumer<Progress> progress;
     private final SyncPass.AppliedMetadata applied = new SyncPass.AppliedMetadata();
     private Map<StreamName, TargetSnapshot> previousStates = Map.of();
     private long idleSinceNanos = System.nanoTime();
     private boolean isStopped;
+    private boolean isFirstPass = true;
+
+    /** Whether the previous pass could not be completed for a reason that is not transient. */
+    private boolean wasRejected;
+
+    /** The running or latest pass, with its failures. */
+    private Future<PassFailures> currentPass = Future.succeededFuture(new PassFailures());
 
     /** The time at which the source was sealed, or 0 if it is not sealed. */
     private long sealedNanos;
@@ -51,40 +61,35 @@ public final class Mirror {
     /**
      * Creates a mirror without starting it.
      *
-     * @param keepsOpen whether streams sealed on the source remain open on the target
-     * @param progress notified after each sync pass
+     * @param progress notified after each sync pass, unless it has failures that a retry may resolve
      */
     public Mirror(
             MirrorLoop loop,
             MirrorSource source,
             MirrorTarget target,
-            Collection<String> scopes,
+            MirrorSelection selection,
             MirrorListener listener,
-            boolean keepsOpen,
             Consumer<Progress> progress) {
-        this.registry = new MirrorRegistry(loop, source, target, listener, keepsOpen);
-        this.scopes = List.copyOf(scopes);
+        this.registry = new MirrorRegistry(loop, source, target, selection, listener);
+        this.selection = selection;
+        this.preflight = new PreflightCheck(source, target, listener);
+        this.failureTracker = new MirrorFailureTracker(listener);
         this.progress = progress;
     }
 
     /**
-     * Starts mirroring. Fails with {@link NotFoundException} if a scope does not exist on the source, or with
-     * {@link ConflictException} if the target has a stream with the same name that this mirror does not own. No data is
-     * copied in either case.
+     * Starts mirroring. Fails with {@link NotFoundException} if the source lacks part of the selection, or with
+     * {@link ConflictException} if the target has a stream with the same name that this mirror does not own, or if the
+     * source has lost a scope that the target holds. Nothing is changed in these cases.
      */
     public Future<Void> start() {
-        List<StreamName> streams = new ArrayList<>();
-        return BoundedFanOut.forEach(
-                        scopes, scope -> registry.source.streams(scope).map(names -> {
-                            names.forEach(name -> streams.add(new StreamName(scope, name)));
-                            return null;
-                        }))
-                .compose(listed -> BoundedFanOut.forEach(
-                        streams.stream()
-                                .filter(stream -> !Names.isInternalName(stream.name()))
-                                .toList(),
-                        stream -> registry.target.epoch(stream).mapEmpty()))
+        List<String> scopes = selection.scopes();
+        return preflight
+                .run(selection)
+                .compose(checked -> BoundedFanOut.forEach(scopes, registry.continuity::verify))
+                .compose(checked -> BoundedFanOut.forEach(registry.tables, TableMirror::prepare))
                 .compose(checked -> BoundedFanOut.forEach(scopes, registry.target::createScope))
+                .compose(created -> BoundedFanOut.forEach(registry.tables, TableMirror::claim))
                 .compose(created ->
                         BoundedFanOut.forEach(scopes, scope -> registry.discover(scope, registry.targetOnly)))
                 .onSuccess(listed -> {
@@ -118,14 +123,16 @@ public final class Mirror {
             return;
         }
         long startNanos = System.nanoTime();
-        new SyncPass(registry, applied)
-                .run(scopes)
-                .onComplete(
-                        changedTables -> {
-                            onPassCompleted(startNanos, changedTables);
-                            registry.loop.schedule(nextPassDelay(startNanos), this::runPass);
-                        },
-                        cause -> onPassFailed(startNanos, MirrorLoop.toError(cause)));
+        PassFailures failures = new PassFailures();
+        Future<Void> pass = new SyncPass(registry, applied, failures)
+                .run(selection.scopes())
+                .compose(changed -> registry.requireNotDiverged(registry.targetOnly)
+                        .compose(done -> completePass(startNanos, changed, failures)));
+        currentPass = pass.map(failures);
+        pass.onFailure(cause -> onPassFailed(MirrorLoop.toError(cause)))
+                .onComplete(result -> registry.loop.schedule(
+                        result.succeeded() && failures.all().isEmpty() ? nextPassDelay(startNanos) : RETRY_INTERVAL,
+                        this::runPass));
     }
 
     private static Duration nextPassDelay(long startNanos) {
@@ -134,25 +141,42 @@ public final class Mirror {
         return delay.compareTo(MAX_PASS_INTERVAL) < 0 ? delay : MAX_PASS_INTERVAL;
     }
 
-    private void onPassFailed(long startNanos, HeadraceException cause) {
+    private void onPassFailed(HeadraceException cause) {
         if (isStopped) {
             return;
         }
-        String scopeNames = String.join(", ", scopes);
-        boolean isTransient = StreamFollower.isTransient(cause);
+        String scopeNames = String.join(", ", selection.scopes());
+        boolean isTransient = MirrorFailureTracker.isTransient(cause);
         if (isTransient) {
             registry.listener.onTransientFailure(scopeNames, String.valueOf(cause.getMessage()));
-        } else {
-            registry.listener.onPersistentFailure(scopeNames, String.valueOf(cause.getMessage()));
+        } else if (wasRejected) {
+            progress.accept(
+                    new Progress(Set.of(), Duration.ZERO, false, List.of(scopeNames + ": " + cause.getMessage())));
         }
-        registry.loop.schedule(
-                isTransient ? nextPassDelay(startNanos) : StreamFollower.PERSISTENT_FAILURE_DELAY, this::runPass);
+        wasRejected = !isTransient;
     }
 
-    private void onPassCompleted(long startNanos, Set<String> changed) {
-        if (isStopped) {
-            return;
+    private Future<Void> completePass(long startNanos, Set<String> changed, PassFailures failures) {
+        trackChanges(changed);
+        if (isStopped || !failureTracker.update(failures, startNanos)) {
+            return Future.succeededFuture();
         }
+        selection
+                .scopes()
+                .forEach(scope -> registry.target.setIncomplete(
+                        scope, failures.inScope(scope).keySet()));
+        return registry.target.complete().onSuccess(done -> {
+            wasRejected = false;
+            progress.accept(new Progress(
+                    changed,
+                    Duration.ofNanos(Math.max(0, startNanos - idleSinceNanos)),
+                    sealedNanos != 0 && startNanos - sealedNanos > 0,
+                    failures.describe()));
+        });
+    }
+
+    /** Adds the streams that changed since the previous pass, and restarts the idle time if anything did. */
+    private void trackChanges(Set<String> changed) {
         Map<StreamName, TargetSnapshot> currentStates = new HashMap<>();
         for (StreamMirror mirror : registry.streams()) {
             TargetSnapshot state = mirror.cachedState();
@@ -167,64 +191,96 @@ public final class Mirror {
         if (!changed.isEmpty()) {
             idleSinceNanos = System.nanoTime();
         }
-        progress.accept(new Progress(
-                changed,
-                Duration.ofNanos(Math.max(0, startNanos - idleSinceNanos)),
-                sealedNanos != 0 && startNanos - sealedNanos > 0));
+        if (isFirstPass) {
+            // Catching up does not indicate that anything is writing to the source.
+            changed.clear();
+            isFirstPass = false;
+        }
     }
 
-    /** Seals the source streams. Data written before the seal is still copied. */
+    /** Seals the open source streams, but not their copies. Data written before the seal is still copied. */
     public Future<Void> sealSource() {
-        return BoundedFanOut.forEach(registry.followers.keySet(), registry.source::seal)
+        // Every attempt ends before a failure is returned, so that each rejected one is undone on the target.
+        PassFailures failures = new PassFailures();
+        return preflight
+                .warnBeforeCutover(registry.followers.keySet())
+                .compose(done -> BoundedFanOut.forEach(
+                        registry.followers.values().stream()
+                                .map(StreamFollower::mirror)
+                                .toList(),
+                        mirror -> failures.attempt(mirror.stream().toString(), mirror::sealSource)))
+                .compose(done -> requireNoFailures(failures))
                 .onSuccess(done -> sealedNanos = System.nanoTime());
     }
 
     /**
-     * Opens the target for writes in its current state, without contacting the source. Must be called on the event
-     * loop.
-     *
-     * @return the released streams
-     */
-    public static Future<List<StreamName>> releaseAsIs(MirrorTarget target, Collection<String> scopes) {
-        List<StreamName> owned = new ArrayList<>();
-        List<TableName> tables = new ArrayList<>();
-        return BoundedFanOut.forEach(scopes, scope -> target.contents()
-                        .streams(scope)
-                        .compose(names -> BoundedFanOut.forEach(
-                                names, name -> addIfOwned(target, new StreamName(scope, name), owned)))
-                        .compose(done -> target.contents().tables(scope))
-                        .map(names -> {
-                            tables.addAll(names);
-                            return null;
-                        }))
-                .compose(done -> BoundedFanOut.forEach(tables, target::release))
-                .compose(done -> BoundedFanOut.forEach(owned, target::release))
-                .map(owned);
-    }
-
-    /** Adds a stream to the list if this mirror owns it. */
-    private static Future<Void> addIfOwned(MirrorTarget target, StreamName stream, List<StreamName> owned) {
-        return target.epoch(stream)
-                .<Void>map(epoch -> {
-                    owned.add(stream);
-                    return null;
-                })
-                .recover(cause ->
-                        cause instanceof ConflictException ? Future.succeededFuture() : Future.failedFuture(cause));
-    }
-
-    /**
      * Stops mirroring and opens the target for writes. Fails with {@link ConflictException}, releasing nothing, if the
-     * last bytes of any segment differ between source and target.
+     * last bytes of any segment differ between source and target, if anything could not be copied, or if the source
+     * is found to have acknowledged writes that the target lacks.
      */
     public Future<Void> release() {
-        stop();
-        return BoundedFanOut.forEach(registry.streams(), StreamMirror::verifyTails)
-                .compose(same -> BoundedFanOut.forEach(
-                        registry.internalStreams.keySet(), stream -> registry.target.release(stream)))
-                .compose(done ->
-                        BoundedFanOut.forEach(registry.tables.keySet(), table -> registry.target.release(table)))
-                .compose(done ->
-                        BoundedFanOut.forEach(registry.followers.keySet(), stream -> registry.target.release(stream)));
+        isStopped = true;
+        MirrorTarget target = registry.target;
+        return currentPass
+                .andThen(ended -> stop())
+                .compose(this::finishTables)
+                .compose(done -> preflight.warnBeforeCutover(registry.followers.keySet()))
+                .compose(done -> BoundedFanOut.forEach(registry.streams(), StreamMirror::verifyTails))
+                .compose(same -> findIncompleteStreams())
+                .compose(Mirror::requireUnchanged)
+                .compose(same -> BoundedFanOut.forEach(registry.internalStreams.keySet(), target::release))
+                .compose(done -> BoundedFanOut.forEach(
+                        selection.scopes(), scope -> TableMirror.release(target, scope, new ArrayList<>())))
+                .compose(done -> BoundedFanOut.forEach(registry.followers.keySet(), target::release));
+    }
+
+    /** Copies the table changes that a regular pass can miss. Only a second scan can tell them from ongoing writes. */
+    private Future<Void> finishTables(PassFailures failures) {
+        return rescanTables(failures)
+                .compose(changed -> changed.isEmpty() ? Future.succeededFuture(changed) : rescanTables(failures))
+                .compose(Mirror::requireUnchanged);
+    }
+
+    private Future<Set<String>> rescanTables(PassFailures failures) {
+        Set<String> changed = new TreeSet<>();
+        registry.tables.forEach(TableMirror::invalidate);
+        return registry.requireNotDiverged(registry.targetOnly)
+                .compose(done -> BoundedFanOut.forEach(
+                        registry.tables,
+                        tables -> tables.sync(failures).map(changed::addAll).mapEmpty()))
+                .compose(done -> requireNoFailures(failures))
+                .map(changed);
+    }
+
+    /** Returns the user streams that were created or written after their last copy. */
+    private Future<Set<String>> findIncompleteStreams() {
+        Set<String> incomplete = new TreeSet<>();
+        return BoundedFanOut.forEach(selection.scopes(), scope -> registry.source
+                        .streams(scope)
+                        .compose(names -> BoundedFanOut.forEach(names, name -> hasAllEvents(new StreamName(scope, name))
+                                .map(hasAll -> hasAll || incomplete.add(scope + '/' + name))
+                                .mapEmpty())))
+                .map(incomplete);
+    }
+
+    private Future<Boolean> hasAllEvents(StreamName stream) {
+        StreamFollower follower = registry.followers.get(stream);
+        return follower == null
+                ? Future.succeededFuture(Names.isInternalName(stream.name()))
+                : follower.mirror().hasAllEvents();
+    }
+
+    private static Future<Void> requireUnchanged(Set<String> changed) {
+        return changed.isEmpty()
+                ? Future.succeededFuture()
+                : Future.failedFuture(new ConflictException("nothing was released: the source has new writes to "
+                        + String.join(", ", changed) + "; stop the writers and repeat the release"));
+    }
+
+    private static Future<Void> requireNoFailures(PassFailures failures) {
+        return failures.all().isEmpty()
+                ? Future.succeededFuture()
+                : Future.failedFuture(
+                        new ConflictException("nothing was released: " + String.join("; ", failures.describe())));
     }
 }

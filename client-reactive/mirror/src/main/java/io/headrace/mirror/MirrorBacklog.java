@@ -5,6 +5,7 @@ import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.mirror.AsyncRepeater;
 import io.headrace.client.spi.mirror.ByteRange;
 import io.headrace.client.spi.mirror.MirrorSource;
 import io.headrace.client.spi.mirror.MirrorTarget;

@@ -3,6 +3,7 @@ package io.headrace.mirror;
 
 import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceException;
+import io.headrace.client.NotFoundException;
 import io.headrace.client.spi.mirror.MirrorLoop;
 import io.headrace.client.spi.mirror.MirrorSource;
 import io.headrace.client.spi.mirror.MirrorTarget;
@@ -13,11 +14,15 @@ import io.headrace.tiering.ChunkStorages;
 import io.vertx.core.Future;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Holds a mirror's source, target and event loop. Its methods block and must not be called on the event loop. */
 public final class MirrorEndpoints implements AutoCloseable {
@@ -38,14 +43,12 @@ public final class MirrorEndpoints implements AutoCloseable {
 
     private final MirrorLoop loop = MirrorLoop.start();
     private final List<ChunkStorage> storages = new ArrayList<>();
-    private final MirrorSource source;
+    private final @Nullable MirrorSource source;
     private final MirrorTarget target;
 
-    private MirrorEndpoints(Location from, Location to, UUID mirrorId) {
+    private MirrorEndpoints(@Nullable Location from, Location to, UUID mirrorId) {
         try {
-            this.source = from instanceof Location.Server server
-                    ? loop.source(server.options())
-                    : await(() -> ArchiveSource.open(openStorage((Location.Archive) from), loop::execute));
+            this.source = from == null ? null : openSource(from);
             this.target = to instanceof Location.Server server
                     ? loop.target(server.options(), mirrorId)
                     : await(() -> ArchiveTarget.open(openStorage((Location.Archive) to), loop::execute, mirrorId));
@@ -58,16 +61,32 @@ public final class MirrorEndpoints implements AutoCloseable {
     /**
      * Opens both endpoints. Servers are not contacted until the first request.
      *
+     * @param from the source, or null to open only the target
      * @param mirrorId the ID that identifies this mirror to the target
      * @throws HeadraceException if an archive cannot be opened
      */
-    public static MirrorEndpoints open(Location from, Location to, UUID mirrorId) {
+    public static MirrorEndpoints open(@Nullable Location from, Location to, UUID mirrorId) {
         return new MirrorEndpoints(from, to, mirrorId);
     }
 
     /** Derives a deterministic mirror ID from the source address. */
     public static UUID mirrorIdFor(String address) {
         return UUID.nameUUIDFromBytes(("headrace mirror of " + address).getBytes(StandardCharsets.UTF_8));
+    }
+
+    private MirrorSource openSource(Location from) {
+        if (from instanceof Location.Server server) {
+            return loop.source(server.options());
+        }
+        Location.Archive archive = (Location.Archive) from;
+        if ("file".equalsIgnoreCase(archive.address().getScheme())) {
+            // Opening the storage would create the directory.
+            Path directory = ChunkStorages.directory(archive.address());
+            if (Files.notExists(directory)) {
+                throw new NotFoundException("archive not found: directory " + directory + " does not exist");
+            }
+        }
+        return await(() -> ArchiveSource.open(openStorage(archive), loop::execute));
     }
 
     private ChunkStorage openStorage(Location.Archive archive) {
@@ -81,7 +100,7 @@ public final class MirrorEndpoints implements AutoCloseable {
     }
 
     public MirrorSource source() {
-        return source;
+        return Objects.requireNonNull(source, "the source was not opened");
     }
 
     public MirrorTarget target() {

@@ -1,12 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.mirror;
 
+import io.headrace.client.ConflictException;
 import io.headrace.client.StreamName;
-import io.headrace.client.TableName;
 import io.headrace.client.spi.mirror.MirrorLoop;
 import io.headrace.client.spi.mirror.MirrorSource;
 import io.headrace.client.spi.mirror.MirrorTarget;
-import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.Names;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -19,13 +18,14 @@ import java.util.TreeMap;
 
 /** Tracks the streams and tables that a mirror replicates. Confined to the event loop. */
 final class MirrorRegistry {
-    /** The memory limit for in-flight data, in bytes. */
+    /** The memory limit for in-flight stream data, and separately for table entries, in bytes. */
     private static final long MAX_BYTES_IN_FLIGHT = 96L << 20;
 
     final MirrorLoop loop;
     final MirrorSource source;
     final MirrorTarget target;
     final MirrorListener listener;
+    final ContinuityGuard continuity;
 
     /** User streams, which are copied continuously. */
     final Map<StreamName, StreamFollower> followers = new TreeMap<>(Comparator.comparing(StreamName::toString));
@@ -33,72 +33,99 @@ final class MirrorRegistry {
     /** Internal streams, which are copied once per sync pass. */
     final Map<StreamName, StreamMirror> internalStreams = new TreeMap<>(Comparator.comparing(StreamName::toString));
 
-    final Map<TableName, TableMirror> tables = new TreeMap<>(Comparator.comparing(TableName::toString));
+    /** The table mirror of each scope. */
+    final List<TableMirror> tables = new ArrayList<>();
 
-    /** Streams and tables that existed only on the target in the previous sync pass. */
-    final Set<Object> targetOnly = new HashSet<>();
+    /** Streams that the source did not list in the previous sync pass. */
+    final Set<StreamName> targetOnly = new HashSet<>();
 
-    /** Streams and tables on the target that this mirror does not own. */
-    final Set<Object> foreign = new HashSet<>();
+    /** Streams on the target that this mirror does not own. */
+    final Set<StreamName> foreign = new HashSet<>();
 
-    private final ByteBudget budget = new ByteBudget(MAX_BYTES_IN_FLIGHT);
-
-    /** Whether streams sealed on the source remain open on the target. */
-    private final boolean keepsOpen;
+    private final CopyBudget budget = new CopyBudget(MAX_BYTES_IN_FLIGHT);
 
     MirrorRegistry(
-            MirrorLoop loop, MirrorSource source, MirrorTarget target, MirrorListener listener, boolean keepsOpen) {
-        this.keepsOpen = keepsOpen;
+            MirrorLoop loop,
+            MirrorSource source,
+            MirrorTarget target,
+            MirrorSelection selection,
+            MirrorListener listener) {
         this.loop = loop;
         this.source = source;
         this.target = target;
         this.listener = listener;
+        this.continuity = new ContinuityGuard(source, target, budget);
+        CopyBudget tableBudget = new CopyBudget(MAX_BYTES_IN_FLIGHT);
+        for (String scope : selection.scopes()) {
+            List<String> named = selection.tableSegments().stream()
+                    .filter(segment -> segment.startsWith(scope + '/'))
+                    .toList();
+            tables.add(new TableMirror(scope, named, source, target, listener, tableBudget, continuity));
+        }
     }
 
-    void add(StreamName stream) {
+    private void add(StreamName stream) {
+        foreign.remove(stream);
         if (Names.isInternalName(stream.name())) {
             internalStreams.computeIfAbsent(stream, this::createMirror);
             return;
         }
         StreamFollower existing = followers.get(stream);
         if (existing == null || existing.isDeleted()) {
-            StreamFollower follower = new StreamFollower(loop, source, createMirror(stream), listener);
+            StreamFollower follower = new StreamFollower(loop, source, createMirror(stream));
             followers.put(stream, follower);
             follower.poll();
         }
     }
 
-    /**
-     * Starts mirroring the streams and tables in a source scope. Those that exist only on the target are added to
-     * {@code targetOnly}.
-     */
-    Future<Void> discover(String scope, Set<Object> targetOnly) {
+    /** Starts mirroring the streams in a source scope. Other copied or tracked streams are added to {@code unlisted}. */
+    Future<Void> discover(String scope, Set<StreamName> unlisted) {
         return source.streams(scope)
-                .compose(names -> target.contents().streams(scope).compose(copied -> {
+                .compose(names -> target.contents().streams(scope).map(copied -> {
+                    Set<String> others = new HashSet<>(copied);
+                    streams().stream()
+                            .map(StreamMirror::stream)
+                            .filter(stream -> stream.scope().equals(scope))
+                            .forEach(stream -> others.add(stream.name()));
+                    names.forEach(others::remove);
+                    others.forEach(name -> unlisted.add(new StreamName(scope, name)));
                     names.forEach(name -> add(new StreamName(scope, name)));
-                    copied.stream()
-                            .filter(name -> !names.contains(name))
-                            .forEach(name -> targetOnly.add(new StreamName(scope, name)));
-                    return source.tables(scope);
-                }))
-                .compose(names -> target.contents().tables(scope).map(copied -> {
-                    names.forEach(this::add);
-                    copied.stream().filter(table -> !names.contains(table)).forEach(targetOnly::add);
                     return null;
                 }));
     }
 
     private StreamMirror createMirror(StreamName stream) {
-        return new StreamMirror(stream, source, target, budget, listener, keepsOpen);
+        return new StreamMirror(stream, source, target, budget, listener, continuity, () -> restartMarkStream(stream));
     }
 
-    void add(TableName table) {
-        tables.computeIfAbsent(table, name -> new TableMirror(name, source, target));
+    /** A server deletes a stream together with its mark stream, even if that is already the copy of a newer one. */
+    private void restartMarkStream(StreamName stream) {
+        String marks = Names.markStream(stream.name());
+        internalStreams.replaceAll((name, mirror) ->
+                name.scope().equals(stream.scope()) && name.name().equals(marks) ? createMirror(name) : mirror);
     }
 
     void remove(StreamName stream) {
         internalStreams.remove(stream);
-        followers.remove(stream);
+        StreamFollower follower = followers.remove(stream);
+        if (follower != null) {
+            follower.stop();
+        }
+    }
+
+    /**
+     * Fails if the source has lost data of any stream, because the target may then hold the only copy of anything else.
+     *
+     * @param deleted streams to ignore, because a stream can appear to diverge while it is being deleted
+     */
+    Future<Void> requireNotDiverged(Set<StreamName> deleted) {
+        List<String> differences = streams().stream()
+                .filter(mirror -> mirror.divergence() != null && !deleted.contains(mirror.stream()))
+                .map(mirror -> mirror.stream() + ": " + mirror.divergence())
+                .toList();
+        return differences.isEmpty()
+                ? Future.succeededFuture()
+                : Future.failedFuture(new ConflictException(String.join("; ", differences)));
     }
 
     /** Returns all stream mirrors, internal streams first. */

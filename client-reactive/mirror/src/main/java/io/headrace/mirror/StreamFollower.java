@@ -3,9 +3,7 @@ package io.headrace.mirror;
 
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
-import io.headrace.client.SealedException;
 import io.headrace.client.StreamName;
-import io.headrace.client.TruncatedException;
 import io.headrace.client.spi.mirror.Lag;
 import io.headrace.client.spi.mirror.MirrorLoop;
 import io.headrace.client.spi.mirror.MirrorSource;
@@ -25,10 +23,10 @@ final class StreamFollower {
 
     private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(20);
 
-    /** The retry delay after a non-transient failure. */
-    static final Duration PERSISTENT_FAILURE_DELAY = Duration.ofSeconds(5);
+    /** The longest retry delay after a non-transient failure. */
+    private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(5);
 
-    /** How long a transient failure must persist before it is reported. */
+    /** How long a transient failure must persist before sync passes stop waiting for this stream. */
     private static final Duration FAILURE_REPORT_DELAY = Duration.ofSeconds(10);
 
     /** A caller waiting for the target to catch up with the source as of a given time. */
@@ -37,7 +35,7 @@ final class StreamFollower {
     private final MirrorLoop loop;
     private final MirrorSource source;
     private final StreamMirror mirror;
-    private final MirrorListener listener;
+
     private final Backoff backoff = MirrorLoop.newBackoff();
     private final List<Waiter> waiters = new ArrayList<>();
     private Duration pollInterval = MIN_POLL_INTERVAL;
@@ -51,11 +49,13 @@ final class StreamFollower {
     private boolean isFailing;
     private long failingSinceNanos;
 
-    StreamFollower(MirrorLoop loop, MirrorSource source, StreamMirror mirror, MirrorListener listener) {
+    /** The failure to report to waiters until the next attempt starts, or null. */
+    private @Nullable HeadraceException failure;
+
+    StreamFollower(MirrorLoop loop, MirrorSource source, StreamMirror mirror) {
         this.loop = loop;
         this.source = source;
         this.mirror = mirror;
-        this.listener = listener;
     }
 
     StreamMirror mirror() {
@@ -82,10 +82,23 @@ final class StreamFollower {
         isStopped = true;
     }
 
-    /** Completes when the target has caught up with the source's current data, or the source stream is deleted. */
+    private void failWaiters(HeadraceException cause) {
+        failure = cause;
+        List<Waiter> failed = List.copyOf(waiters);
+        waiters.clear();
+        failed.forEach(waiter -> waiter.done.tryFail(cause));
+    }
+
+    /**
+     * Completes when the target has caught up with the source's current data, or the source stream is deleted. Fails if
+     * the stream cannot be copied at present.
+     */
     Future<Void> awaitCaughtUp() {
         if (isDeleted) {
             return Future.succeededFuture();
+        }
+        if (failure != null) {
+            return Future.failedFuture(failure);
         }
         Waiter waiter = new Waiter(System.nanoTime(), Promise.promise());
         waiters.add(waiter);
@@ -96,6 +109,7 @@ final class StreamFollower {
         if (isStopped) {
             return;
         }
+        failure = null;
         long startNanos = System.nanoTime();
         @Nullable TargetSnapshot before = mirror.cachedState();
         mirror.step().onComplete(caughtUp -> onStepCompleted(startNanos, caughtUp, before), this::onStepFailed);
@@ -150,20 +164,13 @@ final class StreamFollower {
             isFailing = true;
             failingSinceNanos = now;
         }
-        boolean isTransient = isTransient(cause);
-        if (!isTransient) {
-            listener.onPersistentFailure(stream().toString(), String.valueOf(cause.getMessage()));
-        } else if (now - failingSinceNanos > FAILURE_REPORT_DELAY.toNanos()) {
-            listener.onTransientFailure(stream().toString(), String.valueOf(cause.getMessage()));
+        boolean isTransient = MirrorFailureTracker.isTransient(cause);
+        Duration failingFor = Duration.ofNanos(now - failingSinceNanos);
+        if (!isTransient || failingFor.compareTo(FAILURE_REPORT_DELAY) > 0) {
+            failWaiters(cause);
         }
-        loop.schedule(isTransient ? backoff.nextWithJitter() : PERSISTENT_FAILURE_DELAY, this::poll);
-    }
-
-    /** Returns whether a failure is retryable or was caused by a source change that the next poll will detect. */
-    static boolean isTransient(HeadraceException cause) {
-        return cause.isRetryable()
-                || cause instanceof NotFoundException
-                || cause instanceof SealedException
-                || cause instanceof TruncatedException;
+        loop.schedule(
+                isTransient ? backoff.nextWithJitter() : min(failingFor.plus(MAX_POLL_INTERVAL), MAX_RETRY_DELAY),
+                this::poll);
     }
 }

@@ -8,21 +8,19 @@ import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.mirror.AsyncRepeater;
 import io.headrace.client.spi.mirror.ByteRange;
 import io.headrace.client.spi.mirror.ByteRangeReader;
+import io.headrace.client.spi.mirror.MirrorLoop;
 import io.headrace.client.spi.mirror.MirrorSource;
 import io.headrace.client.spi.mirror.MirrorTarget;
 import io.headrace.client.spi.mirror.StreamEpoch;
-import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.EventFrames;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,9 +34,18 @@ final class StreamMirror {
     private final StreamName stream;
     private final MirrorSource source;
     private final MirrorTarget target;
-    private final ByteBudget budget;
+    private final CopyBudget budget;
     private final MirrorListener listener;
-    private final boolean keepsOpen;
+    private final ContinuityGuard continuity;
+
+    /** Runs after each attempt to delete the copy of a recreated stream. */
+    private final Runnable onCopyDeleted;
+
+    /** Whether this process has called {@link #sealSource}. */
+    private boolean keepsOpen;
+
+    /** The state in which the target's segments were sealed individually, to avoid repeating that on each poll. */
+    private @Nullable TargetSnapshot stateWithSealedSegments;
 
     /** The cached target state, or null if it must be fetched. */
     private @Nullable TargetSnapshot cachedState;
@@ -52,21 +59,26 @@ final class StreamMirror {
     /** The identity of the source stream that {@link #cachedState} was compared with. */
     private @Nullable StreamIdentity sourceIdentity;
 
+    /** How the target was last found to be ahead of the source. Only a successful step resets this to null. */
+    private @Nullable String divergence;
+
     private long missing;
 
     StreamMirror(
             StreamName stream,
             MirrorSource source,
             MirrorTarget target,
-            ByteBudget budget,
+            CopyBudget budget,
             MirrorListener listener,
-            boolean keepsOpen) {
-        this.keepsOpen = keepsOpen;
+            ContinuityGuard continuity,
+            Runnable onCopyDeleted) {
         this.stream = stream;
         this.source = source;
         this.target = target;
         this.budget = budget;
         this.listener = listener;
+        this.continuity = continuity;
+        this.onCopyDeleted = onCopyDeleted;
     }
 
     StreamName stream() {
@@ -95,8 +107,27 @@ final class StreamMirror {
     /** Executes the next step towards a previously captured snapshot. */
     Future<Boolean> step(SourceSnapshot snapshot) {
         return targetState()
-                .compose(state -> execute(state, SyncStep.next(state, snapshot)))
-                .onFailure(cause -> cachedState = null);
+                .compose(state -> verifyAndExecute(state, SyncStep.next(state, snapshot)))
+                .andThen(result -> {
+                    if (result.succeeded()) {
+                        divergence = null;
+                    }
+                })
+                .recover(this::recordFailure);
+    }
+
+    private <T> Future<T> recordFailure(Throwable cause) {
+        cachedState = null;
+        if (cause.getCause() instanceof SourceDivergedException) {
+            divergence = cause.getMessage();
+        }
+        return Future.failedFuture(cause);
+    }
+
+    /** Describes the data that the target has and the source lacks, or returns null if none is known. */
+    @Nullable
+    String divergence() {
+        return divergence;
     }
 
     /** Copies all data up to the snapshot, but no newer data. */
@@ -111,7 +142,7 @@ final class StreamMirror {
     Future<SourceSnapshot> pollSource() {
         return targetState()
                 .compose(state -> state.isSealed() ? verifyStillSealed() : pollSource(state))
-                .onFailure(cause -> cachedState = null);
+                .recover(this::recordFailure);
     }
 
     private Future<Void> verifyNotRecreated() {
@@ -124,18 +155,14 @@ final class StreamMirror {
     /** Fails because the source lacks state that the target has: the stream was deleted, recreated or rolled back. */
     private Future<SourceSnapshot> failOnMissingState() {
         return verifyNotRecreated()
-                .compose(same -> Future.failedFuture(divergedError(
+                .compose(same -> Future.failedFuture(SourceDivergedException.conflict(
                         "stream " + stream + " is scaled or sealed on the target but not on the source")));
-    }
-
-    private static ConflictException divergedError(String difference) {
-        return new ConflictException(difference + ": the target was copied from a different source");
     }
 
     private Future<SourceSnapshot> verifyStillSealed() {
         return verifyNotRecreated()
                 .compose(same -> source.currentSegments(stream))
-                .compose(open -> open.isEmpty() || keepsOpen
+                .compose(open -> open.isEmpty()
                         ? Future.succeededFuture(new SourceSnapshot(Map.of(), Map.of()))
                         : failOnMissingState());
     }
@@ -181,6 +208,7 @@ final class StreamMirror {
             fetch = target.epoch(stream)
                     .compose(epoch -> source.identity(stream).compose(identity -> {
                         sourceIdentity = identity;
+                        stateWithSealedSegments = null;
                         return epoch.isPresent() ? resume(epoch.get()) : createOnTarget();
                     }))
                     .andThen(found -> cachedState = found.result());
@@ -202,14 +230,50 @@ final class StreamMirror {
                                 .currentSegments(stream)
                                 .compose(current -> targetState(epoch, current))
                                 .compose(state -> verifyTails(state).map(state))
-                        : target.delete(stream).compose(deleted -> createOnTarget()));
+                        : continuity
+                                .verify(stream.scope())
+                                .compose(checked -> target.delete(stream).andThen(ended -> onCopyDeleted.run()))
+                                .compose(deleted -> createOnTarget()));
+    }
+
+    /**
+     * Returns whether the copy has any data or history, and fails if the source does not continue it. Changes neither
+     * side. Must not be mixed with steps on the same instance.
+     */
+    Future<Boolean> verifyCopy() {
+        return target.epoch(stream)
+                .compose(epoch -> epoch.isEmpty()
+                        ? Future.succeededFuture(false)
+                        : target.contents()
+                                .currentSegments(stream)
+                                .compose(current -> targetState(epoch.get(), current))
+                                .compose(state -> state.isUnused()
+                                        ? Future.succeededFuture(false)
+                                        : verifyContinues(state).map(true)));
+    }
+
+    private Future<SyncStep> verifyContinues(TargetSnapshot state) {
+        return source.identity(stream)
+                .compose(identity -> {
+                    sourceIdentity = identity;
+                    return hasSameInitialSegments();
+                })
+                .compose(isSameStream ->
+                        isSameStream ? verifyTails(state) : Future.<Void>failedFuture(new RecreatedException(stream)))
+                .compose(same -> state.isSealed() ? verifyStillSealed() : pollSource(state))
+                .map(snapshot -> SyncStep.next(state, snapshot));
     }
 
     /** Returns false if the target is a copy of a deleted stream. Copies have their own IDs, but the same segments. */
     private Future<Boolean> hasSameInitialSegments() {
         return source.firstSegments(stream)
-                .compose(first -> target.contents().firstSegments(stream).map(copied -> ids(first)
-                        .equals(ids(copied))));
+                .compose(first -> target.contents().firstSegments(stream).map(copied -> {
+                    if (ids(first).get(0) < ids(copied).get(0)) {
+                        throw SourceDivergedException.conflict(
+                                "stream " + stream + " was recreated on the target but not on the source");
+                    }
+                    return ids(first).equals(ids(copied));
+                }));
     }
 
     private static List<Long> ids(List<StreamSegment> segments) {
@@ -222,6 +286,13 @@ final class StreamMirror {
             allBounds.forEach((id, bounds) -> lengths.put(id, bounds.end()));
             return new TargetSnapshot(new StreamEpoch(epoch, 0, current), lengths);
         });
+    }
+
+    /** A recreated scope may reuse the segment IDs, and the deletion of a scope begins by sealing its streams. */
+    private Future<Boolean> verifyAndExecute(TargetSnapshot state, SyncStep step) {
+        return step instanceof SyncStep.Idle
+                ? execute(state, step)
+                : continuity.verifyId(stream.scope()).compose(same -> execute(state, step));
     }
 
     private Future<Boolean> execute(TargetSnapshot state, SyncStep step) {
@@ -252,38 +323,100 @@ final class StreamMirror {
         }
         if (step instanceof SyncStep.Advance advance) {
             return EpochHistory.withCreationTime(source, stream, advance.next())
-                    .compose(next -> target.advance(stream, next).map(done -> {
-                        cachedState = state.advanceTo(next);
-                        return false;
-                    }));
-        }
-        if (step instanceof SyncStep.Seal && keepsOpen) {
-            return Future.succeededFuture(true);
+                    .compose(next -> advance(state, next))
+                    .map(false);
         }
         if (step instanceof SyncStep.Seal) {
-            return target.seal(stream).map(done -> {
-                cachedState = new TargetSnapshot(new StreamEpoch(state.epoch().number(), 0, List.of()), Map.of());
-                return true;
-            });
+            return isKeptOpen(state)
+                    .compose(isKeptOpen -> isKeptOpen ? Future.<Void>succeededFuture() : seal(state))
+                    .map(true);
         }
         return Future.succeededFuture(((SyncStep.Idle) step).isCaughtUp());
     }
 
+    private Future<Void> advance(TargetSnapshot state, StreamEpoch next) {
+        return isKeptOpen(state)
+                .compose(wasKeptOpen -> target.advance(stream, next).compose(done -> {
+                    cachedState = state.advanceTo(next);
+                    return wasKeptOpen || keepsOpen
+                            ? target.keepOpen(stream, lowestId(next), true)
+                            : Future.succeededFuture();
+                }));
+    }
+
+    /** Only the controller can tell a sealed stream from a byte stream whose writer has sealed its segment. */
+    private Future<Void> seal(TargetSnapshot state) {
+        return source.currentSegments(stream).compose(current -> {
+            if (current.isEmpty()) {
+                StreamEpoch sealed = new StreamEpoch(state.epoch().number(), 0, List.of());
+                return target.seal(stream).onSuccess(done -> cachedState = new TargetSnapshot(sealed, Map.of()));
+            }
+            return state.equals(stateWithSealedSegments)
+                    ? Future.succeededFuture()
+                    : BoundedFanOut.forEach(
+                                    state.epoch().segments(), segment -> target.sealSegment(stream, segment.id()))
+                            .onSuccess(done -> stateWithSealedSegments = state);
+        });
+    }
+
+    /**
+     * Seals an open source stream without sealing its copy. The target records this first, because after an interruption
+     * the source would look like a stream that its application has sealed.
+     */
+    Future<Void> sealSource() {
+        return source.currentSegments(stream).compose(current -> targetState().compose(state -> {
+            if (current.isEmpty() || state.isSealed()) {
+                return Future.succeededFuture();
+            }
+            long segment = lowestId(state.epoch());
+            return isKeptOpen(state).compose(wasKeptOpen -> {
+                keepsOpen = true;
+                return target.keepOpen(stream, segment, true).compose(done -> source.seal(stream)
+                        .recover(cause -> wasKeptOpen ? Future.failedFuture(cause) : onSealFailed(segment, cause)));
+            });
+        }));
+    }
+
+    /** Keeps the record if the seal may still take effect, because a copy that is sealed by mistake cannot be reopened. */
+    private Future<Void> onSealFailed(long segment, Throwable cause) {
+        if (MirrorFailureTracker.isTransient(MirrorLoop.toError(cause))) {
+            return Future.failedFuture(cause);
+        }
+        keepsOpen = false;
+        return target.keepOpen(stream, segment, false).transform(cleared -> Future.failedFuture(cause));
+    }
+
+    private Future<Boolean> isKeptOpen(TargetSnapshot state) {
+        return keepsOpen ? Future.succeededFuture(true) : target.isKeptOpen(stream, lowestId(state.epoch()));
+    }
+
+    private static long lowestId(StreamEpoch epoch) {
+        return ids(epoch.segments()).get(0);
+    }
+
     private Future<Long> copy(ByteRange range) {
-        return withinBudget(
+        return budget.run(
                         Math.min(range.bytes(), EventFrames.MAX_EVENT),
                         () -> target.append(stream, range, reader(source, range.segment())))
                 .onSuccess(end -> listener.onCopied(end - range.from()));
     }
 
-    private <T> Future<T> withinBudget(long bytes, Supplier<Future<T>> call) {
-        Promise<Void> granted = Promise.promise();
-        budget.reserve(bytes, granted::complete);
-        return granted.future().compose(ignored -> call.get()).onComplete(ignored -> budget.release(bytes));
-    }
-
     private ByteRangeReader reader(MirrorSource side, long segment) {
         return (from, maxBytes) -> side.read(stream, segment, from, maxBytes);
+    }
+
+    /** Returns whether the target has every event that the source has acknowledged. Copies no events. */
+    Future<Boolean> hasAllEvents() {
+        // In this order, a commit that finishes between the two requests is seen by the first.
+        return source.hasCommittingTransactions(stream)
+                .compose(isCommitting -> isCommitting ? Future.succeededFuture(false) : hasAllVisibleEvents());
+    }
+
+    private Future<Boolean> hasAllVisibleEvents() {
+        return targetState().compose(state -> pollSource().map(snapshot -> {
+            SyncStep next = SyncStep.next(state, snapshot);
+            return next instanceof SyncStep.Seal || (next instanceof SyncStep.Idle idle && idle.isCaughtUp());
+        }));
     }
 
     /** Fails with {@link ConflictException} unless the last bytes of each target segment match the source. */
@@ -312,32 +445,24 @@ final class StreamMirror {
     }
 
     private Future<Void> verifyTail(long segment, SegmentBounds original, SegmentBounds copy) {
+        if (copy.isSealed() && !original.isSealed()) {
+            return Future.failedFuture(SourceDivergedException.conflict("segment " + SegmentName.shortName(segment)
+                    + " in stream " + stream + " is sealed on the target but not on the source"));
+        }
         long to = Math.min(original.end(), copy.end());
         long from = Math.max(to - VERIFIED_TAIL_BYTES, Math.max(original.start(), copy.start()));
         if (from >= to) {
             return Future.succeededFuture();
         }
-        return withinBudget(2 * (to - from), () -> reader(source, segment)
+        return budget.run(2 * (to - from), () -> reader(source, segment)
                         .readAll(from, to)
                         .compose(sourceBytes -> reader(target.contents(), segment)
                                 .readAll(from, to)
                                 .map(sourceBytes::equals)))
                 .compose(isSame -> isSame
                         ? Future.succeededFuture()
-                        : Future.failedFuture(divergedError("last bytes of segment " + SegmentName.shortName(segment)
-                                + " in stream " + stream + " differ between source and target")));
-    }
-
-    /** Returns the source's mark, if set. Only single-segment streams can have a mark. */
-    Future<Optional<Long>> mark() {
-        return targetState()
-                .compose(state -> state.epoch().segments().size() == 1
-                        ? source.mark(stream, state.epoch().segments().get(0).id())
-                                .map(mark -> mark == Long.MIN_VALUE ? Optional.<Long>empty() : Optional.of(mark))
-                                // The segment may have been deleted even though the stream still exists.
-                                .recover(cause -> cause instanceof NotFoundException
-                                        ? Future.succeededFuture(Optional.empty())
-                                        : Future.failedFuture(cause))
-                        : Future.succeededFuture(Optional.empty()));
+                        : Future.failedFuture(SourceDivergedException.conflict(
+                                "last bytes of segment " + SegmentName.shortName(segment) + " in stream " + stream
+                                        + " differ between source and target")));
     }
 }

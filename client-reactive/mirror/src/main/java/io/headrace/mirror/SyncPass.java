@@ -2,25 +2,27 @@
 package io.headrace.mirror;
 
 import io.headrace.client.ConflictException;
+import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
-import io.headrace.client.StreamConfiguration;
+import io.headrace.client.RejectedException;
 import io.headrace.client.StreamName;
-import io.headrace.client.TableName;
 import io.headrace.client.spi.mirror.GroupDefinition;
+import io.headrace.client.spi.mirror.MirrorLoop;
 import io.headrace.client.spi.mirror.MirrorSource;
 import io.headrace.client.spi.mirror.MirrorTarget;
 import io.headrace.codecs.name.Names;
-import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /**
  * One sync pass, which brings the target up to date with the source as of the start of the pass. Stream data is copied
@@ -30,19 +32,20 @@ import java.util.function.Supplier;
  * <ol>
  *   <li>Capture each stream's head, mark and configuration.
  *   <li>Capture the bounds of the internal streams, which hold reader group state and watermarks.
- *   <li>List streams and tables, and start mirroring new ones.
+ *   <li>List streams, and start mirroring new ones.
  *   <li>Wait for the target to catch up with the source's current data, then apply the captured state in reverse order.
- *   <li>Delete streams and tables that were missing from the source in both this pass and the previous one.
+ *   <li>Synchronize the tables.
+ *   <li>Delete streams that were missing from the source in both this pass and the previous one.
  * </ol>
  *
- * <p>As a result, no position on the target points beyond its data or into truncated data. Confined to the event loop.
+ * <p>As a result, no position on the target points beyond its data or into truncated data. If a stream fails, the pass
+ * continues without it, its watermarks and its reader groups, and does not truncate the streams that those groups
+ * read. If any stream has diverged, the pass ends before it applies metadata. Confined to the event loop.
  */
 final class SyncPass {
-    private record CapturedMetadata(Map<Long, Long> head, Optional<Long> mark, StreamConfiguration settings) {}
-
     /** Metadata already applied to the target, used to skip redundant updates. */
     static final class AppliedMetadata {
-        private final Map<StreamName, CapturedMetadata> metadata = new HashMap<>();
+        private final Map<StreamName, StreamMetadataSnapshot> metadata = new HashMap<>();
         private final Map<StreamName, GroupDefinition> groups = new HashMap<>();
     }
 
@@ -50,43 +53,123 @@ final class SyncPass {
     private final MirrorSource source;
     private final MirrorTarget target;
     private final AppliedMetadata applied;
-    private final Map<StreamName, CapturedMetadata> metadata = new HashMap<>();
+    private final Map<StreamName, StreamMetadataSnapshot> metadata = new HashMap<>();
     private final Map<StreamName, SourceSnapshot> snapshots = new HashMap<>();
     private final Map<StreamName, GroupDefinition> groups = new HashMap<>();
     private final Set<StreamName> copied = new HashSet<>();
-    private final Set<Object> targetOnly = new HashSet<>();
-    private final Set<String> changedTables = new TreeSet<>();
+    private final Set<StreamName> targetOnly = new HashSet<>();
+    private final Set<String> changed = new TreeSet<>();
+    private final PassFailures failures;
 
-    SyncPass(MirrorRegistry registry, AppliedMetadata applied) {
+    /** The streams in which an outdated reader group on the target may have positions. */
+    private final Set<String> retained = new HashSet<>();
+
+    SyncPass(MirrorRegistry registry, AppliedMetadata applied, PassFailures failures) {
+        this.failures = failures;
         this.registry = registry;
         this.source = registry.source;
         this.target = registry.target;
         this.applied = applied;
     }
 
-    /** Runs the pass and returns the names of the tables that changed. */
+    /**
+     * Runs the pass and returns the names of changed tables, deleted streams and streams with unfinished commits. Fails
+     * only if a server is unavailable or the source has diverged or lost a scope.
+     */
     Future<Set<String>> run(List<String> scopes) {
-        return BoundedFanOut.forEach(registry.streams(), this::captureMetadata)
-                .compose(done -> BoundedFanOut.forEach(registry.internalStreams.values(), this::captureInternalStream))
-                .compose(done -> BoundedFanOut.forEach(scopes, scope -> registry.discover(scope, targetOnly)))
-                .compose(listed -> Future.all(registry.followers.values().stream()
-                        .map(StreamFollower::awaitCaughtUp)
-                        .toList()))
-                .compose(all -> BoundedFanOut.forEach(snapshots.keySet(), this::copyInternalStream))
-                .compose(all -> BoundedFanOut.forEach(groups.keySet(), this::copyGroup))
-                .compose(done -> BoundedFanOut.forEach(metadata.keySet(), this::applyMetadata))
-                .compose(done -> BoundedFanOut.forEach(registry.tables.values(), this::syncTable))
-                .compose(done -> BoundedFanOut.forEach(targetOnly, this::delete))
-                .compose(done -> target.complete())
+        return forEach(registry.streams().stream().map(StreamMirror::stream).toList(), this::captureMetadata)
+                .compose(done -> BoundedFanOut.forEach(
+                        registry.internalStreams.values(),
+                        mirror -> failures.attempt(mirror.stream().toString(), () -> captureInternalStream(mirror))))
+                .compose(done -> BoundedFanOut.forEach(scopes, this::discover))
+                .compose(listed -> forEach(registry.followers.keySet(), this::detectCommits))
+                .compose(listed -> awaitFollowers())
+                .compose(done -> registry.requireNotDiverged(targetOnly))
+                .compose(all -> copyInternalStreams())
+                .compose(done -> registry.requireNotDiverged(targetOnly))
+                .compose(all -> forEach(groups.keySet(), this::copyGroup))
+                .compose(done -> BoundedFanOut.forEach(registry.internalStreams.keySet(), this::retainIfGroupFailed))
+                .compose(done -> forEach(metadata.keySet(), this::applyMetadata))
+                .compose(done -> syncTables())
+                .compose(done -> registry.requireNotDiverged(targetOnly))
+                .compose(done -> BoundedFanOut.forEach(scopes, this::verifyBeforeDeleting))
+                .compose(done -> forEach(targetOnly, this::delete))
                 .map(done -> {
                     registry.targetOnly.clear();
                     registry.targetOnly.addAll(targetOnly);
-                    return changedTables;
+                    scopes.forEach(this::reportIncompleteSource);
+                    return changed;
                 });
     }
 
+    private Future<Void> forEach(Collection<StreamName> streams, Function<StreamName, Future<Void>> call) {
+        return BoundedFanOut.forEach(streams, stream -> failures.attempt(stream.toString(), () -> call.apply(stream)));
+    }
+
+    private Future<Void> discover(String scope) {
+        return registry.continuity
+                .verifyId(scope)
+                .compose(done -> registry.discover(scope, targetOnly))
+                .recover(cause -> {
+                    HeadraceException error = MirrorLoop.toError(cause);
+                    if (error.isRetryable() || error instanceof ConflictException) {
+                        return Future.failedFuture(error);
+                    }
+                    failures.add(scope, new RejectedException("cannot list streams: " + error.getMessage()));
+                    return Future.succeededFuture();
+                });
+    }
+
+    /** Counts an unfinished commit as a write. Ignores failures, because a release repeats the check. */
+    private Future<Void> detectCommits(StreamName stream) {
+        return source.hasCommittingTransactions(stream)
+                .otherwise(false)
+                .map(isCommitting -> isCommitting && changed.add(stream.toString()))
+                .mapEmpty();
+    }
+
+    /** Waits for the user streams, and excludes the internal streams that refer to failed ones. */
+    private Future<Void> awaitFollowers() {
+        List<Future<Void>> caughtUp = new ArrayList<>();
+        // Streams that have already failed are awaited too, because only the follower can detect divergence.
+        registry.followers.forEach(
+                (stream, follower) -> caughtUp.add(follower.awaitCaughtUp().recover(cause -> {
+                    failures.add(stream.toString(), MirrorLoop.toError(cause));
+                    return Future.succeededFuture();
+                })));
+        return Future.all(caughtUp).map(all -> {
+            for (StreamName stream : registry.followers.keySet()) {
+                failures.requireCopied(stream.scope() + '/' + Names.markStream(stream.name()), stream.toString());
+            }
+            groups.forEach((state, group) -> group.settings()
+                    .streams()
+                    .keySet()
+                    .forEach(stream -> failures.requireCopied(state.toString(), stream)));
+            // A stream that is about to be deleted no longer needs to be copied.
+            targetOnly.stream()
+                    .filter(registry.targetOnly::contains)
+                    .forEach(stream -> failures.remove(stream.toString()));
+            return null;
+        });
+    }
+
+    private Future<Void> syncTables() {
+        return BoundedFanOut.forEach(
+                registry.tables,
+                tables -> tables.sync(failures).map(changed::addAll).mapEmpty());
+    }
+
+    private void reportIncompleteSource(String scope) {
+        for (String resource : source.incomplete(scope)) {
+            failures.add(
+                    resource,
+                    new RejectedException("archive is incomplete: the latest backup failed to copy this; to accept"
+                            + " what the archive has, run \"headrace mirror release --source-lost\""));
+        }
+    }
+
     /** Passes the result to a consumer, unless the requested resource has been deleted. */
-    private static <T> Future<Void> ifExists(Future<T> result, Consumer<T> consumer) {
+    static <T> Future<Void> ifExists(Future<T> result, Consumer<T> consumer) {
         return result.<Void>map(found -> {
                     consumer.accept(found);
                     return null;
@@ -95,16 +178,8 @@ final class SyncPass {
                         cause instanceof NotFoundException ? Future.succeededFuture() : Future.failedFuture(cause));
     }
 
-    /**
-     * Captures a stream's metadata. Reads the compaction mark after the head, because writers advance the mark before
-     * truncating.
-     */
-    private Future<Void> captureMetadata(StreamMirror mirror) {
-        StreamName stream = mirror.stream();
-        return ifExists(
-                source.head(stream).compose(head -> source.configuration(stream)
-                        .compose(settings -> mirror.mark().map(mark -> new CapturedMetadata(head, mark, settings)))),
-                captured -> metadata.put(stream, captured));
+    private Future<Void> captureMetadata(StreamName stream) {
+        return ifExists(StreamMetadataSnapshot.capture(source, stream), captured -> metadata.put(stream, captured));
     }
 
     private Future<Void> captureInternalStream(StreamMirror mirror) {
@@ -114,6 +189,14 @@ final class SyncPass {
                 ? snapshot.compose(done -> ifExists(
                         source.group(stream.scope(), Names.groupOf(stream.name())), group -> groups.put(stream, group)))
                 : snapshot;
+    }
+
+    /** Copies mark streams last, because replacing a recreated stream also deletes its mark stream. */
+    private Future<Void> copyInternalStreams() {
+        List<StreamName> marks = new ArrayList<>();
+        List<StreamName> others = new ArrayList<>();
+        snapshots.keySet().forEach(stream -> (Names.isMarkStream(stream.name()) ? marks : others).add(stream));
+        return forEach(others, this::copyInternalStream).compose(done -> forEach(marks, this::copyInternalStream));
     }
 
     private Future<Void> copyInternalStream(StreamName stream) {
@@ -136,68 +219,55 @@ final class SyncPass {
                         .onSuccess(done -> applied.groups.put(stream, group));
     }
 
-    private Future<Void> applyMetadata(StreamName stream) {
-        CapturedMetadata captured = metadata.get(stream);
-        CapturedMetadata last = applied.metadata.get(stream);
-        if (captured == null || captured.equals(last)) {
+    private Future<Void> retainIfGroupFailed(StreamName state) {
+        if (!Names.isReaderGroupStream(state.name()) || !failures.hasFailed(state.toString())) {
             return Future.succeededFuture();
         }
-        boolean isConfigured = last != null && last.settings().equals(captured.settings());
-        boolean isUntruncated = captured.head().entrySet().stream()
-                .allMatch(entry -> SegmentName.epochOf(entry.getKey()) == 0 && entry.getValue() == 0);
+        Future<GroupDefinition> outdated = target.contents().group(state.scope(), Names.groupOf(state.name()));
         return ifExists(
-                unless(isConfigured, () -> target.configure(stream, captured.settings()))
-                        .compose(done -> unless(
-                                captured.mark().isEmpty(),
-                                () -> applyMark(stream, captured.mark().get())))
-                        .compose(done -> unless(isUntruncated, () -> target.truncate(stream, captured.head()))),
+                        outdated,
+                        group -> retained.addAll(group.settings().streams().keySet()))
+                .recover(cause -> {
+                    // Without its definition, the group may read any stream.
+                    registry.followers.keySet().forEach(stream -> retained.add(stream.toString()));
+                    return Future.succeededFuture();
+                });
+    }
+
+    private Future<Void> applyMetadata(StreamName stream) {
+        StreamMetadataSnapshot full = Objects.requireNonNull(metadata.get(stream));
+        StreamMetadataSnapshot captured = retained.contains(stream.toString()) ? full.withoutTruncation() : full;
+        if (Names.isInternalName(stream.name()) && !copied.contains(stream)) {
+            return Future.succeededFuture();
+        }
+        return ifExists(
+                captured.applyTo(target, stream, applied.metadata.get(stream)),
                 done -> applied.metadata.put(stream, captured));
     }
 
-    private static Future<Void> unless(boolean isDone, Supplier<Future<Void>> call) {
-        return isDone ? Future.succeededFuture() : call.get();
+    private Future<Void> verifyBeforeDeleting(String scope) {
+        boolean deletes = targetOnly.stream()
+                .anyMatch(stream -> stream.scope().equals(scope) && !registry.foreign.contains(stream));
+        return deletes && !failures.hasFailed(scope) ? registry.continuity.verify(scope) : Future.succeededFuture();
     }
 
-    private Future<Void> applyMark(StreamName stream, long mark) {
-        return target.contents()
-                .currentSegments(stream)
-                .compose(segments -> unless(
-                        segments.size() != 1,
-                        () -> target.setMark(stream, segments.get(0).id(), mark)));
-    }
-
-    private Future<Void> syncTable(TableMirror table) {
-        return table.sync().map(differed -> {
-            if (differed) {
-                changedTables.add(table.table().toString());
-            }
-            return null;
-        });
-    }
-
-    private Future<Void> delete(Object item) {
-        if (!registry.targetOnly.contains(item) || registry.foreign.contains(item)) {
+    private Future<Void> delete(StreamName stream) {
+        if (registry.foreign.contains(stream)) {
             return Future.succeededFuture();
         }
-        Future<Void> deleted = item instanceof StreamName stream ? delete(stream) : delete((TableName) item);
-        return deleted.recover(cause -> {
+        if (!registry.targetOnly.contains(stream)) {
+            changed.add(stream.toString());
+            return Future.succeededFuture();
+        }
+        registry.remove(stream);
+        applied.metadata.remove(stream);
+        applied.groups.remove(stream);
+        return target.delete(stream).recover(cause -> {
             if (cause instanceof ConflictException) {
-                registry.foreign.add(item);
+                registry.foreign.add(stream);
                 return Future.succeededFuture();
             }
             return Future.failedFuture(cause);
         });
-    }
-
-    private Future<Void> delete(TableName table) {
-        registry.tables.remove(table);
-        return target.deleteTable(table);
-    }
-
-    private Future<Void> delete(StreamName stream) {
-        registry.remove(stream);
-        applied.metadata.remove(stream);
-        applied.groups.remove(stream);
-        return target.delete(stream);
     }
 }

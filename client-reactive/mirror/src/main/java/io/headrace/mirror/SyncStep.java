@@ -35,7 +35,7 @@ sealed interface SyncStep {
     /** Advances to the next epoch once the segments it replaces are fully copied. */
     record Advance(StreamEpoch next) implements SyncStep {}
 
-    /** Seals the target once a sealed source stream is fully copied. */
+    /** Seals the target stream, or only its segments, once all source segments are sealed and fully copied. */
     record Seal() implements SyncStep {}
 
     /** Does nothing until the source changes. */
@@ -62,10 +62,9 @@ sealed interface SyncStep {
             }
             long length = target.lengths().getOrDefault(id, 0L);
             if (bounds.end() < length) {
-                throw new ConflictException("segment " + SegmentName.shortName(id) + " has length " + length
+                throw SourceDivergedException.conflict("segment " + SegmentName.shortName(id) + " has length " + length
                         + " on the target but " + bounds.end()
-                        + " on the source: the target was copied from a different source, or the source has lost"
-                        + " data");
+                        + " on the source");
             }
             SegmentStatus status = ReadFrontier.inspect(length, Optional.of(bounds));
             if (status instanceof SegmentStatus.DataLost lost) {

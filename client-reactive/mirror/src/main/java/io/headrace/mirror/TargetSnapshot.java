@@ -48,4 +48,9 @@ record TargetSnapshot(StreamEpoch epoch, Map<Long, Long> lengths) {
     boolean isSealed() {
         return epoch.segments().isEmpty();
     }
+
+    /** Returns whether the stream was never written, scaled or sealed. */
+    boolean isUnused() {
+        return !isSealed() && epoch.number() == 0 && lengths.values().stream().allMatch(length -> length == 0);
+    }
 }

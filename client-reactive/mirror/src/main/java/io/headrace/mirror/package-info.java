@@ -14,8 +14,14 @@
  *       after its predecessors and always ends at an event boundary. Parallel segments are copied independently, so a
  *       transaction may be only partially copied. Reader positions are copied after the data they refer to; see
  *       {@link io.headrace.mirror.SyncPass}.
- *   <li><b>Memory is bounded</b> by a single {@link io.headrace.codecs.flow.ByteBudget}, regardless of the number of
- *       streams.
+ *   <li><b>Only the mirror writes to the target</b> until the release, and never afterwards. The target enforces this
+ *       for streams and tables, so the mirror cannot overwrite an acknowledged write.
+ *   <li><b>The loss of a scope is not copied.</b> {@link io.headrace.mirror.ContinuityGuard} stops the mirror if the
+ *       source scope was recreated or its server was wiped.
+ *   <li><b>Failures are isolated.</b> A stream or table that cannot be copied delays only what refers to it
+ *       ({@link io.headrace.mirror.PassFailures}). An archive records the omission, and a release refuses to proceed.
+ *   <li><b>Omissions are announced</b> by {@link io.headrace.mirror.PreflightCheck} before anything is copied.
+ *   <li><b>Memory is limited</b> by one {@link io.headrace.mirror.CopyBudget} for all streams and one for all tables.
  * </ul>
  *
  * <p>{@link io.headrace.client.spi.mirror.MirrorSource} and {@link io.headrace.client.spi.mirror.MirrorTarget} are the two

@@ -6,32 +6,40 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ConflictException;
+import io.headrace.client.HeadraceException;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
-import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
 import io.headrace.client.spi.mirror.ByteRange;
 import io.headrace.client.spi.mirror.ByteRangeReader;
 import io.headrace.client.spi.mirror.MirrorSource;
 import io.headrace.client.spi.mirror.MirrorTarget;
 import io.headrace.client.spi.mirror.StreamEpoch;
+import io.headrace.codecs.control.KeyValueTableConfig;
+import io.headrace.codecs.control.archive.ArchivePoint;
+import io.headrace.codecs.control.archive.ArchivedEntries;
+import io.headrace.codecs.control.archive.ArchivedPage;
+import io.headrace.codecs.control.archive.ArchivedTable;
 import io.headrace.codecs.name.SegmentName;
-import io.headrace.codecs.wire.TableRequest.TableEntry;
-import io.headrace.codecs.wire.TableRequest.TableKey;
 import io.headrace.mirror.archive.ArchiveSource;
 import io.headrace.mirror.archive.ArchiveTarget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
+import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** Tests archive contents after concurrent backups, interrupted backups and backups written by an older version. */
 final class ArchiveTest {
     private static final StreamName STREAM = new StreamName("shop", "orders");
+
+    private static final String FIRST_POINT = "points/0000000001";
 
     private final InMemoryArchiveStorage storage = new InMemoryArchiveStorage();
 
@@ -83,7 +91,9 @@ final class ArchiveTest {
                 STREAM, new ByteRange(0, 4, 7), (from, maxBytes) -> Future.succeededFuture(bytes("two"))));
         resultOf(backup.complete());
         assertThat(restore()).isEqualTo("one two");
-        assertThat(storage.chunks).as("one restore point and two data files").hasSize(3);
+        assertThat(storage.chunks)
+                .as("one restore point, its marker and two data files")
+                .hasSize(4);
     }
 
     /** The cut includes the merged segment only to cover the key range of a fully deleted segment. */
@@ -121,32 +131,107 @@ final class ArchiveTest {
     }
 
     @Test
+    void repeatsInterruptedFirstBackup() {
+        startBackup("killed");
+        resultOf(startBackup("one").complete());
+        assertThat(restore()).isEqualTo("one");
+    }
+
+    @Test
     void deletesOrphanedFilesOnNextBackup() {
         resultOf(startBackup("one ").complete());
         startBackup("killed");
         resultOf(startBackup("two").complete());
         assertThat(restore()).isEqualTo("one two");
-        assertThat(storage.chunks).as("one restore point and two data files").hasSize(3);
+        assertThat(storage.chunks)
+                .as("one restore point, its marker and two data files")
+                .hasSize(4);
     }
 
     /** Version 0.1.0 used the source's segment ID, which is 1 for a recreated table. */
     @Test
     void ignoresStaleTableSegmentsInLegacyArchive() {
-        TableName table = new TableName("shop", "prices");
-        MirrorTarget backup = open();
-        resultOf(backup.createTable(table, new TableConfiguration(1, 1, 0, 0)));
+        ArchivedTable.Builder table = ArchivedTable.newBuilder()
+                .setConfiguration(KeyValueTableConfig.newBuilder()
+                        .setScope("shop")
+                        .setKvtName("prices")
+                        .setPartitionCount(1)
+                        .setPrimaryKeyLength(1));
         for (int segment = 0; segment < 2; segment++) {
-            TableEntry entry = new TableEntry(new TableKey(bytes("k"), 0), bytes("of segment " + segment));
-            resultOf(backup.copy(
-                    table, segment, from -> Future.succeededFuture(from.length == 0 ? List.of(entry) : List.of())));
+            byte[] entry = {6, 0x0a, 1, 'k', 0x12, 1, (byte) ('0' + segment)};
+            storage.chunks.put("data/run/" + segment, entry);
+            table.putSegments(
+                    segment,
+                    ArchivedEntries.newBuilder()
+                            .addPages(ArchivedPage.newBuilder()
+                                    .setFile("data/run/" + segment)
+                                    .setLength(entry.length))
+                            .build());
         }
-        resultOf(backup.complete());
+        storage.chunks.put(
+                FIRST_POINT,
+                ArchivePoint.newBuilder()
+                        .setFormat(1)
+                        .setMirror(new UUID(0, 1).toString())
+                        .addTables(table)
+                        .build()
+                        .toByteArray());
 
         MirrorSource archive = resultOf(ArchiveSource.open(storage, Runnable::run));
-        assertThat(resultOf(archive.segments(table))).containsExactly(0L);
-        assertThat(resultOf(archive.entries(table, 0, new byte[0])))
+
+        String segment = "shop/prices_kvtable/0.#epoch.0";
+        assertThat(resultOf(archive.segments(new TableName("shop", "prices")))).containsExactly(segment);
+        assertThat(resultOf(archive.entries(segment, resultOf(archive.tableState(segment)))
+                        .next()))
                 .extracting(entry -> entry.value().toString(UTF_8))
-                .containsExactly("of segment 1");
+                .containsExactly("1");
+    }
+
+    @Test
+    void continuesArchiveWithoutChecksums() throws IOException {
+        resultOf(startBackup("one ").complete());
+        ArchivePoint.Builder point = ArchivePoint.parseFrom(storage.chunks.get(FIRST_POINT)).toBuilder()
+                .setFormat(1)
+                .clearChecksum();
+        point.getStreamsBuilder(0).getSegmentsBuilder(0).getPiecesBuilder(0).clearChecksums();
+        storage.chunks.put(FIRST_POINT, point.build().toByteArray());
+        assertThat(restore()).isEqualTo("one ");
+        assertThat(resultOf(ArchiveSource.open(storage, Runnable::run)).omissions())
+                .singleElement()
+                .asString()
+                .contains("lacks table segments");
+
+        resultOf(startBackup("two").complete());
+
+        assertThat(restore()).isEqualTo("one two");
+    }
+
+    @Test
+    void rejectsEveryTruncationAndBitFlipOfRestorePoint() {
+        resultOf(startBackup("one").complete());
+        byte[] point = Objects.requireNonNull(storage.chunks.get(FIRST_POINT));
+        for (int bit = 0; bit < 8 * point.length; bit++) {
+            byte[] flipped = point.clone();
+            flipped[bit / 8] ^= (byte) (1 << (bit % 8));
+            for (byte[] damaged : List.of(flipped, Arrays.copyOf(point, bit / 8))) {
+                storage.chunks.put(FIRST_POINT, damaged);
+                assertThat(ArchiveSource.open(storage, Runnable::run).cause())
+                        .as("bit %d", bit)
+                        .isInstanceOf(HeadraceException.class);
+            }
+        }
+    }
+
+    @Test
+    void verifiesOnlyTheBlocksThatAreRead() {
+        resultOf(startBackup("0123456789".repeat(60_000)).complete());
+        Objects.requireNonNull(storage.chunks.get(storage.chunks.firstKey()))[599_999] = 'x';
+
+        MirrorSource archive = resultOf(ArchiveSource.open(storage, Runnable::run));
+
+        assertThat(resultOf(archive.read(STREAM, 0, 262_141, 6)).toString(UTF_8))
+                .isEqualTo("123456");
+        assertThat(archive.read(STREAM, 0, 590_000, 1).cause()).hasMessageContaining("does not match its checksum");
     }
 
     @Test

@@ -14,7 +14,6 @@ import io.headrace.client.spi.mirror.ByteRangeReader;
 import io.headrace.client.spi.mirror.MirrorSource;
 import io.headrace.client.spi.mirror.MirrorTarget;
 import io.headrace.client.spi.mirror.StreamEpoch;
-import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.mirror.archive.ArchiveTarget;
 import io.netty.buffer.ByteBuf;
@@ -37,19 +36,7 @@ final class StreamMirrorTest {
     private static final StreamName STREAM = new StreamName("shop", "orders");
     private static final int SEEDS = 400;
 
-    private static final MirrorListener NO_OP_LISTENER = new MirrorListener() {
-        @Override
-        public void onCopied(long bytes) {}
-
-        @Override
-        public void onDataLost(StreamName stream, long bytes) {}
-
-        @Override
-        public void onTransientFailure(String resource, String reason) {}
-
-        @Override
-        public void onPersistentFailure(String resource, String reason) {}
-    };
+    private static final MirrorListener NO_OP_LISTENER = new MirrorListener() {};
 
     private final List<Callable<Object>> late = new ArrayList<>();
 
@@ -88,6 +75,7 @@ final class StreamMirrorTest {
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
     void replacesCopyOfRecreatedStream(boolean isCopySealed, boolean isNewStreamSealed) {
         MirrorTarget origin = archive();
+        resultOf(origin.createScope(STREAM.scope()));
         MirrorTarget target = archive();
         StreamMirror mirror = mirror(origin, target);
         resultOf(origin.createStream(STREAM, StreamConfiguration.fixed(1), List.of(epoch(0))));
@@ -155,7 +143,9 @@ final class StreamMirrorTest {
     }
 
     private static StreamMirror mirror(MirrorTarget origin, MirrorTarget target) {
-        return new StreamMirror(STREAM, origin.contents(), target, new ByteBudget(1000), NO_OP_LISTENER, false);
+        CopyBudget budget = new CopyBudget(1000);
+        ContinuityGuard continuity = new ContinuityGuard(origin.contents(), target, budget);
+        return new StreamMirror(STREAM, origin.contents(), target, budget, NO_OP_LISTENER, continuity, () -> {});
     }
 
     /**

@@ -76,6 +76,11 @@ public final class Names {
         return stream.startsWith(MARK);
     }
 
+    /** Returns whether the stream component of a segment name refers to a key-value table. */
+    public static boolean isTableStream(String stream) {
+        return stream.endsWith(TABLE_SUFFIX);
+    }
+
     /** Returns the stream component of a key-value table's segment names. */
     public static String tableStream(String table) {
         return table + TABLE_SUFFIX;

@@ -48,4 +48,7 @@ public sealed interface InternalSegmentCommand extends SegmentCommand.Internal {
             turn.executeLater(new StorageTask(task), ReplyTo.ifLost(reason -> onRejected.run()));
         }
     }
+
+    /** Continues a listing once the segments that changed up to sequence number {@code changes} have rows. */
+    record ResumeListing(SegmentCommand.ListTables command, long changes) implements InternalSegmentCommand {}
 }

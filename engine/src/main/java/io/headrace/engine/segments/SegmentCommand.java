@@ -52,6 +52,37 @@ public sealed interface SegmentCommand {
     /** Opens a mirrored segment to all writers. Has no effect unless the segment belongs to the given mirror. */
     record Release(String segment, UUID mirror) implements SegmentCommand {}
 
+    /**
+     * Reserves an empty table segment for a mirror until {@link Release}. Rejected if another mirror owns the segment,
+     * or if this mirror has released it.
+     *
+     * @param adopt whether to accept a segment with entries
+     */
+    record ClaimTable(String segment, UUID mirror, boolean adopt) implements SegmentCommand {}
+
+    /**
+     * Executes a {@link Seal}, {@link UpdateAttribute} or {@link DeleteTable} for a mirror. Rejected unless the mirror
+     * owns the segment. Attributes can be updated even if the segment is sealed.
+     */
+    record MirrorCall(UUID mirror, SegmentCommand command) implements SegmentCommand {
+        @Override
+        public String segment() {
+            return command.segment();
+        }
+    }
+
+    /**
+     * Lists some of the partition's table segments that are in a scope but belong to no key-value table.
+     *
+     * @param after empty for the first step, then {@link SegmentReply.TableNames#next}
+     */
+    record ListTables(String scope, String after) implements SegmentCommand {
+        @Override
+        public String segment() {
+            return "";
+        }
+    }
+
     /** Creates a segment that is deleted when {@code connection} closes. The listener generates the name. */
     record CreateTransient(String segment, long connection) implements SegmentCommand {}
 

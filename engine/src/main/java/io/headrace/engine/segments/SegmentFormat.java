@@ -7,6 +7,7 @@ import io.headrace.engine.state.Varint;
 import io.headrace.engine.tables.Table;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,21 @@ final class SegmentFormat {
         }
         write(segment, firstPiece, out);
         segment.times.write(out);
+    }
+
+    /** Returns an upper bound for the number of leading row bytes that {@link #isTable} reads. */
+    static int headerBytes(int nameBytes) {
+        return nameBytes + 32;
+    }
+
+    /** Returns whether the row, or its header, belongs to a table segment. */
+    static boolean isTable(byte[] row) {
+        ByteBuf in = Unpooled.wrappedBuffer(row).skipBytes(1);
+        if (Varint.read(in) > 0) {
+            return false; // Tables have no pieces.
+        }
+        in.skipBytes(Math.toIntExact(Varint.read(in)));
+        return (in.readUnsignedByte() & TABLE) != 0;
     }
 
     /** Returns whether some of the segment's pieces are stored in separate page rows. */

@@ -82,6 +82,14 @@ public sealed interface SegmentReply {
      */
     record DamageList(List<DamagedRange> ranges, long chunkBytes) implements SegmentReply {}
 
+    /**
+     * One step of a table segment listing.
+     *
+     * @param names the qualified names; may be empty before the end
+     * @param next the position of the next step, or empty at the end
+     */
+    record TableNames(List<String> names, String next) implements SegmentReply {}
+
     record Attribute(long value) implements SegmentReply {}
 
     /**

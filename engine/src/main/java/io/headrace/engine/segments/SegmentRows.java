@@ -1,15 +1,23 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.codecs.name.Names;
+import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.state.ByteMap;
 import io.headrace.engine.state.ByteScan;
 import io.headrace.engine.state.LayeredState;
+import io.headrace.engine.state.NotInMemory;
+import io.headrace.engine.state.ScanLimitReached;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +39,8 @@ public final class SegmentRows {
     static final int MEASURED = 0b1000;
 
     private static final int MAX_ROWS_PER_SCAN = 256;
+    private static final int MAX_NAME_BYTES_PER_SCAN = 8 << 10;
+    private static final int MAX_REMOVED_PER_SCAN = 10_000;
 
     private final LayeredState state;
     private final ByteMap names;
@@ -170,6 +180,49 @@ public final class SegmentRows {
             }
             return new ScanResult(0, next);
         }
+    }
+
+    /**
+     * Scans a bounded number of names for table segments. Reads only row headers, so that a listing does not fill the
+     * segment cache.
+     */
+    SegmentReply.TableNames listTables(String scope, String after) {
+        Map<String, byte[]> candidates = new LinkedHashMap<>();
+        String next = scanNames(scope + '/', after, candidates);
+        int headerBytes = SegmentFormat.headerBytes(candidates.keySet().stream()
+                .mapToInt(ByteBufUtil::utf8Bytes)
+                .max()
+                .orElse(0));
+        segments.requireLoaded(candidates.values(), headerBytes);
+        candidates
+                .values()
+                .removeIf(id -> !SegmentFormat.isTable(Objects.requireNonNull(segments.head(id, headerBytes))));
+        return new SegmentReply.TableNames(List.copyOf(candidates.keySet()), next);
+    }
+
+    /** Collects the row keys of segments outside key-value tables. Returns the last name scanned, or "" at the end. */
+    private String scanNames(String prefix, String after, Map<String, byte[]> found) {
+        String last = "";
+        try (ByteScan scan = names.scan(key(after.isEmpty() ? prefix : after + '\0'), MAX_REMOVED_PER_SCAN)) {
+            for (int bytes = 0; bytes < MAX_NAME_BYTES_PER_SCAN; bytes += scan.key().length) {
+                last = scan.next() ? new String(scan.key(), StandardCharsets.UTF_8) : "";
+                if (!last.startsWith(prefix)) {
+                    return "";
+                }
+                if (SegmentName.parse(last)
+                        .filter(name -> Names.isTableStream(name.stream()))
+                        .isEmpty()) {
+                    found.put(last, scan.value());
+                }
+            }
+        } catch (ScanLimitReached end) {
+            last = new String(end.key(), StandardCharsets.UTF_8);
+        } catch (NotInMemory miss) {
+            if (last.isEmpty()) {
+                throw miss;
+            }
+        }
+        return last.startsWith(prefix) ? last : "";
     }
 
     /** Returns the lowest stored segment ID greater than {@code id}, or 0 if there is none. */

@@ -48,6 +48,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     private final @Nullable TieringManager tiering;
     private final SegmentAppendHandler appends;
     private final TableSegmentHandler tables;
+    private final MirroredSegmentHandler mirrored;
 
     /** Creates a state machine without load reporting or long-term storage. */
     public SegmentsMachine(ByteBufAllocator allocator) {
@@ -84,6 +85,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         this.merges = new SegmentMergeHandler(state, connections, reads, loads, tiering);
         this.appends = new SegmentAppendHandler(connections, loads, reads, tiering);
         this.tables = new TableSegmentHandler(state);
+        this.mirrored = new MirroredSegmentHandler(state, reads, loads);
         registerHandlers();
     }
 
@@ -91,15 +93,9 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     public void execute(
             SegmentCommand command, ReplyTo<? super SegmentReply> replyTo, Turn<SegmentCommand, SegmentReply> turn) {
         state.trim(EVICTION_CHECKS_PER_COMMAND, turn.committedFrame());
-        // The mirror seals and truncates through workflows, whose commands are wrapped and bypass this check.
-        if (command instanceof SegmentCommand.Seal || command instanceof SegmentCommand.Truncate) {
-            Segment segment = state.find(command.segment());
-            if (segment != null && segment.mirror != null && !segment.sealed) {
-                turn.replyAfter(segment.lastChangeFrame, replyTo, new SegmentReply.Mirrored(segment.name));
-                return;
-            }
+        if (!mirrored.rejectIfMirrored(command, replyTo, turn)) {
+            commands.execute(command, replyTo, turn);
         }
-        commands.execute(command, replyTo, turn);
     }
 
     @Override
@@ -115,6 +111,8 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
                 (create, replyTo, turn) -> create(record(create.create(), turn), create.mirror(), replyTo, turn));
         commands.put(SegmentCommand.CreateTransient.class, this::createTransient);
         commands.put(SegmentCommand.CreateTable.class, tables::create);
+        commands.put(SegmentCommand.ListTables.class, tables::list);
+        commands.put(InternalSegmentCommand.ResumeListing.class, tables::resumeListing);
         commands.put(SegmentCommand.Merge.class, merges::merge);
         commands.put(SegmentCommand.MergeBatch.class, merges::mergeBatch);
         commands.put(SegmentCommand.WorkflowCall.class, this::executeWorkflowCall);
@@ -124,9 +122,11 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         register(SegmentCommand.SetupAppend.class, Kind.BYTES, appends::setUp);
         register(SegmentCommand.Read.class, Kind.BYTES, reads::read);
         register(SegmentCommand.Truncate.class, Kind.BYTES, SegmentsMachine::truncate);
-        register(SegmentCommand.Skip.class, Kind.BYTES, this::skip);
+        register(SegmentCommand.Skip.class, Kind.BYTES, mirrored::skip);
         register(SegmentCommand.SkipDamage.class, Kind.BYTES, state.damage()::skip);
-        register(SegmentCommand.Release.class, Kind.BYTES, this::release);
+        register(SegmentCommand.Release.class, Kind.ANY, mirrored::release);
+        register(SegmentCommand.ClaimTable.class, Kind.TABLE, mirrored::claimTable);
+        register(SegmentCommand.MirrorCall.class, Kind.ANY, this::executeMirrorCall);
         registerQuery(SegmentCommand.GetOffsetAtTime.class, Kind.BYTES, SegmentQueries::offsetAtTime);
         registerQuery(SegmentCommand.GetTimeOfOffset.class, Kind.BYTES, SegmentQueries::timeOfOffset);
         registerQuery(SegmentCommand.GetEventBoundary.class, Kind.BYTES, SegmentQueries::eventBoundary);
@@ -463,34 +463,18 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         turn.replyAfter(segment.lastChangeFrame, replyTo, SegmentReply.Ok.INSTANCE);
     }
 
-    private void skip(
+    private void executeMirrorCall(
             Segment segment,
-            SegmentCommand.Skip command,
+            SegmentCommand.MirrorCall call,
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
-        if (command.mirror().equals(segment.mirror) && command.offset() > segment.startOffset) {
-            if (command.offset() > segment.length && !segment.sealed) {
-                new SegmentRecord.Skip(segment.id, turn.now(), command.offset()).logTo(turn);
-                reads.rejectSkipped(segment, turn);
-            } else {
-                long offset = Math.min(command.offset(), segment.length);
-                new SegmentRecord.Truncate(segment.id, turn.now(), offset).logTo(turn);
-            }
+        if (!call.mirror().equals(segment.mirror)) {
+            turn.replyAfter(segment.lastChangeFrame, replyTo, MirroredSegmentHandler.notOwned(segment));
+        } else if (call.command() instanceof SegmentCommand.UpdateAttribute update) {
+            updateAttribute(segment, update, replyTo, turn);
+        } else {
+            commands.execute(call.command(), replyTo, turn);
         }
-        turn.replyAfter(segment.lastChangeFrame, replyTo, SegmentReply.Ok.INSTANCE);
-    }
-
-    private void release(
-            Segment segment,
-            SegmentCommand.Release command,
-            ReplyTo<? super SegmentReply> replyTo,
-            Turn<SegmentCommand, SegmentReply> turn) {
-        if (command.mirror().equals(segment.mirror)) {
-            new SegmentRecord.SetMirror(segment.id, null).logTo(turn);
-            // Load reports were ignored while the segment was mirrored.
-            loads.onPolicyChanged(segment, turn.now());
-        }
-        turn.replyAfter(segment.lastChangeFrame, replyTo, SegmentReply.Ok.INSTANCE);
     }
 
     private void delete(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {

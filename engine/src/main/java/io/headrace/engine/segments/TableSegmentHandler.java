@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.codecs.wire.MirrorTableClaim;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.state.ScanLimitReached;
@@ -57,6 +58,13 @@ final class TableSegmentHandler {
             turn.replyAfter(segment.lastChangeFrame, replyTo, new SegmentReply.Sealed(segment.name));
             return;
         }
+        if (segment.mirror != null && command instanceof TableCommand.Change change) {
+            if (change.expectedLength() != MirrorTableClaim.fencingToken(segment.mirror)) {
+                turn.replyAfter(segment.lastChangeFrame, replyTo, new SegmentReply.Mirrored(segment.name));
+                return;
+            }
+            command = withoutLengthCondition(change);
+        }
         long previousLength = table.length();
         TableReply result;
         try {
@@ -73,6 +81,37 @@ final class TableSegmentHandler {
         } else {
             // The last change frame covers all state that this reply depends on, including the command's own change.
             turn.replyAfter(segment.lastChangeFrame, replyTo, reply);
+        }
+    }
+
+    private static TableCommand withoutLengthCondition(TableCommand.Change change) {
+        return change instanceof TableCommand.Put put
+                ? new TableCommand.Put(put.entries(), TableCommand.ANY_LENGTH)
+                : new TableCommand.Remove(((TableCommand.Remove) change).keys(), TableCommand.ANY_LENGTH);
+    }
+
+    /** Lists table segments from their rows, which the first step brings up to date. */
+    void list(
+            SegmentCommand.ListTables command,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        long changes = command.after().isEmpty() ? state.dirtySegments().lastSequence() : 0;
+        turn.executeLater(new InternalSegmentCommand.ResumeListing(command, changes), replyTo);
+    }
+
+    void resumeListing(
+            InternalSegmentCommand.ResumeListing listing,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        if (state.dirtySegments().write(listing.changes())) {
+            // A replaced owner would omit new tables from a backup.
+            turn.replyConfirmed(
+                    replyTo,
+                    state.rows()
+                            .listTables(
+                                    listing.command().scope(), listing.command().after()));
+        } else {
+            turn.executeLater(listing, replyTo);
         }
     }
 

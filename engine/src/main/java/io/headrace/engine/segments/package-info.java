@@ -31,7 +31,8 @@
  *
  * <p><b>Mirrored segments</b> accept only the mirror's writers until they are released. This is checked on writer setup
  * and on merge; appends already require a bound writer. The source may be truncated past the data copied so far, so the
- * start offset of a mirrored segment can move beyond its previous end.
+ * start offset of a mirrored segment can move beyond its previous end. Table updates have no writer, so a mirror marks
+ * its own with a fencing token ({@code MirrorTableClaim}).
  *
  * <p><b>Timestamps.</b> {@code TimeIndex} records when a segment's data was appended. For all clients, seeking by time
  * uses this append time. The times noted by writers are event times and are used only for watermarks.

@@ -2,6 +2,7 @@
 package io.headrace.engine.streams;
 
 import io.headrace.codecs.name.Names;
+import io.headrace.codecs.wire.MirroredNotice;
 import io.headrace.engine.dispatch.TypeTable;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
@@ -99,11 +100,7 @@ final class MirroredStreamHandler implements Workflow {
         }
         // Transactional writers retry until the release, like other writers. Other changes are invalid until then.
         Code code = command instanceof StreamCommand.CreateTransaction ? Code.INTERNAL : Code.INVALID_ARGUMENT;
-        c.fail(
-                replyTo,
-                code,
-                "stream " + streamCommand.stream()
-                        + " is mirrored; only its mirror can change it until it is released");
+        c.fail(replyTo, code, MirroredNotice.of("stream " + streamCommand.stream()));
         return true;
     }
 

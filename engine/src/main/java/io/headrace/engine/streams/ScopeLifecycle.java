@@ -92,7 +92,8 @@ final class ScopeLifecycle implements Workflow {
     }
 
     void exists(StreamCommand.CheckScopeExists command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
-        c.reply(replyTo, new Exists(c.state().scope(command.scope()) != null));
+        ScopeData scope = c.state().scope(command.scope());
+        c.reply(replyTo, scope == null ? new Exists(false) : new Exists(true, scope.row.id(), scope.row.removing()));
     }
 
     void list(StreamCommand.ListScopes command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {

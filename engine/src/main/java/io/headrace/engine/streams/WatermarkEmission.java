@@ -160,6 +160,10 @@ final class WatermarkEmission implements Workflow {
             last = new EmittedWatermark(last.watermark(), -1);
             milestones = Collections.emptySortedMap();
         }
+        if (milestones.isEmpty() && info.startOffset() < info.length()) {
+            // A mirror or a restore copied these watermarks. Retain them as if they had been written now.
+            milestones = WatermarkMilestones.update(milestones, c.now(), info.startOffset(), info.length());
+        }
         return new MarkRow(
                 stream.name(),
                 segmentId,

@@ -3,10 +3,15 @@ package io.headrace.engine.segments;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.wire.MirrorTableClaim;
 import io.headrace.engine.calls.CallStamp;
 import io.headrace.engine.segments.SegmentCommand.AttributeCondition;
+import io.headrace.engine.tables.TableCommand;
+import io.headrace.engine.tables.TableEntry;
+import io.headrace.engine.tables.TableReply;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -18,6 +23,7 @@ class MirroredSegmentTest {
     private static final UUID MIRROR = new UUID(7, 8);
     private static final UUID OTHER = new UUID(9, 9);
     private static final String SEGMENT = "s/t/0.#epoch.0";
+    private static final String TABLE = "s/table/0";
     private static final String SOURCE = "s/t/0.#epoch.0#transient.1";
     private static final SegmentReply REJECTED = new SegmentReply.Mirrored(SEGMENT);
 
@@ -138,5 +144,88 @@ class MirroredSegmentTest {
 
     private void skip(long offset) {
         assertThat(rig.get(new SegmentCommand.Skip(SEGMENT, MIRROR, offset))).isEqualTo(SegmentReply.Ok.INSTANCE);
+    }
+
+    @Test
+    void acceptsAttributesOnlyFromMirrorEvenWhenSealed() {
+        SegmentCommand update = new SegmentCommand.UpdateAttribute(SEGMENT, OTHER, 5, SegmentCommand.NO_VALUE);
+        assertThat(rig.get(update)).isEqualTo(REJECTED);
+        assertThat(rig.get(new SegmentCommand.MirrorCall(OTHER, update))).isInstanceOf(SegmentReply.BadArgument.class);
+
+        assertThat(rig.get(new SegmentCommand.MirrorCall(MIRROR, new SegmentCommand.Seal(SEGMENT))))
+                .isEqualTo(SegmentReply.Ok.INSTANCE);
+
+        assertThat(rig.get(new SegmentCommand.MirrorCall(MIRROR, update)))
+                .isEqualTo(new SegmentReply.AttributeUpdated(true));
+    }
+
+    /** Returns whether an update of {@link #TABLE} was stored. */
+    private boolean put(long expectedLength) {
+        TableEntry entry = new TableEntry(Unpooled.copyInt(1), Long.MIN_VALUE, Unpooled.copyInt(2));
+        return rig.get(new SegmentCommand.TableOperation(TABLE, new TableCommand.Put(List.of(entry), expectedLength)))
+                        instanceof SegmentReply.TableResult result
+                && result.reply() instanceof TableReply.Stored;
+    }
+
+    private boolean claim(UUID mirror, boolean adopt) {
+        return rig.get(new SegmentCommand.ClaimTable(TABLE, mirror, adopt)) instanceof SegmentReply.Ok;
+    }
+
+    @Test
+    void passesTableFromMirrorToClientsOnRelease() {
+        rig.get(new SegmentCommand.CreateTable(TABLE, 0, 0));
+        assertThat(claim(MIRROR, false)).isTrue();
+        rig.crash();
+        rig.handOver();
+
+        assertThat(claim(OTHER, true)).isFalse();
+        assertThat(put(TableCommand.ANY_LENGTH)).isFalse();
+        assertThat(put(MirrorTableClaim.fencingToken(OTHER))).isFalse();
+        assertThat(put(MirrorTableClaim.fencingToken(MIRROR))).isTrue();
+        assertThat(rig.get(new SegmentCommand.DeleteTable(TABLE, false))).isEqualTo(new SegmentReply.Mirrored(TABLE));
+
+        rig.get(new SegmentCommand.Release(TABLE, MIRROR));
+
+        assertThat(put(TableCommand.ANY_LENGTH)).isTrue();
+        assertThat(put(MirrorTableClaim.fencingToken(MIRROR))).isFalse();
+        assertThat(claim(MIRROR, true)).isFalse();
+    }
+
+    @Test
+    void claimsTableWithEntriesOnlyToAdoptIt() {
+        rig.get(new SegmentCommand.CreateTable(TABLE, 0, 0));
+        assertThat(put(TableCommand.ANY_LENGTH)).isTrue();
+
+        assertThat(claim(MIRROR, false)).isFalse();
+        assertThat(claim(MIRROR, true)).isTrue();
+    }
+
+    @Test
+    void listsOnlyStandaloneTableSegmentsOfScope() {
+        List<String> expected = new ArrayList<>();
+        for (int i = 1_000; i < 1_400; i++) {
+            expected.add("s/" + i + "/0");
+            rig.get(new SegmentCommand.Create("s/" + i + "/1.#epoch.0", 0, 0, 0));
+            for (String name : List.of("s/" + i + "/0", "s/" + i + "_kvtable/0.#epoch.0", "s2/" + i + "/0")) {
+                rig.get(new SegmentCommand.CreateTable(name, 0, 0));
+            }
+        }
+        assertThat(listTables()).isEqualTo(expected);
+
+        rig.handOver();
+        rig.get(new SegmentCommand.DeleteTable(expected.remove(7), false));
+
+        assertThat(listTables()).isEqualTo(expected);
+    }
+
+    private List<String> listTables() {
+        List<String> names = new ArrayList<>();
+        String next = "";
+        do {
+            SegmentReply.TableNames step = (SegmentReply.TableNames) rig.get(new SegmentCommand.ListTables("s", next));
+            names.addAll(step.names());
+            next = step.next();
+        } while (!next.isEmpty());
+        return names;
     }
 }

@@ -36,7 +36,8 @@ class ScopeLifecycleTest {
         assertThat(rig.execute(new StreamCommand.CheckScopeExists("s"))).isEqualTo(new Exists(false));
         assertThat(rig.execute(new StreamCommand.CreateScope("s"))).isEqualTo(CreateScopeStatus.SUCCESS);
         assertThat(rig.execute(new StreamCommand.CreateScope("s"))).isEqualTo(CreateScopeStatus.SCOPE_EXISTS);
-        assertThat(rig.execute(new StreamCommand.CheckScopeExists("s"))).isEqualTo(new Exists(true));
+        assertThat(rig.execute(new StreamCommand.CheckScopeExists("s")))
+                .matches(reply -> reply instanceof Exists found && found.exists() && found.scopeId() != null);
         rig.execute(createStream(S, 1));
         assertThat(rig.execute(new StreamCommand.DeleteScope("s"))).isEqualTo(DeleteScopeStatus.SCOPE_NOT_EMPTY);
         rig.execute(new StreamCommand.SealStream(S));

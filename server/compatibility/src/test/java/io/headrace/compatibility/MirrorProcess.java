@@ -5,26 +5,32 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.testkit.process.ServerProcess;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Runs {@code headrace mirror} for one scope until killed. */
+/** Runs {@code headrace mirror} until killed. */
 final class MirrorProcess implements AutoCloseable {
 
     private final ServerProcess process;
 
     MirrorProcess(Server from, Server to, String scope) {
-        process = ServerProcess.start(new ProcessBuilder(command("", from, to, scope)), Server.logs(), "mirror");
+        this(from.controller(), to.controller(), List.of(scope));
     }
 
-    private static List<String> command(String subcommand, Server from, Server to, String scope) {
+    /** @param selection the scopes and any further options */
+    MirrorProcess(URI from, URI to, List<String> selection) {
+        process = ServerProcess.start(new ProcessBuilder(command("", from, to, selection)), Server.logs(), "mirror");
+    }
+
+    private static List<String> command(String subcommand, URI from, URI to, List<String> selection) {
         List<String> command = new ArrayList<>(List.of(ServerProcess.launcher().toString(), "mirror"));
         if (!subcommand.isEmpty()) {
             command.addAll(List.of(subcommand.split(" ")));
         }
-        command.addAll(List.of(
-                "--from", from.controller().toString(), "--to", to.controller().toString(), scope));
+        command.addAll(List.of("--from", from.toString(), "--to", to.toString()));
+        command.addAll(selection);
         return command;
     }
 
@@ -42,7 +48,12 @@ final class MirrorProcess implements AutoCloseable {
     /** Runs a {@code headrace mirror} subcommand, such as {@code release}, and returns its output. */
     static String run(String subcommand, Server from, Server to, String scope)
             throws IOException, InterruptedException {
-        Process command = new ProcessBuilder(command(subcommand, from, to, scope))
+        return run(subcommand, from.controller(), to.controller(), List.of(scope));
+    }
+
+    static String run(String subcommand, URI from, URI to, List<String> selection)
+            throws IOException, InterruptedException {
+        Process command = new ProcessBuilder(command(subcommand, from, to, selection))
                 .redirectErrorStream(true)
                 .start();
         String output = new String(command.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -272,7 +272,7 @@ public final class ClusterNode {
     }
 
     private int startController(Vertx vertx, AllPartitions all, NodeMetrics metrics) throws InterruptedException {
-        ControlVerticle control = listeners.startController(vertx, all.streams, all.state);
+        ControlVerticle control = listeners.startController(vertx, all.streams, all.segments, all.state);
         metrics.addController(control.counters(), control.mirrorLags());
         control.setProblemSource(() -> {
             try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, sessionMillis)) {
@@ -301,7 +301,7 @@ public final class ClusterNode {
         }
         HeadraceClient client = listeners.createInternalClient(
                 controllerPort == 0
-                        ? listeners.startInternalController(vertx, all.streams, all.state)
+                        ? listeners.startInternalController(vertx, all.streams, all.segments, all.state)
                         : listenerConfig.localControllerUri(controllerPort, security.advertisesTls()));
         if (controllerPort != 0) {
             listeners.monitorReaderGroups(all.streams, client, metrics.metrics());

@@ -155,12 +155,16 @@ public final class Listeners {
 
     /** Starts the controller listener and returns its verticle. */
     ControlVerticle startController(
-            Vertx vertx, PartitionRouter<StreamCommand, StreamReply> streams, EndpointDirectory directory)
+            Vertx vertx,
+            PartitionRouter<StreamCommand, StreamReply> streams,
+            PartitionRouter<SegmentCommand, SegmentReply> segments,
+            EndpointDirectory directory)
             throws InterruptedException {
         ControlVerticle control = new ControlVerticle(
                 new ControlOptions(
                         config.bind(), settings.get(Settings.CONTROLLER_PORT), settings.get(Settings.CONNECTIONS)),
                 streams,
+                segments,
                 directory,
                 security.access(),
                 security.tls());
@@ -170,7 +174,10 @@ public final class Listeners {
 
     /** Starts an internal controller on an ephemeral loopback port and returns its URI. */
     URI startInternalController(
-            Vertx vertx, PartitionRouter<StreamCommand, StreamReply> streams, EndpointDirectory directory)
+            Vertx vertx,
+            PartitionRouter<StreamCommand, StreamReply> streams,
+            PartitionRouter<SegmentCommand, SegmentReply> segments,
+            EndpointDirectory directory)
             throws InterruptedException {
         if (security.advertisesTls() && !security.tls().isEnabled()) {
             // A client cannot combine a plaintext controller with segment stores behind TLS.
@@ -181,6 +188,7 @@ public final class Listeners {
         ControlVerticle control = new ControlVerticle(
                 new ControlOptions(host, 0, settings.get(Settings.CONNECTIONS)),
                 streams,
+                segments,
                 directory,
                 security.access(),
                 security.tls());

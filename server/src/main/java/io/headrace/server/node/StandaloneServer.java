@@ -134,7 +134,7 @@ public final class StandaloneServer {
         Endpoint store = advertised.store(storePort);
         EndpointDirectory directory = EndpointDirectory.of(
                 listenerConfig.of(Settings.ADVERTISED_CONTROLLER, settings.get(Settings.CONTROLLER_PORT)), store);
-        ControlVerticle control = listeners.startController(vertx, streams, directory);
+        ControlVerticle control = listeners.startController(vertx, streams, segments, directory);
         int controllerPort = control.port();
         HealthReporter health =
                 new HealthReporter(host, node.counters(), Optional.of(journal), tier2, Optional.empty());

@@ -6,15 +6,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.name.Names;
+import io.headrace.mirror.Mirror;
 import io.headrace.mirror.MirrorEndpoints;
 import io.headrace.mirror.MirrorEndpoints.Location;
+import io.headrace.mirror.MirrorListener;
+import io.headrace.mirror.MirrorSelection;
 import io.headrace.server.TestServer;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -221,6 +227,8 @@ final class MirrorCommandsTest extends CommandTest {
         String stream = createStream("numbers", 1, "both");
         ok("mirror" + mirrorArgs(primary(), backup("monday")));
         ok("lost\n", "write", stream);
+        createTable(1, "lost");
+        String lost = createStream("recent", 1, "lost");
         ok("mirror" + mirrorArgs(primary(), backup("tuesday")));
         ok("scope delete --recursive " + scope);
         ok("mirror release" + mirrorArgs(backup("monday"), primary()));
@@ -228,6 +236,11 @@ final class MirrorCommandsTest extends CommandTest {
 
         assertThat(fails("mirror" + mirrorArgs(primary(), backup("tuesday"))))
                 .contains(stream, "differ between source and target");
+        ok("mirror" + mirrorArgs(backup("tuesday"), secondary()));
+        assertThat(entries(secondary()))
+                .as("the archive keeps what the source has lost")
+                .contains("lost");
+        assertThat(read(lost, secondary())).containsExactly("lost");
         ok("mirror" + mirrorArgs(primary(), backup("monday")));
     }
 
@@ -299,6 +312,133 @@ final class MirrorCommandsTest extends CommandTest {
     }
 
     @Test
+    void keepsPreviouslySealedStreamSealed() {
+        String stream = createStream("finished", 1, "last");
+        ok("stream seal " + stream);
+
+        ok("mirror release --seal" + mirrorArgs(primary(), secondary()));
+
+        assertThat(errorMessage(run("more\n", "write", stream, "--controller", secondary()), 1))
+                .contains("sealed");
+    }
+
+    private static MirrorEndpoints connectServers() {
+        return MirrorEndpoints.open(
+                new Location.Server(ClientOptions.of(server.controller())),
+                new Location.Server(ClientOptions.of(other.controller())),
+                MirrorEndpoints.mirrorIdFor(server.controller().getAuthority()));
+    }
+
+    /** Starts a mirror between the servers and returns its first progress report, optionally sealing the source. */
+    private Mirror.Progress runOnePass(boolean sealsSource) {
+        try (MirrorEndpoints endpoints = connectServers()) {
+            CompletableFuture<Mirror.Progress> first = new CompletableFuture<>();
+            Mirror mirror = new Mirror(
+                    endpoints.loop(),
+                    endpoints.source(),
+                    endpoints.target(),
+                    new MirrorSelection(List.of(scope), List.of()),
+                    new MirrorListener() {},
+                    first::complete);
+            endpoints.awaitDone(mirror::start);
+            Mirror.Progress progress = first.orTimeout(1, TimeUnit.MINUTES).join();
+            if (sealsSource) {
+                endpoints.awaitDone(mirror::sealSource);
+            }
+            return progress;
+        }
+    }
+
+    @Test
+    void keepsTargetOpenWhenReleaseIsInterruptedAfterSealing() {
+        String stream = createStream("numbers", 2, "first");
+        runOnePass(true);
+
+        ok("mirror release --seal" + mirrorArgs(primary(), secondary()));
+
+        ok("more\n", "write", stream, "--controller", secondary());
+    }
+
+    @Test
+    void doesNotReportInitialCopyAsWrites() {
+        createStream("numbers", 1, "first");
+        createTable(1, "value");
+
+        assertThat(runOnePass(false).changed()).isEmpty();
+    }
+
+    @Test
+    void neverOverwritesReleasedTable() {
+        ok("scope create " + scope);
+        createTable(2, "old");
+        ok("mirror release --quiet 1ms" + mirrorArgs(primary(), secondary()));
+        ok("kvt put " + scope + "/table k1 new --controller " + secondary());
+
+        assertThat(fails("mirror release" + mirrorArgs(primary(), secondary())))
+                .contains(scope + "/table", "not owned by this mirror");
+
+        assertThat(entries(secondary())).contains("k1=new");
+    }
+
+    @Test
+    void restoresEverythingElseWhenOneStreamIsCorrupt() throws IOException {
+        String damaged = createStream("damaged", 1, "fragile");
+        String intact = createStream("intact", 1, "kept");
+        ok("reader-group create " + scope + "/readers " + damaged);
+        createTable(1, "value");
+        ok("mirror" + mirrorArgs(primary(), backup("flipped")));
+        Path file = fileContaining("flipped", "fragile");
+        Files.writeString(file, Files.readString(file).replace("fragile", "fragilE"));
+
+        assertThat(fails("mirror release" + mirrorArgs(backup("flipped"), secondary())))
+                .contains(damaged + ": archive is corrupt", "_RGreaders: not copied")
+                .doesNotContain(intact);
+
+        ok("mirror release --source-lost" + mirrorArgs(backup("flipped"), secondary()));
+        assertThat(read(damaged, secondary())).isEmpty();
+        assertThat(read(intact, secondary())).containsExactly("kept");
+        assertThat(entries(secondary())).isEqualTo(entries(primary()));
+    }
+
+    @Test
+    void marksArchiveIncompleteUntilAllStreamsAreCopied() throws IOException {
+        String damaged = createStream("damaged", 1, "fragile");
+        ok("mirror" + mirrorArgs(primary(), backup("partial")));
+        Path file = fileContaining("partial", "fragile");
+        Path moved = Files.move(file, data.resolve("moved"));
+        String added = createStream("added", 1, "kept");
+
+        assertThat(fails("mirror" + mirrorArgs(primary(), backup("partial")))).contains(damaged, "is missing");
+        Files.move(moved, file);
+        assertThat(fails("mirror release" + mirrorArgs(backup("partial"), secondary())))
+                .contains(damaged + ": archive is incomplete");
+        assertThat(read(added, secondary())).containsExactly("kept");
+
+        ok("mirror" + mirrorArgs(primary(), backup("partial")));
+        ok("mirror release --quiet 1ms" + mirrorArgs(backup("partial"), secondary()));
+    }
+
+    private static Path fileContaining(String archive, String text) throws IOException {
+        try (Stream<Path> files = Files.walk(data.resolve(archive))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                if (Files.readString(file, StandardCharsets.ISO_8859_1).contains(text)) {
+                    return file;
+                }
+            }
+        }
+        throw new AssertionError("no file contains " + text);
+    }
+
+    @Test
+    void rejectsInvalidTableSegments() {
+        ok("scope create " + scope);
+        String command = "mirror" + mirrorArgs(primary(), backup("named")) + " --table-segment ";
+
+        assertThat(fails(command + scope + "/absent/0")).contains(scope + "/absent/0 does not exist");
+        assertThat(failsWithUsageError(command + "elsewhere/table/0")).contains("SCOPE/NAME/NUMBER");
+    }
+
+    @Test
     void rejectsExistingTargetStreamAndInvalidArguments() {
         createStream("numbers", 1, numbers(0, 10));
         ok("scope create " + scope + " --controller " + secondary());
@@ -311,6 +451,6 @@ final class MirrorCommandsTest extends CommandTest {
         assertThat(fails("mirror" + mirrorArgs(backup("none"), secondary()))).contains("archive not found");
         assertThat(failsWithUsageError("mirror " + scope)).contains("--from");
         assertThat(failsWithUsageError("mirror --from " + primary() + " --to " + secondary() + " _system"))
-                .contains("system scopes");
+                .contains("cannot be mirrored");
     }
 }

@@ -33,6 +33,11 @@ import java.util.regex.Pattern;
 public final class ArchiveClaim {
     private static final String POINTS = "points/";
     private static final String DATA = "data/";
+    private static final String STATE = "state/";
+
+    /** Distinguishes an archive that has lost its restore points from an interrupted first backup. */
+    private static final String COMPLETED = STATE + "completed";
+
     private static final Predicate<String> IS_POINT =
             Pattern.compile(POINTS + "[01]\\d{9}").asMatchPredicate();
 
@@ -77,6 +82,16 @@ public final class ArchiveClaim {
                         found::failed));
     }
 
+    /** Finds out whether a restore point was ever committed. Version 0.2.0 and earlier did not record this. */
+    public static void wasCompleted(ChunkStorage storage, CallbackExecutor executor, Callback<Boolean> found) {
+        list(
+                storage,
+                STATE,
+                COMPLETED::equals,
+                executor,
+                Callback.of(names -> found.done(!names.isEmpty()), found::failed));
+    }
+
     /**
      * Prepares a claim without modifying the storage. Fails with BAD_REQUEST if the archive is new and a server has
      * claimed the storage.
@@ -103,7 +118,8 @@ public final class ArchiveClaim {
      * storage with an archive, and such a server must still start. Unlike the other methods, this one blocks.
      */
     static boolean isArchive(SyncChunkClient storage) {
-        return !storage.list(POINTS).isEmpty() && storage.list("").stream().allMatch(IS_POINT.or(IS_DATA));
+        return !storage.list(POINTS).isEmpty()
+                && storage.list("").stream().allMatch(IS_POINT.or(IS_DATA).or(COMPLETED::equals));
     }
 
     /** Returns the data chunks that existed when the claim was opened, including those of incomplete backups. */
@@ -191,9 +207,21 @@ public final class ArchiveClaim {
                     reject();
                     return;
                 }
-                point = number;
-                held = true;
-                committed.done(points.headSet(name));
+                markCompleted(() -> {
+                    point = number;
+                    held = true;
+                    committed.done(points.headSet(name));
+                });
+            }));
+        }
+
+        private void markCompleted(Runnable next) {
+            storage.put(COMPLETED, Unpooled.EMPTY_BUFFER, executor, Callback.of(done -> next.run(), failure -> {
+                if (failure.kind() == StorageException.Kind.ALREADY_EXISTS) {
+                    next.run();
+                } else {
+                    committed.failed(failure);
+                }
             }));
         }
 

@@ -42,7 +42,7 @@ final class ArchiveClaimTest {
         assertCannotDelete(claim, orphan);
         commit(claim);
         new SyncChunkClient(claim.guarded()).delete(orphan);
-        assertThat(unguarded.list("")).containsExactly("points/0000000001");
+        assertThat(unguarded.list("")).containsExactlyInAnyOrder("points/0000000001", "state/completed");
     }
 
     @Test
@@ -72,7 +72,7 @@ final class ArchiveClaimTest {
         write(claim);
         commit(claim);
         assertThatThrownBy(this::claimAsServer).hasMessageContaining("contains a backup archive");
-        assertThat(unguarded.list("")).hasSize(2);
+        assertThat(unguarded.list("")).hasSize(3);
 
         unguarded.put("segments-0-0123456789abcdef/1", "events");
         claimAsServer();

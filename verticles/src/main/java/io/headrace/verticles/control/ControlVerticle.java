@@ -4,14 +4,20 @@ package io.headrace.verticles.control;
 import com.google.protobuf.Message;
 import io.headrace.codecs.control.MirrorLags;
 import io.headrace.codecs.control.MirrorLagsNoted;
+import io.headrace.codecs.control.MirrorSegmentResponse;
+import io.headrace.codecs.control.MirrorSegmentStep;
 import io.headrace.codecs.control.ProblemsRequest;
 import io.headrace.codecs.control.ProblemsResponse;
 import io.headrace.codecs.control.ScopesRequest;
 import io.headrace.codecs.control.ScopesResponse;
 import io.headrace.codecs.control.StreamConfig;
 import io.headrace.codecs.control.StreamInfo;
+import io.headrace.codecs.control.TableSegmentsRequest;
+import io.headrace.codecs.control.TableSegmentsResponse;
 import io.headrace.codecs.name.Names;
 import io.headrace.engine.partition.ReplyTo;
+import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
@@ -83,6 +89,7 @@ public final class ControlVerticle extends VerticleBase {
 
     private final ControlOptions options;
     private final PartitionRouter<StreamCommand, StreamReply> streams;
+    private final PartitionRouter<SegmentCommand, SegmentReply> segments;
     private final EndpointDirectory directory;
     private final AccessService access;
     private final QuotaManager quotas;
@@ -104,11 +111,13 @@ public final class ControlVerticle extends VerticleBase {
     public ControlVerticle(
             ControlOptions options,
             PartitionRouter<StreamCommand, StreamReply> streams,
+            PartitionRouter<SegmentCommand, SegmentReply> segments,
             EndpointDirectory directory,
             AccessService access,
             ListenerTls tls) {
         this.options = options;
         this.streams = streams;
+        this.segments = segments;
         this.directory = directory;
         this.access = access;
         this.quotas = new QuotaManager(access);
@@ -190,6 +199,17 @@ public final class ControlVerticle extends VerticleBase {
                 ScopesRequest.getDefaultInstance(),
                 ScopesResponse.getDefaultInstance(),
                 new ListScopesHandler(streams)));
+        procedures.add(new Procedure<>(
+                "mirrorSegment",
+                MirrorSegmentStep.getDefaultInstance(),
+                MirrorSegmentResponse.getDefaultInstance(),
+                new MirrorSegmentHandler(segments)));
+        procedures.add(new Procedure<>(
+                "listTableSegments",
+                TableSegmentsRequest.getDefaultInstance(),
+                TableSegmentsResponse.getDefaultInstance(),
+                (request, caller, responder) ->
+                        new TableSegmentListing(context, segments, request, caller, responder).advance()));
         procedures.add(new Procedure<>(
                 "listProblems",
                 ProblemsRequest.getDefaultInstance(),

@@ -51,7 +51,7 @@ final class MirrorProcedures {
                         GroupProcedures::toCreateResponse));
     }
 
-    private static UUID parseId(String text) {
+    static UUID parseId(String text) {
         try {
             return UUID.fromString(text);
         } catch (IllegalArgumentException e) {

@@ -39,6 +39,7 @@ import io.headrace.codecs.control.KeyValueTableInfo;
 import io.headrace.codecs.control.ListCompletedTxnRequest;
 import io.headrace.codecs.control.ListOpenTxnRequest;
 import io.headrace.codecs.control.MirrorLags;
+import io.headrace.codecs.control.MirrorSegmentStep;
 import io.headrace.codecs.control.MirrorStep;
 import io.headrace.codecs.control.PingTxnRequest;
 import io.headrace.codecs.control.PrepareTxnRequest;
@@ -58,8 +59,10 @@ import io.headrace.codecs.control.StreamInfo;
 import io.headrace.codecs.control.StreamsInScopeRequest;
 import io.headrace.codecs.control.StreamsInScopeWithTagRequest;
 import io.headrace.codecs.control.SubscriberStreamCut;
+import io.headrace.codecs.control.TableSegmentsRequest;
 import io.headrace.codecs.control.TimestampFromWriter;
 import io.headrace.codecs.control.TxnRequest;
+import io.headrace.codecs.name.SegmentName;
 import io.headrace.security.Action;
 import io.headrace.security.Operation;
 import io.headrace.security.Resource;
@@ -162,6 +165,8 @@ final class ProcedureActions {
                     SubscriberStreamCut.class,
                     request -> on(MANAGE_SUBSCRIBERS, request.getStreamCut().getStreamInfo())),
             entry("mirrorStream", MirrorStep.class, request -> on(MIRROR_STREAM, request.getStreamInfo())),
+            entry("mirrorSegment", MirrorSegmentStep.class, ProcedureActions::mirrorSegment),
+            entry("listTableSegments", TableSegmentsRequest.class, request -> READ_SCOPE.on(request.getScope())),
             entry("listProblems", ProblemsRequest.class, request -> ADMINISTER.onServer()),
             entry("getMirror", StreamInfo.class, request -> ADMINISTER.onServer()),
             entry("noteMirrorLags", MirrorLags.class, request -> ADMINISTER.onServer()),
@@ -219,6 +224,13 @@ final class ProcedureActions {
                 .map(stream -> Resource.ofSegments(stream.getScope(), stream.getStream()))
                 .toList();
         return operation.on(group.getScope(), group.getReaderGroupName()).withStreams(streams);
+    }
+
+    /** A mark changes with every watermark, so attribute updates are treated like data and are not audited. */
+    private static Action mirrorSegment(MirrorSegmentStep step) {
+        SegmentName name =
+                SegmentName.parse(step.getSegment()).orElseGet(() -> SegmentName.of("", step.getSegment(), 0));
+        return step.hasAttribute() ? ADMINISTER.onServer() : MIRROR_STREAM.on(name.scope(), name.stream());
     }
 
     /** As in Pravega, a request for segments counts as writing unless the client opts out of the included token. */

@@ -12,6 +12,7 @@ import io.headrace.codecs.control.DeleteKVTableStatus;
 import io.headrace.codecs.control.DeleteReaderGroupStatus;
 import io.headrace.codecs.control.DeleteScopeStatus;
 import io.headrace.codecs.control.DeleteStreamStatus;
+import io.headrace.codecs.control.MirrorSegmentResponse;
 import io.headrace.codecs.control.MirrorState;
 import io.headrace.codecs.control.ReaderGroupConfiguration;
 import io.headrace.codecs.control.ScaleResponse;
@@ -43,6 +44,7 @@ final class ProcedureOutcomes {
                     response -> response.getStatus() == CreateKeyValueTableStatus.Status.SUCCESS),
             entry(DeleteKVTableStatus.class, response -> response.getStatus() == DeleteKVTableStatus.Status.SUCCESS),
             entry(ScaleResponse.class, response -> response.getStatus() == ScaleResponse.ScaleStreamStatus.STARTED),
+            entry(MirrorSegmentResponse.class, MirrorSegmentResponse::getApplied),
             entry(MirrorState.class, response -> true));
 
     private ProcedureOutcomes() {}

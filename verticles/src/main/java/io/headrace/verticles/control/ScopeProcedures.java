@@ -16,6 +16,7 @@ import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.Resource;
 import java.util.List;
+import java.util.Objects;
 
 /** Procedures for scopes and their contents. */
 final class ScopeProcedures {
@@ -59,6 +60,8 @@ final class ScopeProcedures {
                         StreamReply.Exists.class,
                         (request, reply) -> ExistsResponse.newBuilder()
                                 .setExists(reply.exists())
+                                .setScopeId(Objects.toString(reply.scopeId(), ""))
+                                .setDeleting(reply.deleting())
                                 .build()),
                 listing(
                         target,

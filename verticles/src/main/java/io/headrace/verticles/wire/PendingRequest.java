@@ -8,6 +8,7 @@ import io.headrace.codecs.wire.FailureReply.SegmentAlreadyExists;
 import io.headrace.codecs.wire.FailureReply.SegmentIsSealed;
 import io.headrace.codecs.wire.FailureReply.SegmentIsTruncated;
 import io.headrace.codecs.wire.FailureReply.WrongHost;
+import io.headrace.codecs.wire.MirroredNotice;
 import io.headrace.codecs.wire.Reply;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.DamagedRange;
@@ -132,8 +133,7 @@ class PendingRequest extends QueuedReply implements ReplyTo<SegmentReply> {
             return new ErrorMessage(requestId, segment, bad.message(), ErrorMessage.ILLEGAL_ARGUMENT);
         } else if (rejection instanceof SegmentReply.Mirrored) {
             // Clients retry after WrongHost, and can succeed once the segment is released.
-            return new WrongHost(
-                    requestId, segment, "", "segment is mirrored: only its mirror can modify it until it is released");
+            return new WrongHost(requestId, segment, "", MirroredNotice.of("segment"));
         }
         throw new IllegalStateException("unexpected rejection for a non-append request: " + rejection);
     }

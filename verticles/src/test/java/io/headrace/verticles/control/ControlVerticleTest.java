@@ -78,7 +78,7 @@ final class ControlVerticleTest {
 
     @Test
     void handlesEmptyRequestForEveryProcedure() {
-        assertThat(PROCEDURES).hasSize(59);
+        assertThat(PROCEDURES).hasSize(61);
         for (MethodDescriptor procedure : PROCEDURES) {
             callAndCheck(procedure, DynamicMessage.getDefaultInstance(procedure.getInputType()));
         }

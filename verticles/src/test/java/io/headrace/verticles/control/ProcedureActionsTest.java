@@ -26,11 +26,12 @@ final class ProcedureActionsTest {
             "READ_UPDATE on prn::/",
             """
             createScope deleteScope deleteScopeRecursive mirrorStream getMirror noteMirrorLags mirrorReaderGroup listProblems
+            mirrorSegment
             """,
             "READ on prn::/scope:s",
             """
             checkScopeExists listStreamsInScope listStreamsInScopeForTag listKeyValueTablesInScope
-            createReaderGroup updateReaderGroup deleteReaderGroup
+            createReaderGroup updateReaderGroup deleteReaderGroup listTableSegments
             """,
             "READ on prn::/scope:s/reader-group:t",
             "getReaderGroupConfig",

@@ -127,7 +127,12 @@ public final class TestController implements AutoCloseable {
                             command -> 512));
         }
         ControlVerticle verticle = new ControlVerticle(
-                options, streams, EndpointDirectory.of(new Endpoint("here.test", 0), STORE), access, ListenerTls.OFF);
+                options,
+                streams,
+                segments,
+                EndpointDirectory.of(new Endpoint("here.test", 0), STORE),
+                access,
+                ListenerTls.OFF);
         deployment = await(vertx.deployVerticle(verticle));
         port = verticle.port();
     }

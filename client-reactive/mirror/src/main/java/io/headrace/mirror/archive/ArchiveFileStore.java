@@ -42,7 +42,7 @@ final class ArchiveFileStore {
             case UNAVAILABLE, REFUSED -> new UnavailableException(message, failure);
             case ALREADY_EXISTS -> new ConflictException(message, failure);
             // Avoid NotFoundException, which callers interpret as a deleted stream or table.
-            case NOT_FOUND ->
+            case NOT_FOUND, INVALID_OFFSET, CORRUPT ->
                 new RejectedException(
                         message + "; the archive is corrupt or was modified by a concurrent backup", failure);
             default -> new RejectedException(message);
@@ -54,13 +54,28 @@ final class ArchiveFileStore {
      *
      * @param bytes a heap buffer that may share components with other buffers, so the storage must not release it
      */
-    Future<Void> put(String name, ByteBuf bytes) {
+    Future<ArchiveDataFile> put(String name, ByteBuf bytes) {
+        ArchiveDataFile file = new ArchiveDataFile(name, bytes.readableBytes(), ArchiveDataFile.checksumsOf(bytes));
         ByteBuf unreleasable = Unpooled.unreleasableBuffer(bytes);
         return ArchiveFileStore.<Done>toFuture(done -> storage.put(name, unreleasable, executor, done))
-                .mapEmpty();
+                .map(file);
     }
 
-    Future<ByteBuf> read(String name, long offset, int length) {
+    /** Reads part of a data file, and verifies the blocks that contain it. */
+    Future<ByteBuf> read(ArchiveDataFile file, long offset, int length) {
+        long from = offset - offset % ArchiveDataFile.BLOCK_BYTES;
+        long end = offset + length;
+        long to = Math.min(file.length(), end + Math.floorMod(-end, ArchiveDataFile.BLOCK_BYTES));
+        return read(file.name(), from, (int) (to - from)).map(blocks -> {
+            if (!file.isIntact(from, blocks)) {
+                throw new RejectedException("archive is corrupt: file " + file.name()
+                        + " does not match its checksum; replace the file or use another archive");
+            }
+            return blocks.slice((int) (offset - from), length);
+        });
+    }
+
+    private Future<ByteBuf> read(String name, long offset, int length) {
         // The storage fills all writable bytes.
         ByteBuf buffer = Unpooled.buffer(length, length);
         return toFuture(read -> storage.read(name, offset, buffer, executor, read));
@@ -80,10 +95,21 @@ final class ArchiveFileStore {
     Future<Optional<RestorePoint>> readLatestPoint() {
         return ArchiveFileStore.<Integer>toFuture(found -> ArchiveClaim.latestPoint(storage, executor, found))
                 .compose(number -> number == 0
-                        ? Future.succeededFuture(Optional.empty())
+                        ? requireNeverCompleted().map(Optional.<RestorePoint>empty())
                         : read(ArchiveClaim.pointName(number))
                                 .map(bytes -> Optional.of(new RestorePoint(
-                                        number, RestorePointFormat.fromBytes(ByteBufUtil.getBytes(bytes))))));
+                                        number,
+                                        RestorePointFormat.fromBytes(
+                                                ArchiveClaim.pointName(number), ByteBufUtil.getBytes(bytes))))));
+    }
+
+    private Future<Void> requireNeverCompleted() {
+        return ArchiveFileStore.<Boolean>toFuture(found -> ArchiveClaim.wasCompleted(storage, executor, found))
+                .compose(wasCompleted -> wasCompleted
+                        ? Future.failedFuture(new RejectedException(
+                                "archive is corrupt: a backup has completed, but its restore point is missing from"
+                                        + " points/; replace the file or use another archive"))
+                        : Future.succeededFuture());
     }
 
     /** A restore point's number and manifest. */

@@ -1,10 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.mirror.archive;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.headrace.client.NotFoundException;
-import io.headrace.client.ProtocolException;
+import io.headrace.client.RejectedException;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
@@ -15,6 +14,8 @@ import io.headrace.client.TableName;
 import io.headrace.client.spi.SegmentBounds;
 import io.headrace.client.spi.mirror.GroupDefinition;
 import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.TablePageReader;
+import io.headrace.client.spi.mirror.TableSegmentState;
 import io.headrace.codecs.control.archive.ArchivedEntry;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
@@ -29,17 +30,16 @@ import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.UUID;
 
 /** A mirror source that reads an archive's latest restore point. */
 public final class ArchiveSource implements MirrorSource {
-    private static final Comparator<ByteString> KEY_ORDER = ByteString.unsignedLexicographicalComparator();
-
     private final ArchiveManifest contents;
     private final ArchiveFileStore files;
 
@@ -56,8 +56,9 @@ public final class ArchiveSource implements MirrorSource {
         ArchiveFileStore files = new ArchiveFileStore(GuardedStorage.readOnly(storage), loop);
         return files.readLatestPoint()
                 .map(newest -> newest.<MirrorSource>map(point -> new ArchiveSource(point.contents(), files))
-                        .orElseThrow(() ->
-                                new NotFoundException("archive not found: no backup to this address has completed")));
+                        .orElseThrow(() -> new NotFoundException(
+                                "archive not found: this location has no restore point; check the URI"
+                                        + " and that a backup has completed")));
     }
 
     private static <T> Future<T> lookup(Map<?, T> all, Object name) {
@@ -68,14 +69,38 @@ public final class ArchiveSource implements MirrorSource {
     }
 
     @Override
+    public Future<Boolean> hasScope(String scope) {
+        return Future.succeededFuture(contents.scopes.contains(scope));
+    }
+
+    @Override
+    public Future<Optional<UUID>> scopeId(String scope) {
+        return contents.scopes.contains(scope)
+                ? Future.succeededFuture(Optional.ofNullable(contents.scopeIds.get(scope)))
+                : scopeNotFound(scope);
+    }
+
+    @Override
+    public List<String> omissions() {
+        return contents.predatesTableSegments
+                ? List.of("the archive was written by version 0.2 or earlier, so it lacks table segments that"
+                        + " belong to no key-value table, such as those of the schema registry")
+                : List.of();
+    }
+
+    @Override
     public Future<List<String>> streams(String scope) {
         return contents.scopes.contains(scope)
                 ? Future.succeededFuture(contents.streams.keySet().stream()
                         .filter(stream -> stream.scope().equals(scope))
                         .map(StreamName::name)
                         .toList())
-                : Future.failedFuture(new NotFoundException(
-                        "archive does not contain scope " + scope + "; available scopes: " + contents.scopes));
+                : scopeNotFound(scope);
+    }
+
+    private <T> Future<T> scopeNotFound(String scope) {
+        return Future.failedFuture(new NotFoundException(
+                "archive does not contain scope " + scope + "; available scopes: " + contents.scopes));
     }
 
     @Override
@@ -174,7 +199,7 @@ public final class ArchiveSource implements MirrorSource {
 
     @Override
     public Future<TableConfiguration> configuration(TableName table) {
-        return lookup(contents.tables, table).map(TableManifest::settings);
+        return lookup(contents.tables, table);
     }
 
     @Override
@@ -183,42 +208,64 @@ public final class ArchiveSource implements MirrorSource {
     }
 
     @Override
-    public Future<List<Long>> segments(TableName table) {
-        return lookup(contents.tables, table)
-                .map(record -> List.copyOf(record.segments().keySet()));
+    public Future<List<String>> segments(TableName table) {
+        return configuration(table).map(settings -> ArchiveManifest.segmentsOf(table, settings));
     }
 
     @Override
-    public Future<Long> segmentVersion(TableName table, long segment) {
-        return Future.succeededFuture(0L);
+    public Future<Optional<List<String>>> tableSegments(String scope) {
+        return Future.succeededFuture(Optional.of(inScope(scope, contents.standaloneTableSegments())));
     }
 
     @Override
-    public Future<List<TableEntry>> entries(TableName table, long segment, byte[] from) {
-        return lookup(contents.tables, table)
-                .compose(record -> record.segments().getOrDefault(segment, List.of()).stream()
-                        .filter(page -> KEY_ORDER.compare(page.lastKey(), ByteString.copyFrom(from)) >= 0)
-                        .findFirst()
-                        .map(page ->
-                                files.read(page.file(), 0, (int) page.length()).map(bytes -> entries(bytes, from)))
-                        .orElse(Future.succeededFuture(List.of())));
+    public Set<String> incomplete(String scope) {
+        return Set.copyOf(inScope(scope, contents.incomplete));
     }
 
-    private static List<TableEntry> entries(ByteBuf bytes, byte[] from) {
+    private static List<String> inScope(String scope, Set<String> names) {
+        return names.stream()
+                .filter(name -> name.equals(scope) || name.startsWith(scope + '/'))
+                .toList();
+    }
+
+    @Override
+    public Future<TableSegmentState> tableState(String segment) {
+        return lookup(contents.tableSegments, segment)
+                .map(record -> new TableSegmentState(
+                        record.keyLength(),
+                        0,
+                        record.pages().stream()
+                                .mapToLong(ArchiveDataFile::length)
+                                .sum(),
+                        0));
+    }
+
+    @Override
+    public TablePageReader entries(String segment, TableSegmentState state) {
+        Future<Iterator<ArchiveDataFile>> remaining = lookup(contents.tableSegments, segment)
+                .map(record -> record.pages().iterator());
+        return () -> remaining.compose(
+                pages -> pages.hasNext() ? readPage(pages.next()) : Future.succeededFuture(List.of()));
+    }
+
+    private Future<List<TableEntry>> readPage(ArchiveDataFile page) {
+        return files.read(page, 0, (int) page.length()).map(ArchiveSource::parseEntries);
+    }
+
+    private static List<TableEntry> parseEntries(ByteBuf bytes) {
         List<TableEntry> entries = new ArrayList<>();
         try (ByteBufInputStream in = new ByteBufInputStream(bytes)) {
             for (ArchivedEntry entry = ArchivedEntry.parseDelimitedFrom(in);
                     entry != null;
                     entry = ArchivedEntry.parseDelimitedFrom(in)) {
                 byte[] key = entry.getKey().toByteArray();
-                if (Arrays.compareUnsigned(key, from) >= 0) {
-                    entries.add(new TableEntry(
-                            new TableKey(Unpooled.wrappedBuffer(key), 0),
-                            Unpooled.wrappedBuffer(entry.getValue().toByteArray())));
-                }
+
+                entries.add(new TableEntry(
+                        new TableKey(Unpooled.wrappedBuffer(key), 0),
+                        Unpooled.wrappedBuffer(entry.getValue().toByteArray())));
             }
         } catch (InvalidProtocolBufferException e) {
-            throw new ProtocolException("archive is corrupt: cannot parse table entries: " + e);
+            throw new RejectedException("archive is corrupt: cannot parse table entries: " + e);
         } catch (IOException e) {
             throw new AssertionError(e); // in-memory reads cannot fail
         }

@@ -4,10 +4,12 @@ package io.headrace.mirror.archive;
 import com.google.protobuf.ByteString;
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
+import io.headrace.client.RejectedException;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
+import io.headrace.client.spi.mirror.AsyncRepeater;
 import io.headrace.client.spi.mirror.ByteRange;
 import io.headrace.client.spi.mirror.ByteRangeReader;
 import io.headrace.client.spi.mirror.GroupDefinition;
@@ -31,6 +33,7 @@ import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -60,12 +63,19 @@ public final class ArchiveTarget implements MirrorTarget {
 
     private boolean isChanged;
 
+    /** A missing data file of each stream that has any. Incremental backups would not otherwise notice. */
+    private final Map<StreamName, String> missingFiles = new HashMap<>();
+
     private ArchiveTarget(ArchiveClaim claim, CallbackExecutor loop, ArchiveManifest contents) {
         this.claim = claim;
         this.files = new ArchiveFileStore(claim.guarded(), loop);
         this.contents = contents;
         this.source = new ArchiveSource(contents, files);
         this.retainedFiles = claim.inheritedChunks();
+        contents.streams.forEach((name, stream) -> stream.files().stream()
+                .filter(file -> !claim.inheritedChunks().contains(file))
+                .findFirst()
+                .ifPresent(file -> missingFiles.put(name, file)));
     }
 
     /**
@@ -79,7 +89,8 @@ public final class ArchiveTarget implements MirrorTarget {
                     newest.map(ArchiveFileStore.RestorePoint::contents).orElseGet(() -> new ArchiveManifest(mirror));
             if (!contents.mirror.equals(mirror)) {
                 return Future.failedFuture(new ConflictException("archive belongs to a different source (mirror ID "
-                        + contents.mirror + "); use another address or delete the archive"));
+                        + contents.mirror + "); if only the source's address has changed, add --id " + contents.mirror
+                        + "; otherwise, back up to a new archive"));
             }
             int point = newest.map(ArchiveFileStore.RestorePoint::number).orElse(0);
             return ArchiveFileStore.<ArchiveClaim>toFuture(opened -> ArchiveClaim.open(storage, point, loop, opened))
@@ -99,7 +110,22 @@ public final class ArchiveTarget implements MirrorTarget {
     }
 
     @Override
+    public Optional<UUID> origin(String scope) {
+        return Optional.ofNullable(contents.scopeIds.get(scope));
+    }
+
+    @Override
+    public void setOrigin(String scope, UUID id) {
+        isChanged |= !id.equals(contents.scopeIds.put(scope, id));
+    }
+
+    @Override
     public Future<Optional<Integer>> epoch(StreamName stream) {
+        String missing = missingFiles.get(stream);
+        if (missing != null) {
+            return Future.failedFuture(new RejectedException(
+                    "archive is corrupt: file " + missing + " is missing; replace the file or start a new archive"));
+        }
         return Future.succeededFuture(Optional.ofNullable(contents.streams.get(stream))
                 .map(record -> record.lastEpoch().number()));
     }
@@ -151,7 +177,7 @@ public final class ArchiveTarget implements MirrorTarget {
 
     @Override
     public Future<Long> append(StreamName stream, ByteRange range, ByteRangeReader reader) {
-        return writeFiles(range, reader, new ArrayList<>())
+        return writeFiles(range, reader)
                 .compose(pieces -> update(stream, range.segment(), record -> {
                     if (record.bounds().end() != range.from()) {
                         throw new ConflictException("archived segment of stream " + stream
@@ -163,19 +189,26 @@ public final class ArchiveTarget implements MirrorTarget {
     }
 
     /** Writes the range to one or more files and returns the resulting pieces. */
-    private Future<List<PieceFile>> writeFiles(ByteRange range, ByteRangeReader reader, List<PieceFile> written) {
-        long from = written.isEmpty()
-                ? range.from()
-                : written.get(written.size() - 1).end();
-        if (from == range.to()) {
-            return Future.succeededFuture(written);
-        }
-        long to = Math.min(range.to(), from + EventFrames.MAX_EVENT);
-        return reader.readAll(from, to).compose(bytes -> {
-            PieceFile piece = new PieceFile(from, to - from, claim.newChunkName());
-            written.add(piece);
-            return files.put(piece.file(), bytes).compose(done -> writeFiles(range, reader, written));
-        });
+    private Future<List<PieceFile>> writeFiles(ByteRange range, ByteRangeReader reader) {
+        List<PieceFile> written = new ArrayList<>();
+        return AsyncRepeater.until(() -> {
+                    long from = written.isEmpty()
+                            ? range.from()
+                            : written.get(written.size() - 1).end();
+                    long to = Math.min(range.to(), from + EventFrames.MAX_EVENT);
+                    return reader.readAll(from, to)
+                            .compose(bytes -> files.put(claim.newChunkName(), bytes))
+                            .map(file -> {
+                                written.add(new PieceFile(from, file));
+                                return to == range.to();
+                            });
+                })
+                .map(written);
+    }
+
+    @Override
+    public Future<Void> sealSegment(StreamName stream, long segment) {
+        return update(stream, segment, SegmentManifest::seal);
     }
 
     @Override
@@ -203,6 +236,7 @@ public final class ArchiveTarget implements MirrorTarget {
     public Future<Void> delete(StreamName stream) {
         isChanged |= contents.streams.remove(stream) != null;
         contents.groups.remove(stream);
+        missingFiles.remove(stream);
         return Future.succeededFuture();
     }
 
@@ -215,9 +249,8 @@ public final class ArchiveTarget implements MirrorTarget {
 
     @Override
     public Future<Void> createTable(TableName table, TableConfiguration settings) {
-        TableManifest existing = contents.tables.get(table);
-        if (existing == null || !existing.settings().equals(settings)) {
-            contents.tables.put(table, new TableManifest(settings));
+        if (!settings.equals(contents.tables.get(table))) {
+            contents.putTable(table, settings);
             isChanged = true;
         }
         return Future.succeededFuture();
@@ -225,44 +258,63 @@ public final class ArchiveTarget implements MirrorTarget {
 
     @Override
     public Future<Void> deleteTable(TableName table) {
-        isChanged |= contents.tables.remove(table) != null;
+        isChanged |= contents.tables.containsKey(table);
+        contents.removeTable(table);
         return Future.succeededFuture();
     }
 
     @Override
-    public Future<Void> release(TableName table) {
+    public Future<Void> createTableSegment(String segment, int keyLength) {
+        TableSegmentManifest existing = contents.tableSegments.get(segment);
+        if (existing == null || existing.keyLength() != keyLength) {
+            contents.tableSegments.put(segment, new TableSegmentManifest(keyLength, List.of()));
+            isChanged = true;
+        }
         return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Void> deleteTableSegment(String segment) {
+        isChanged |= contents.tableSegments.remove(segment) != null;
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Void> discardTableSegment(String segment) {
+        return Future.failedFuture(
+                new RejectedException("cannot discard " + segment + " from an archive; the target must be a server"));
+    }
+
+    @Override
+    public Future<Boolean> ownsTableSegment(String segment) {
+        return Future.succeededFuture(true);
+    }
+
+    @Override
+    public Future<Boolean> releaseTableSegment(String segment) {
+        return Future.succeededFuture(true);
     }
 
     /** Rewrites all entries of the table segment. */
     @Override
-    public Future<Boolean> copy(TableName table, long segment, TablePageReader entries) {
-        return writeFiles(entries, new byte[0], new ArrayList<>()).map(pages -> {
-            TableManifest record = contents.tables.get(table);
-            if (record != null) {
-                record.segments().put(segment, List.copyOf(pages));
-                isChanged = true;
-            }
-            return true;
-        });
+    public Future<Boolean> copy(String segment, TablePageReader entries) {
+        List<ArchiveDataFile> pages = new ArrayList<>();
+        return entries.forEachPage(page -> files.put(claim.newChunkName(), bytes(page))
+                        .map(pages::add)
+                        .mapEmpty())
+                .map(done -> {
+                    contents.setPages(segment, pages);
+                    isChanged = true;
+                    return true;
+                });
     }
 
-    private Future<List<TableManifest.Page>> writeFiles(
-            TablePageReader entries, byte[] from, List<TableManifest.Page> written) {
-        return entries.readFrom(from).compose(page -> {
-            if (page.isEmpty()) {
-                return Future.succeededFuture(written);
-            }
-            ByteBuf bytes = bytes(page);
-            byte[] last = ByteBufUtil.getBytes(page.get(page.size() - 1).key().data());
-            TableManifest.Page next =
-                    new TableManifest.Page(claim.newChunkName(), bytes.readableBytes(), ByteString.copyFrom(last));
-            written.add(next);
-            return files.put(next.file(), bytes)
-                    .compose(done -> TablePageReader.advance(last)
-                            ? writeFiles(entries, last, written)
-                            : Future.succeededFuture(written));
-        });
+    @Override
+    public void setIncomplete(String scope, Set<String> resources) {
+        Set<String> previous = source.incomplete(scope);
+        contents.incomplete.removeAll(previous);
+        contents.incomplete.addAll(resources);
+        isChanged |= !previous.equals(resources);
     }
 
     private static ByteBuf bytes(List<TableEntry> page) {

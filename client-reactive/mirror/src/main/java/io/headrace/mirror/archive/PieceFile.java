@@ -6,8 +6,8 @@ package io.headrace.mirror.archive;
  *
  * @param from the segment offset of the first byte
  */
-record PieceFile(long from, long length, String file) {
+record PieceFile(long from, ArchiveDataFile file) {
     long end() {
-        return from + length;
+        return from + file.length();
     }
 }

@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.mirror.archive;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.headrace.client.ProtocolException;
 import io.headrace.client.RejectedException;
-import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.TableConfiguration;
@@ -24,34 +24,60 @@ import io.headrace.codecs.control.archive.ArchivedSegment;
 import io.headrace.codecs.control.archive.ArchivedStream;
 import io.headrace.codecs.control.archive.ArchivedTable;
 import io.headrace.codecs.name.Names;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.zip.CRC32C;
 
 /** Serializes and deserializes restore points; see {@code archive.proto}. */
 final class RestorePointFormat {
-    private static final int FORMAT_VERSION = 1;
+    private static final int FORMAT_VERSION = 3;
 
-    /** Marks a point with a stream of records, which earlier versions would restore as a stream of values. */
-    private static final int RECORDS_VERSION = 2;
+    /** The first version with checksums. */
+    private static final int CHECKSUM_VERSION = 3;
+
+    /** The first version with table segments outside key-value tables. */
+    private static final int TABLE_SEGMENTS_VERSION = 3;
+
+    /** The size of the trailing checksum field, including its tag. */
+    private static final int CHECKSUM_BYTES = 5;
 
     private RestorePointFormat() {}
 
     static byte[] toBytes(ArchiveManifest contents, long timeMillis) {
-        boolean hasRecords = contents.streams.values().stream()
-                .anyMatch(stream -> stream.settings().format() == StreamFormat.RECORDS);
         ArchivePoint.Builder point = ArchivePoint.newBuilder()
-                .setFormat(hasRecords ? RECORDS_VERSION : FORMAT_VERSION)
+                .setFormat(FORMAT_VERSION)
                 .setMirror(contents.mirror.toString())
                 .setTimeMillis(timeMillis)
-                .addAllScopes(contents.scopes);
+                .addAllScopes(contents.scopes)
+                .addAllIncomplete(contents.incomplete);
+        contents.scopeIds.forEach((scope, id) -> point.putScopeIds(scope, id.toString()));
         contents.streams.forEach((name, stream) -> point.addStreams(toProto(name, stream)));
         contents.groups.forEach((name, group) ->
                 point.addGroups(ControllerMessages.toProto(name.scope(), Names.groupOf(name.name()), group)));
-        contents.tables.forEach((name, table) -> point.addTables(toProto(name, table)));
-        return point.build().toByteArray();
+        contents.tables.forEach((name, table) -> point.addTables(toProto(name, table, contents)));
+        for (String name : contents.standaloneTableSegments()) {
+            TableSegmentManifest segment = Objects.requireNonNull(contents.tableSegments.get(name));
+            point.putTableSegments(
+                    name, toProto(segment).setKeyLength(segment.keyLength()).build());
+        }
+        ByteString body = point.build().toByteString();
+        // Concatenated messages parse as one.
+        return body.concat(ArchivePoint.newBuilder()
+                        .setChecksum(checksum(body.asReadOnlyByteBuffer()))
+                        .build()
+                        .toByteString())
+                .toByteArray();
+    }
+
+    private static int checksum(ByteBuffer bytes) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes);
+        return (int) checksum.getValue();
     }
 
     private static ArchivedStream toProto(StreamName name, StreamManifest stream) {
@@ -74,15 +100,15 @@ final class RestorePointFormat {
             segment.pieces()
                     .forEach(piece -> builder.addPieces(ArchivedPiece.newBuilder()
                             .setFrom(piece.from())
-                            .setLength(piece.length())
-                            .setFile(piece.file())));
+                            .setLength(piece.file().length())
+                            .setFile(piece.file().name())
+                            .addAllChecksums(piece.file().checksums())));
             proto.addSegments(builder);
         }
         return proto.build();
     }
 
-    private static ArchivedTable toProto(TableName name, TableManifest table) {
-        TableConfiguration settings = table.settings();
+    private static ArchivedTable toProto(TableName name, TableConfiguration settings, ArchiveManifest contents) {
         ArchivedTable.Builder proto = ArchivedTable.newBuilder()
                 .setConfiguration(KeyValueTableConfig.newBuilder()
                         .setScope(name.scope())
@@ -91,36 +117,54 @@ final class RestorePointFormat {
                         .setPrimaryKeyLength(settings.primaryKeyBytes())
                         .setSecondaryKeyLength(settings.secondaryKeyBytes())
                         .setRolloverSizeBytes(settings.rolloverBytes()));
-        table.segments().forEach((id, pages) -> {
-            ArchivedEntries.Builder entries = ArchivedEntries.newBuilder();
-            pages.forEach(page -> entries.addPages(ArchivedPage.newBuilder()
-                    .setFile(page.file())
-                    .setLength(page.length())
-                    .setLastKey(page.lastKey())));
-            proto.putSegments(id, entries.build());
-        });
+        for (String segment : ArchiveManifest.segmentsOf(name, settings)) {
+            proto.putSegments(
+                    proto.getSegmentsCount(),
+                    toProto(Objects.requireNonNull(contents.tableSegments.get(segment)))
+                            .build());
+        }
         return proto.build();
+    }
+
+    private static ArchivedEntries.Builder toProto(TableSegmentManifest segment) {
+        ArchivedEntries.Builder entries = ArchivedEntries.newBuilder();
+        for (ArchiveDataFile page : segment.pages()) {
+            entries.addPages(ArchivedPage.newBuilder()
+                    .setFile(page.name())
+                    .setLength(page.length())
+                    .addAllChecksums(page.checksums()));
+        }
+        return entries;
     }
 
     /**
      * Deserializes a restore point.
      *
+     * @param file the name to report in errors
      * @throws ProtocolException if the bytes are not a valid restore point
      * @throws RejectedException if the format version is not supported
      */
-    static ArchiveManifest fromBytes(byte[] bytes) {
+    static ArchiveManifest fromBytes(String file, byte[] bytes) {
         ArchivePoint point;
         try {
             point = ArchivePoint.parseFrom(bytes);
         } catch (InvalidProtocolBufferException e) {
-            throw new ProtocolException("archive is corrupt: cannot parse the latest restore point: " + e);
+            throw corrupt(file, "cannot be parsed");
         }
-        if (point.getFormat() != FORMAT_VERSION && point.getFormat() != RECORDS_VERSION) {
-            throw new RejectedException("unsupported archive format " + point.getFormat() + " (expected "
-                    + FORMAT_VERSION + " or " + RECORDS_VERSION + "); upgrade Headrace");
+        if (point.getFormat() > FORMAT_VERSION) {
+            throw new RejectedException("unsupported archive format " + point.getFormat() + " (expected at most "
+                    + FORMAT_VERSION + "); upgrade Headrace");
+        }
+        boolean isIntact = point.hasChecksum()
+                ? point.getChecksum() == checksum(ByteBuffer.wrap(bytes, 0, bytes.length - CHECKSUM_BYTES))
+                : point.getFormat() > 0 && point.getFormat() < CHECKSUM_VERSION;
+        if (!isIntact) {
+            throw corrupt(file, "is truncated or does not match its checksum");
         }
         ArchiveManifest contents = new ArchiveManifest(UUID.fromString(point.getMirror()));
         contents.scopes.addAll(point.getScopesList());
+        point.getScopeIdsMap().forEach((scope, id) -> contents.scopeIds.put(scope, UUID.fromString(id)));
+        contents.predatesTableSegments = point.getFormat() < TABLE_SEGMENTS_VERSION;
         for (ArchivedStream stream : point.getStreamsList()) {
             StreamInfo info = stream.getBegin().getConfiguration().getStreamInfo();
             contents.streams.put(new StreamName(info.getScope(), info.getStream()), fromProto(stream));
@@ -130,11 +174,17 @@ final class RestorePointFormat {
                     new StreamName(group.getScope(), Names.readerGroupStream(group.getReaderGroupName())),
                     ControllerMessages.fromProto(group));
         }
-        for (ArchivedTable table : point.getTablesList()) {
-            KeyValueTableConfig settings = table.getConfiguration();
-            contents.tables.put(new TableName(settings.getScope(), settings.getKvtName()), fromProto(table));
-        }
+        point.getTablesList().forEach(table -> addTable(table, contents));
+        point.getTableSegmentsMap()
+                .forEach((name, entries) -> contents.tableSegments.put(
+                        name, new TableSegmentManifest(entries.getKeyLength(), pages(entries))));
+        contents.incomplete.addAll(point.getIncompleteList());
         return contents;
+    }
+
+    private static ProtocolException corrupt(String file, String problem) {
+        return new ProtocolException("archive is corrupt: restore point " + file + " " + problem
+                + "; replace the file or use another archive");
     }
 
     private static StreamManifest fromProto(ArchivedStream stream) {
@@ -164,29 +214,33 @@ final class RestorePointFormat {
                 new SegmentBounds(segment.getStart(), segment.getEnd(), segment.getIsSealed()),
                 segment.getMark() < 0 ? SegmentManifest.NO_MARK : segment.getMark(),
                 segment.getPiecesList().stream()
-                        .map(piece -> new PieceFile(piece.getFrom(), piece.getLength(), piece.getFile()))
+                        .map(piece -> new PieceFile(
+                                piece.getFrom(),
+                                new ArchiveDataFile(piece.getFile(), piece.getLength(), piece.getChecksumsList())))
                         .toList());
     }
 
-    private static TableManifest fromProto(ArchivedTable table) {
+    private static void addTable(ArchivedTable table, ArchiveManifest contents) {
         KeyValueTableConfig settings = table.getConfiguration();
-        TableManifest record = new TableManifest(new TableConfiguration(
+        TableName name = new TableName(settings.getScope(), settings.getKvtName());
+        TableConfiguration configuration = new TableConfiguration(
                 settings.getPartitionCount(),
                 settings.getPrimaryKeyLength(),
                 settings.getSecondaryKeyLength(),
-                settings.getRolloverSizeBytes()));
+                settings.getRolloverSizeBytes());
+        contents.putTable(name, configuration);
+        List<String> segments = ArchiveManifest.segmentsOf(name, configuration);
         // Version 0.1.0 stored the segments of a recreated table after those of the deleted table.
         List<ArchivedEntries> all = List.copyOf(new TreeMap<>(table.getSegmentsMap()).values());
         List<ArchivedEntries> last = all.subList(Math.max(0, all.size() - settings.getPartitionCount()), all.size());
         for (int id = 0; id < last.size(); id++) {
-            record.segments()
-                    .put(
-                            (long) id,
-                            last.get(id).getPagesList().stream()
-                                    .map(page ->
-                                            new TableManifest.Page(page.getFile(), page.getLength(), page.getLastKey()))
-                                    .toList());
+            contents.setPages(segments.get(id), pages(last.get(id)));
         }
-        return record;
+    }
+
+    private static List<ArchiveDataFile> pages(ArchivedEntries entries) {
+        return entries.getPagesList().stream()
+                .map(page -> new ArchiveDataFile(page.getFile(), page.getLength(), page.getChecksumsList()))
+                .toList();
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.mirror.archive;
 
+import io.headrace.client.RejectedException;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.spi.SegmentBounds;
 import java.util.ArrayList;
@@ -53,7 +54,7 @@ final class SegmentManifest {
         return pieces.stream()
                 .filter(piece -> piece.from() <= offset && offset < piece.end())
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("no archived data at offset " + offset));
+                .orElseThrow(() -> new RejectedException("archive is corrupt: no archived data at offset " + offset));
     }
 
     void mark(long offset) {
@@ -70,11 +71,8 @@ final class SegmentManifest {
     }
 
     void skip(long to) {
-        if (end < to) {
-            pieces.clear();
-            start = to;
-            end = to;
-        }
+        end = Math.max(end, to);
+        truncate(to);
     }
 
     void truncate(long offset) {

@@ -67,6 +67,14 @@ final class StreamManifest {
         return segments.values();
     }
 
+    /** Returns the names of the stream's data files. */
+    List<String> files() {
+        return segments().stream()
+                .flatMap(segment -> segment.pieces().stream())
+                .map(piece -> piece.file().name())
+                .toList();
+    }
+
     /** Returns the segment, or null if it was deleted or never existed. */
     @Nullable
     SegmentManifest segment(long id) {

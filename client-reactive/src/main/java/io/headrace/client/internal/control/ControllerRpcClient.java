@@ -6,6 +6,7 @@ import io.headrace.client.Credentials;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.codecs.flow.Backoff;
+import io.headrace.codecs.wire.MirroredNotice;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
@@ -199,10 +200,12 @@ public final class ControllerRpcClient {
                 current = (controllerIndex + 1) % controllers.size();
             }
             Duration delay = backoff.nextWithJitter();
-            if (System.nanoTime() + delay.toNanos() >= deadlineNanos) {
+            if (ClientLoop.isTooLateToRetry(deadlineNanos, delay, cause)) {
                 result.tryFail(new UnavailableException(
-                        method + " failed on controller " + controllers.get(controllerIndex) + ": "
-                                + cause.getMessage(),
+                        cause instanceof ControllerStatusException error && MirroredNotice.isIn(error.description())
+                                ? error.description()
+                                : method + " failed on controller " + controllers.get(controllerIndex) + ": "
+                                        + cause.getMessage(),
                         cause));
                 return;
             }

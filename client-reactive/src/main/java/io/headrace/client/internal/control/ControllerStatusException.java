@@ -10,10 +10,12 @@ final class ControllerStatusException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     private final GrpcStatus status;
+    private final String description;
 
     private ControllerStatusException(GrpcStatus status, String reason) {
         super(reason.isEmpty() ? status.name() : status.name() + ": " + reason, null, false, false);
         this.status = status;
+        this.description = reason;
     }
 
     /** Combines a call failure with the controller's status message, which Vert.x exposes separately. */
@@ -23,6 +25,10 @@ final class ControllerStatusException extends RuntimeException {
             return new ControllerStatusException(statusError.actualStatus(), reason == null ? "" : reason);
         }
         return cause;
+    }
+
+    String description() {
+        return description;
     }
 
     GrpcStatus status() {

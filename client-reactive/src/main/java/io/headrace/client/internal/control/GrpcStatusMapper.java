@@ -9,7 +9,7 @@ import io.headrace.client.UnavailableException;
 import io.vertx.grpc.common.GrpcStatus;
 
 /** Maps gRPC statuses to client exceptions. */
-final class GrpcStatusMapper {
+public final class GrpcStatusMapper {
     private GrpcStatusMapper() {}
 
     /** Returns whether a retry would fail with the same status. */
@@ -25,6 +25,11 @@ final class GrpcStatusMapper {
                     UNIMPLEMENTED -> true;
             default -> false;
         };
+    }
+
+    /** Returns whether a call failed because the server does not implement it. */
+    public static boolean isUnimplemented(Throwable failure) {
+        return failure.getCause() instanceof UnsupportedOperationException;
     }
 
     static HeadraceException toError(ControllerStatusException error, String method) {

@@ -75,7 +75,7 @@ public final class IdentityCalls {
         var unknown = io.headrace.codecs.control.StreamIdentity.getDefaultInstance();
         return streams.controller()
                 .call(method, request, unknown)
-                .recover(cause -> cause.getCause() instanceof UnsupportedOperationException
+                .recover(cause -> GrpcStatusMapper.isUnimplemented(cause)
                         ? Future.succeededFuture(unknown)
                         : Future.failedFuture(cause))
                 .compose(reply -> {

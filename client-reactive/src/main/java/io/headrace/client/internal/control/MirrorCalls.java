@@ -18,6 +18,8 @@ import io.headrace.codecs.control.MirrorEpoch;
 import io.headrace.codecs.control.MirrorLag;
 import io.headrace.codecs.control.MirrorLags;
 import io.headrace.codecs.control.MirrorLagsNoted;
+import io.headrace.codecs.control.MirrorSegmentResponse;
+import io.headrace.codecs.control.MirrorSegmentStep;
 import io.headrace.codecs.control.MirrorState;
 import io.headrace.codecs.control.MirrorStep;
 import io.headrace.codecs.control.MirrorWatermark;
@@ -105,6 +107,42 @@ public final class MirrorCalls {
         return execute(step(stream).setSeal(true));
     }
 
+    /** Seals a segment, but not its stream. */
+    public Future<Void> sealSegment(String segment) {
+        return execute(segment, MirrorSegmentStep.newBuilder().setSeal(true)).mapEmpty();
+    }
+
+    /** Compares and sets an attribute, even on a sealed segment. Returns false if it is not {@code expected}. */
+    public Future<Boolean> updateAttribute(String segment, UUID attribute, long value, long expected) {
+        return execute(
+                segment,
+                MirrorSegmentStep.newBuilder()
+                        .setAttribute(MirrorSegmentStep.Attribute.newBuilder()
+                                .setId(attribute.toString())
+                                .setValue(value)
+                                .setExpected(expected)));
+    }
+
+    /** Reserves a table segment for this mirror. It must be empty unless {@code adopt} is set. */
+    public Future<Void> claimTableSegment(String segment, boolean adopt) {
+        return execute(
+                        segment,
+                        MirrorSegmentStep.newBuilder()
+                                .setClaimTable(
+                                        MirrorSegmentStep.Claim.newBuilder().setAdopt(adopt)))
+                .mapEmpty();
+    }
+
+    public Future<Void> releaseTableSegment(String segment) {
+        return execute(segment, MirrorSegmentStep.newBuilder().setReleaseTable(true))
+                .mapEmpty();
+    }
+
+    public Future<Void> deleteTableSegment(String segment) {
+        return execute(segment, MirrorSegmentStep.newBuilder().setDeleteTable(true))
+                .mapEmpty();
+    }
+
     /**
      * Records the latest copied watermark (see {@link io.headrace.client.internal.read.WatermarkReader#last}). Must be
      * called before {@link #release}, because the stream's own watermarks continue from this one.
@@ -157,6 +195,13 @@ public final class MirrorCalls {
         return controller
                 .call("mirrorStream", step.build(), MirrorState.getDefaultInstance())
                 .map(MirrorCalls::fromProto);
+    }
+
+    private Future<Boolean> execute(String segment, MirrorSegmentStep.Builder step) {
+        step.setSegment(segment).setMirror(mirror.toString());
+        return controller
+                .call("mirrorSegment", step.build(), MirrorSegmentResponse.getDefaultInstance())
+                .map(MirrorSegmentResponse::getApplied);
     }
 
     private static State fromProto(MirrorState state) {

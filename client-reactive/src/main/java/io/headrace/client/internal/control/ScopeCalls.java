@@ -20,6 +20,8 @@ import io.headrace.codecs.control.StreamsInScopeRequest;
 import io.headrace.codecs.control.StreamsInScopeResponse;
 import io.headrace.codecs.control.StreamsInScopeWithTagRequest;
 import io.vertx.core.Future;
+import java.util.Optional;
+import java.util.UUID;
 
 /** Controller calls for managing scopes and listing their contents. Confined to the event loop. */
 public final class ScopeCalls {
@@ -60,6 +62,21 @@ public final class ScopeCalls {
         return controller
                 .call("checkScopeExists", info(scope), ExistsResponse.getDefaultInstance())
                 .map(ExistsResponse::getExists);
+    }
+
+    /** Returns a scope's ID, if the server reports one. A scope that is being deleted counts as not found. */
+    public Future<Optional<UUID>> id(String scope) {
+        return controller
+                .call("checkScopeExists", info(scope), ExistsResponse.getDefaultInstance())
+                .map(reply -> {
+                    if (!reply.getExists() || reply.getDeleting()) {
+                        throw new NotFoundException(
+                                "scope " + scope + (reply.getExists() ? " is being deleted" : " does not exist"));
+                    }
+                    return Optional.of(reply.getScopeId())
+                            .filter(id -> !id.isEmpty())
+                            .map(UUID::fromString);
+                });
     }
 
     public Future<Page<String, String>> list(String from) {

@@ -57,7 +57,7 @@ public final class StreamMetadataCalls {
         return controller
                 .call("getStreamConfiguration", toProto(stream), StreamConfig.getDefaultInstance())
                 .map(StreamConfigConverter::formatOf)
-                .recover(cause -> cause.getCause() instanceof UnsupportedOperationException
+                .recover(cause -> GrpcStatusMapper.isUnimplemented(cause)
                         ? Future.succeededFuture(StreamFormat.VALUES)
                         : translateNotFound(cause, stream));
     }

@@ -17,8 +17,12 @@ import io.headrace.codecs.control.KeyValueTableConfigResponse;
 import io.headrace.codecs.control.KeyValueTableInfo;
 import io.headrace.codecs.control.ScopeInfo;
 import io.headrace.codecs.control.SegmentRanges;
+import io.headrace.codecs.control.TableSegmentsRequest;
+import io.headrace.codecs.control.TableSegmentsResponse;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Controller calls for key-value tables. Confined to the event loop. */
 public final class TableCalls {
@@ -116,5 +120,27 @@ public final class TableCalls {
                 .setScope(table.scope())
                 .setKvtName(table.name())
                 .build();
+    }
+
+    /** Lists a scope's table segments that belong to no key-value table. Returns empty if the server cannot. */
+    public Future<Optional<List<String>>> listStandaloneSegments(String scope) {
+        return listStandaloneSegments(scope, new ArrayList<>())
+                .map(Optional::of)
+                .recover(cause -> GrpcStatusMapper.isUnimplemented(cause)
+                        ? Future.succeededFuture(Optional.empty())
+                        : Future.failedFuture(cause));
+    }
+
+    private Future<List<String>> listStandaloneSegments(String scope, List<String> found) {
+        TableSegmentsRequest request = TableSegmentsRequest.newBuilder()
+                .setScope(scope)
+                .setAfter(found.isEmpty() ? "" : found.get(found.size() - 1))
+                .build();
+        return controller
+                .call("listTableSegments", request, TableSegmentsResponse.getDefaultInstance())
+                .compose(page -> {
+                    found.addAll(page.getSegmentsList());
+                    return page.getHasMore() ? listStandaloneSegments(scope, found) : Future.succeededFuture(found);
+                });
     }
 }

@@ -5,6 +5,7 @@ import io.headrace.client.ClosedException;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.vertx.EventLoopContexts;
 import io.headrace.codecs.flow.Backoff;
+import io.headrace.codecs.wire.MirroredNotice;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.CompletableOnSubscribe;
 import io.reactivex.rxjava3.core.Single;
@@ -201,11 +202,18 @@ public final class ClientLoop {
         return result.future().onComplete(ignored -> closeHook.cancel());
     }
 
+    /** Returns whether a call that failed with {@code cause} must give up instead of retrying after {@code delay}. */
+    public static boolean isTooLateToRetry(long deadlineNanos, Duration delay, Throwable cause) {
+        // A last attempt without time for a response would replace the explanation with a timeout.
+        Duration needed = MirroredNotice.isIn(cause.getMessage()) ? delay.plusSeconds(1) : delay;
+        return deadlineNanos - System.nanoTime() <= needed.toNanos();
+    }
+
     private <T> void attempt(
             Function<Duration, Future<T>> call, long deadlineNanos, Backoff backoff, Promise<T> result) {
         call.apply(Duration.ofNanos(deadlineNanos - System.nanoTime())).onComplete(result::tryComplete, cause -> {
             Duration delay = backoff.nextWithJitter();
-            boolean isExpired = deadlineNanos - System.nanoTime() <= delay.toNanos();
+            boolean isExpired = isTooLateToRetry(deadlineNanos, delay, cause);
             if (isExpired || !ClientErrors.of(cause).isRetryable()) {
                 result.tryFail(cause);
             } else if (!result.future().isComplete()) {

@@ -12,29 +12,29 @@ import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
+import io.headrace.client.Transaction;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.Page;
 import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.control.AdminCalls;
 import io.headrace.client.internal.control.GroupCalls;
+import io.headrace.client.internal.control.GrpcStatusMapper;
 import io.headrace.client.internal.control.ScopeCalls;
 import io.headrace.client.internal.control.TableCalls;
+import io.headrace.client.internal.control.TransactionCalls;
 import io.headrace.client.internal.read.SegmentFetcher;
 import io.headrace.client.internal.revision.RevisionLog;
 import io.headrace.client.spi.SegmentBounds;
 import io.headrace.client.spi.mirror.GroupDefinition;
 import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.TablePageReader;
+import io.headrace.client.spi.mirror.TableSegmentState;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
-import io.headrace.codecs.wire.TableReply.TableEntriesRead;
 import io.headrace.codecs.wire.TableReply.TableSegmentInfo;
 import io.headrace.codecs.wire.TableRequest.GetTableSegmentInfo;
-import io.headrace.codecs.wire.TableRequest.IteratorArgs;
-import io.headrace.codecs.wire.TableRequest.ReadTableEntries;
-import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -50,7 +50,8 @@ public final class ServerSource implements MirrorSource {
     /** The maximum number of bytes that a server returns per read. */
     private static final int MAX_READ_BYTES = 2 << 20;
 
-    private static final int ENTRIES_PER_PAGE = 256;
+    /** A table segment up to this length fits in one reply, with a margin for concurrent writes. */
+    private static final long SMALL_TABLE_BYTES = 4L << 20;
 
     /** The attribute that holds a segment's creation time. */
     private static final UUID CREATION_TIME_ATTRIBUTE = new UUID(Long.MIN_VALUE, 0);
@@ -61,12 +62,29 @@ public final class ServerSource implements MirrorSource {
     private final GroupCalls groups;
     private final TableCalls tables;
 
+    /** Whether the server has identified itself as Headrace, which limits the size of a page of entries. */
+    private boolean limitsPageSize;
+
     public ServerSource(LoopResources resources) {
         this.resources = resources;
         this.scopes = new ScopeCalls(resources.controller());
         this.administration = new AdminCalls(resources.controller());
         this.groups = new GroupCalls(resources.controller());
         this.tables = new TableCalls(resources.controller());
+    }
+
+    @Override
+    public Future<Boolean> hasScope(String scope) {
+        return scopes.exists(scope);
+    }
+
+    @Override
+    public Future<Optional<UUID>> scopeId(String scope) {
+        return scopes.id(scope)
+                .recover(cause -> Future.failedFuture(
+                        cause instanceof NotFoundException
+                                ? new NotFoundException(cause.getMessage() + " on the source")
+                                : cause));
     }
 
     @Override
@@ -129,10 +147,11 @@ public final class ServerSource implements MirrorSource {
 
     @Override
     public Future<Long> creationTime(StreamName stream, long segment) {
-        return defaultIfNotFound(
-                        SegmentOperations.attribute(
-                                resources, SegmentOperations.nameOf(stream, segment), CREATION_TIME_ATTRIBUTE),
-                        0L)
+        return creationTime(SegmentOperations.nameOf(stream, segment));
+    }
+
+    private Future<Long> creationTime(String segment) {
+        return defaultIfNotFound(SegmentOperations.attribute(resources, segment, CREATION_TIME_ATTRIBUTE), 0L)
                 .map(millis -> Math.max(0, millis));
     }
 
@@ -207,38 +226,60 @@ public final class ServerSource implements MirrorSource {
     }
 
     @Override
-    public Future<List<Long>> segments(TableName table) {
+    public Future<List<String>> segments(TableName table) {
         return tables.segments(table).map(segments -> segments.stream()
                 .sorted(Comparator.comparingDouble(StreamSegment::low))
-                .map(StreamSegment::id)
+                .map(segment -> SegmentName.of(table.scope(), Names.tableStream(table.name()), segment.id())
+                        .qualified())
                 .toList());
     }
 
-    static String nameOf(TableName table, long segment) {
-        return SegmentName.of(table.scope(), Names.tableStream(table.name()), segment)
-                .qualified();
+    @Override
+    public Future<Optional<List<String>>> tableSegments(String scope) {
+        return tables.listStandaloneSegments(scope)
+                .andThen(listed ->
+                        limitsPageSize |= listed.succeeded() && listed.result().isPresent());
     }
 
     @Override
-    public Future<Long> segmentVersion(TableName table, long segment) {
-        String name = nameOf(table, segment);
+    public Future<TableSegmentState> tableState(String segment) {
         return resources
                 .stores()
-                .call(name, TableSegmentInfo.class, (id, token) -> new GetTableSegmentInfo(id, name, token))
-                .map(TableSegmentInfo::length);
+                .call(segment, TableSegmentInfo.class, (id, token) -> new GetTableSegmentInfo(id, segment, token))
+                .compose(info -> creationTime(segment)
+                        .map(created ->
+                                new TableSegmentState(info.keyLength(), created, info.length(), info.entryCount())));
     }
 
     @Override
-    public Future<List<TableEntry>> entries(TableName table, long segment, byte[] from) {
-        String name = nameOf(table, segment);
-        IteratorArgs args =
-                new IteratorArgs(Unpooled.EMPTY_BUFFER, Unpooled.wrappedBuffer(from), Unpooled.EMPTY_BUFFER);
-        return resources
-                .stores()
-                .call(
-                        name,
-                        TableEntriesRead.class,
-                        (id, token) -> new ReadTableEntries(id, name, token, ENTRIES_PER_PAGE, args))
-                .map(TableEntriesRead::entries);
+    public TablePageReader entries(String segment, TableSegmentState state) {
+        TableSegmentScanner scanner = new TableSegmentScanner(resources.stores(), segment, state.keyLength());
+        return limitsPageSize || state.length() <= SMALL_TABLE_BYTES
+                ? scanner::nextEntries
+                : scanner::nextEntriesByLookup;
+    }
+
+    @Override
+    public Future<Boolean> hasOpenTransactions(StreamName stream) {
+        return hasTransaction(stream, Transaction.Status.OPEN, 0);
+    }
+
+    @Override
+    public Future<Boolean> hasCommittingTransactions(StreamName stream) {
+        return hasTransaction(stream, Transaction.Status.COMMITTING, 0);
+    }
+
+    private Future<Boolean> hasTransaction(StreamName stream, Transaction.Status status, long after) {
+        return new TransactionCalls(resources.controller())
+                .listOpen(stream, after)
+                .compose(page -> {
+                    boolean isFound = page.items().stream().anyMatch(open -> open.status() == status);
+                    return isFound || page.next() <= after
+                            ? Future.succeededFuture(isFound)
+                            : hasTransaction(stream, status, page.next());
+                })
+                .recover(cause -> GrpcStatusMapper.isUnimplemented(cause)
+                        ? Future.succeededFuture(false)
+                        : Future.failedFuture(cause));
     }
 }

@@ -15,14 +15,10 @@ import io.headrace.client.internal.control.AdminCalls;
 import io.headrace.client.internal.control.GroupCalls;
 import io.headrace.client.internal.control.MirrorCalls;
 import io.headrace.client.internal.control.ScopeCalls;
-import io.headrace.client.internal.control.TableCalls;
 import io.headrace.client.internal.format.Watermark;
 import io.headrace.client.internal.group.GroupConfig;
 import io.headrace.client.internal.read.WatermarkReader;
 import io.headrace.client.internal.revision.RevisionLog;
-import io.headrace.client.internal.wire.StoreConnectionPool;
-import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
-import io.headrace.client.internal.wire.StoreConnectionPool.RequestFactory;
 import io.headrace.client.spi.mirror.ByteRange;
 import io.headrace.client.spi.mirror.ByteRangeReader;
 import io.headrace.client.spi.mirror.GroupDefinition;
@@ -34,11 +30,6 @@ import io.headrace.client.spi.mirror.TablePageReader;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
-import io.headrace.codecs.wire.SegmentRequest.AttributeUpdate;
-import io.headrace.codecs.wire.TableReply.TableEntriesUpdated;
-import io.headrace.codecs.wire.TableReply.TableKeysRemoved;
-import io.headrace.codecs.wire.TableRequest.RemoveTableKeys;
-import io.headrace.codecs.wire.TableRequest.UpdateTableEntries;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.List;
@@ -48,6 +39,9 @@ import java.util.UUID;
 
 /** A mirror target backed by a running Headrace server or cluster. */
 public final class ServerTarget implements MirrorTarget {
+    /** The segment attribute that {@link #keepOpen} sets to 1 or 0. */
+    private static final UUID KEEP_OPEN = UUID.fromString("5c1e0f0b-7a43-4d1c-9b52-6e8d3f27a914");
+
     private final LoopResources resources;
     private final UUID mirror;
     private final MirrorSource contents;
@@ -55,7 +49,8 @@ public final class ServerTarget implements MirrorTarget {
     private final ScopeCalls scopes;
     private final AdminCalls administration;
     private final GroupCalls groups;
-    private final TableCalls tables;
+    private final TargetTableManager tables;
+    private final Map<String, UUID> origins = new HashMap<>();
 
     /** The active copiers, keyed by stream and segment name. */
     private final Map<StreamName, Map<String, SegmentCopier>> copiers = new HashMap<>();
@@ -73,7 +68,7 @@ public final class ServerTarget implements MirrorTarget {
         this.scopes = new ScopeCalls(resources.controller());
         this.administration = new AdminCalls(resources.controller());
         this.groups = new GroupCalls(resources.controller());
-        this.tables = new TableCalls(resources.controller());
+        this.tables = new TargetTableManager(resources, mirror, contents);
     }
 
     @Override
@@ -84,6 +79,16 @@ public final class ServerTarget implements MirrorTarget {
     @Override
     public Future<Void> createScope(String scope) {
         return scopes.create(scope).mapEmpty();
+    }
+
+    @Override
+    public Optional<UUID> origin(String scope) {
+        return Optional.ofNullable(origins.get(scope));
+    }
+
+    @Override
+    public void setOrigin(String scope, UUID id) {
+        origins.put(scope, id);
     }
 
     @Override
@@ -101,7 +106,7 @@ public final class ServerTarget implements MirrorTarget {
         return new ConflictException(
                 mirror.isPresent()
                         ? "target stream " + stream + " is mirrored from a different source (mirror ID " + mirror.get()
-                                + ")"
+                                + "); if only the source's address has changed, add --id " + mirror.get()
                         : "target stream " + stream
                                 + " exists but is not mirrored: it was released or created independently; to"
                                 + " finish an interrupted release, run \"headrace mirror release --source-lost\"");
@@ -161,15 +166,35 @@ public final class ServerTarget implements MirrorTarget {
 
     @Override
     public Future<Void> setMark(StreamName stream, long segment, long offset) {
-        String name = SegmentOperations.nameOf(stream, segment);
-        return SegmentOperations.attribute(resources, name, RevisionLog.MARK)
-                .compose(previous -> previous == offset
+        return setAttribute(SegmentOperations.nameOf(stream, segment), RevisionLog.MARK, offset);
+    }
+
+    @Override
+    public Future<Void> keepOpen(StreamName stream, long segment, boolean isKeptOpen) {
+        return setAttribute(SegmentOperations.nameOf(stream, segment), KEEP_OPEN, isKeptOpen ? 1 : 0);
+    }
+
+    @Override
+    public Future<Boolean> isKeptOpen(StreamName stream, long segment) {
+        return SegmentOperations.attribute(resources, SegmentOperations.nameOf(stream, segment), KEEP_OPEN)
+                .map(value -> value == 1);
+    }
+
+    private Future<Void> setAttribute(String segment, UUID attribute, long value) {
+        return SegmentOperations.attribute(resources, segment, attribute)
+                .compose(previous -> previous == value
                         ? Future.succeededFuture(true)
-                        : SegmentOperations.updateAttribute(resources, name, RevisionLog.MARK, offset, previous))
+                        : calls.updateAttribute(segment, attribute, value, previous))
                 .compose(done -> done
                         ? Future.succeededFuture()
                         : Future.failedFuture(new UnavailableException(
-                                "compaction mark of segment " + name + " was modified concurrently")));
+                                "attribute " + attribute + " of segment " + segment + " was modified concurrently")));
+    }
+
+    @Override
+    public Future<Void> sealSegment(StreamName stream, long segment) {
+        disconnect(stream);
+        return calls.sealSegment(SegmentOperations.nameOf(stream, segment));
     }
 
     @Override
@@ -226,94 +251,45 @@ public final class ServerTarget implements MirrorTarget {
                         cause instanceof NotFoundException ? Future.succeededFuture() : Future.failedFuture(cause));
     }
 
-    /** Creates a table and records ownership by storing the mirror ID as an attribute of its first segment. */
     @Override
     public Future<Void> createTable(TableName table, TableConfiguration settings) {
-        return tables.create(table, settings)
-                .compose(isNew -> contents.configuration(table).compose(existing -> {
-                    if (!existing.equals(settings)) {
-                        return deleteTable(table).compose(deleted -> createTable(table, settings));
-                    }
-                    return (isNew ? Future.succeededFuture(true) : isOwnedOrEmpty(table))
-                            .compose(isOwned -> isOwned ? claim(table, 1) : Future.failedFuture(notOwnedError(table)));
-                }));
-    }
-
-    private static ConflictException notOwnedError(TableName table) {
-        return new ConflictException(
-                "target table " + table + " is not owned by this mirror: it was released or created independently");
-    }
-
-    private Future<Long> owner(TableName table) {
-        return firstSegment(table).compose(segment -> SegmentOperations.attribute(resources, segment, mirror));
-    }
-
-    private Future<String> firstSegment(TableName table) {
-        return contents.segments(table).map(segments -> ServerSource.nameOf(table, segments.get(0)));
-    }
-
-    /**
-     * Returns whether the table can be claimed. An empty table may be left over from a process that exited before
-     * claiming it.
-     */
-    private Future<Boolean> isOwnedOrEmpty(TableName table) {
-        return owner(table)
-                .compose(owner -> owner == 1
-                        ? Future.succeededFuture(true)
-                        : contents.segments(table)
-                                .compose(segments -> Future.all(segments.stream()
-                                        .map(segment -> contents.entries(table, segment, new byte[0]))
-                                        .toList()))
-                                .map(pages -> pages.list().stream().allMatch(List.of()::equals)));
-    }
-
-    private Future<Void> claim(TableName table, long value) {
-        return owner(table)
-                .compose(previous -> previous == value
-                        ? Future.succeededFuture()
-                        : firstSegment(table)
-                                .compose(segment ->
-                                        SegmentOperations.updateAttribute(resources, segment, mirror, value, previous))
-                                .mapEmpty());
+        return tables.create(table, settings);
     }
 
     @Override
     public Future<Void> deleteTable(TableName table) {
-        return owner(table)
-                .compose(owner ->
-                        owner == 1 ? tables.delete(table).mapEmpty() : Future.failedFuture(notOwnedError(table)));
+        return tables.delete(table);
     }
 
     @Override
-    public Future<Void> release(TableName table) {
-        return owner(table)
-                .compose(owner -> owner == 1 ? claim(table, AttributeUpdate.NO_VALUE) : Future.succeededFuture());
+    public Future<Void> createTableSegment(String segment, int keyLength) {
+        return tables.createSegment(segment, keyLength);
     }
 
     @Override
-    public Future<Boolean> copy(TableName table, long segment, TablePageReader entries) {
-        String name = ServerSource.nameOf(table, segment);
-        return new TableSegmentCopier(
-                        entries,
-                        key -> contents.entries(table, segment, key),
-                        changedEntries -> updateTable(
-                                name,
-                                TableEntriesUpdated.class,
-                                (id, token) -> new UpdateTableEntries(id, name, token, changedEntries, -1)),
-                        staleKeys -> updateTable(
-                                name,
-                                TableKeysRemoved.class,
-                                (id, token) -> new RemoveTableKeys(id, name, token, staleKeys, -1)))
-                .run();
+    public Future<Void> deleteTableSegment(String segment) {
+        return calls.deleteTableSegment(segment);
     }
 
-    private Future<Void> updateTable(String segment, Class<?> expected, RequestFactory request) {
-        return resources
-                .stores()
-                .request(segment, Purpose.TABLE_UPDATE, request)
-                .compose(reply -> expected.isInstance(reply)
-                        ? Future.succeededFuture()
-                        : Future.failedFuture(StoreConnectionPool.toError(segment, reply)));
+    @Override
+    public Future<Void> discardTableSegment(String segment) {
+        return tables.discardSegment(segment);
+    }
+
+    @Override
+    public Future<Boolean> ownsTableSegment(String segment) {
+        return tables.isOwned(segment);
+    }
+
+    @Override
+    public Future<Boolean> releaseTableSegment(String segment) {
+        return tables.releaseSegment(segment);
+    }
+
+    @Override
+    public Future<Boolean> copy(String segment, TablePageReader entries) {
+        return contents.tableState(segment)
+                .compose(state -> new TableSegmentCopier(resources.stores(), segment, mirror, state).run(entries));
     }
 
     @Override

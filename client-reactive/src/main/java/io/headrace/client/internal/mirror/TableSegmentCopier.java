@@ -1,106 +1,151 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.mirror;
 
-import io.headrace.client.internal.table.TableScan;
+import io.headrace.client.internal.wire.StoreConnectionPool;
+import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
+import io.headrace.client.internal.wire.StoreConnectionPool.RequestFactory;
+import io.headrace.client.spi.mirror.AsyncRepeater;
 import io.headrace.client.spi.mirror.TablePageReader;
+import io.headrace.client.spi.mirror.TableSegmentState;
+import io.headrace.codecs.wire.FailureReply.SegmentIsTruncated;
+import io.headrace.codecs.wire.MirrorTableClaim;
+import io.headrace.codecs.wire.TableReply.TableEntriesUpdated;
+import io.headrace.codecs.wire.TableReply.TableKeysRemoved;
+import io.headrace.codecs.wire.TableRequest.RemoveTableKeys;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.codecs.wire.TableRequest.TableKey;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
+import io.headrace.codecs.wire.TableRequest.UpdateTableEntries;
 import io.vertx.core.Future;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.UUID;
 
-/**
- * Synchronizes a target table segment with its source. Reads both sides page by page in key order, and updates or
- * removes the entries that differ. Confined to the event loop.
- */
+/** Makes the entries of a claimed table segment equal to those of its source, once. Confined to the event loop. */
 final class TableSegmentCopier {
-    private final TablePageReader source;
-    private final TablePageReader target;
-    private final Function<List<TableEntry>, Future<Void>> put;
-    private final Function<List<TableKey>, Future<Void>> remove;
+    private static final int MAX_UPDATE_ENTRIES = 1_000;
+
+    /** An update ends once it reaches this size. */
+    private static final int MAX_UPDATE_BYTES = 2 << 20;
+
+    private final StoreConnectionPool stores;
+    private final String segment;
+    private final long fencingToken;
+    private final TableSegmentState initialState;
+    private final TableSegmentScanner target;
     private boolean differed;
 
-    TableSegmentCopier(
-            TablePageReader source,
-            TablePageReader target,
-            Function<List<TableEntry>, Future<Void>> put,
-            Function<List<TableKey>, Future<Void>> remove) {
-        this.source = source;
-        this.target = target;
-        this.put = put;
-        this.remove = remove;
+    /** @param initialState the current state of the target segment */
+    TableSegmentCopier(StoreConnectionPool stores, String segment, UUID mirror, TableSegmentState initialState) {
+        this.stores = stores;
+        this.segment = segment;
+        this.fencingToken = MirrorTableClaim.fencingToken(mirror);
+        this.initialState = initialState;
+        this.target = new TableSegmentScanner(stores, segment, initialState.keyLength());
     }
 
-    /** Synchronizes the entries and returns true if any of them differed. */
-    Future<Boolean> run() {
-        return compare(new byte[0]).map(done -> differed);
+    /** Synchronizes the entries and returns true if any of them were written or removed. */
+    Future<Boolean> run(TablePageReader source) {
+        return (initialState.keyLength() > 0 ? merge(source) : rewrite(source)).map(done -> differed);
     }
 
-    private Future<Void> compare(byte[] from) {
-        return source.readFrom(from).compose(sourcePage -> target.readFrom(from).compose(targetPage -> {
-            byte @Nullable [] end = commonEndKey(sourcePage, targetPage);
-            return end == null
-                    ? Future.succeededFuture()
-                    : applyDifferences(entriesUpTo(end, sourcePage), entriesUpTo(end, targetPage))
-                            .compose(done -> TableScan.increment(end) ? compare(end) : Future.succeededFuture());
-        }));
+    /** Reads both sides in key order and applies the differences. */
+    private Future<Void> merge(TablePageReader source) {
+        Deque<TableEntry> originals = new ArrayDeque<>();
+        Deque<TableEntry> copies = new ArrayDeque<>();
+        return AsyncRepeater.until(() -> Future.join(refill(originals, source), refill(copies, target::nextEntries))
+                .compose(read -> originals.isEmpty() && copies.isEmpty()
+                        ? Future.succeededFuture(true)
+                        : applyDifferences(originals, copies).map(false)));
     }
 
-    private Future<Void> applyDifferences(Map<ByteBuf, TableEntry> sourcePage, Map<ByteBuf, TableEntry> targetPage) {
-        List<TableEntry> changedEntries = new ArrayList<>();
-        sourcePage.forEach((key, entry) -> {
-            TableEntry other = targetPage.remove(key);
-            if (other == null || !other.value().equals(entry.value())) {
-                changedEntries.add(new TableEntry(new TableKey(key, TableKey.NO_VERSION), entry.value()));
-            }
-        });
-        List<TableKey> staleKeys = targetPage.keySet().stream()
-                .map(key -> new TableKey(key, TableKey.NO_VERSION))
-                .toList();
-        return unlessEmpty(changedEntries, put).compose(done -> unlessEmpty(staleKeys, remove));
+    private static Future<Boolean> refill(Deque<TableEntry> entries, TablePageReader reader) {
+        return entries.isEmpty() ? reader.next().map(entries::addAll) : Future.succeededFuture(false);
     }
 
-    private <T> Future<Void> unlessEmpty(List<T> items, Function<List<T>, Future<Void>> change) {
-        if (items.isEmpty()) {
-            return Future.succeededFuture();
+    /** Consumes entries until one side needs its next page. A side that is empty at the start has no more pages. */
+    private Future<Void> applyDifferences(Deque<TableEntry> originals, Deque<TableEntry> copies) {
+        Deque<TableEntry> changed = new ArrayDeque<>();
+        List<TableKey> stale = new ArrayList<>();
+        if (originals.isEmpty() || copies.isEmpty()) {
+            changed.addAll(originals);
+            copies.forEach(copy -> stale.add(copy.key()));
+            originals.clear();
+            copies.clear();
         }
+        while (!originals.isEmpty() && !copies.isEmpty()) {
+            int order = originals
+                    .element()
+                    .key()
+                    .data()
+                    .compareTo(copies.element().key().data());
+            if (order > 0) {
+                stale.add(copies.remove().key());
+            } else {
+                TableEntry original = originals.remove();
+                if (order < 0 || !copies.remove().value().equals(original.value())) {
+                    changed.add(original);
+                }
+            }
+        }
+        return put(changed).compose(done -> remove(stale));
+    }
+
+    /**
+     * Copies unordered entries without remembering their keys. A version is a position in the table, so after all
+     * entries are rewritten, those with a version below the initial length are no longer on the source.
+     */
+    private Future<Void> rewrite(TablePageReader source) {
+        return source.forEachPage(page -> put(new ArrayDeque<>(page)))
+                .compose(done -> AsyncRepeater.until(() -> target.nextKeys().compose(this::removeOldVersions)));
+    }
+
+    /** Returns true at the end of the table. */
+    private Future<Boolean> removeOldVersions(List<TableKey> page) {
+        return remove(page.stream()
+                        .filter(key -> key.version() < initialState.length())
+                        .toList())
+                .map(page.isEmpty());
+    }
+
+    private Future<Void> put(Deque<TableEntry> entries) {
+        List<TableEntry> batch = new ArrayList<>();
+        int bytes = 0;
+        while (!entries.isEmpty() && batch.size() < MAX_UPDATE_ENTRIES && bytes < MAX_UPDATE_BYTES) {
+            TableEntry entry = entries.remove();
+            batch.add(new TableEntry(unconditional(entry.key()), entry.value()));
+            bytes += TableSegmentScanner.bytes(entry);
+        }
+        return batch.isEmpty()
+                ? Future.succeededFuture()
+                : update((id, token) -> new UpdateTableEntries(id, segment, token, batch, fencingToken))
+                        .compose(done -> put(entries));
+    }
+
+    private Future<Void> remove(List<TableKey> keys) {
+        List<TableKey> batch =
+                keys.stream().map(TableSegmentCopier::unconditional).toList();
+        return batch.isEmpty()
+                ? Future.succeededFuture()
+                : update((id, token) -> new RemoveTableKeys(id, segment, token, batch, fencingToken));
+    }
+
+    private static TableKey unconditional(TableKey key) {
+        return new TableKey(key.data(), TableKey.NO_VERSION);
+    }
+
+    private Future<Void> update(RequestFactory request) {
         differed = true;
-        return change.apply(items);
-    }
-
-    /** Returns the highest key covered by both pages, or null if both are empty. */
-    private static byte @Nullable [] commonEndKey(List<TableEntry> one, List<TableEntry> other) {
-        if (one.isEmpty() && other.isEmpty()) {
-            return null;
-        }
-        if (one.isEmpty()) {
-            return lastKey(other);
-        }
-        return other.isEmpty() || Arrays.compareUnsigned(lastKey(one), lastKey(other)) < 0
-                ? lastKey(one)
-                : lastKey(other);
-    }
-
-    private static byte[] lastKey(List<TableEntry> page) {
-        return ByteBufUtil.getBytes(page.get(page.size() - 1).key().data());
-    }
-
-    private static Map<ByteBuf, TableEntry> entriesUpTo(byte[] end, List<TableEntry> page) {
-        ByteBuf last = Unpooled.wrappedBuffer(end);
-        Map<ByteBuf, TableEntry> entries = new TreeMap<>();
-        for (TableEntry entry : page) {
-            if (entry.key().data().compareTo(last) <= 0) {
-                entries.put(entry.key().data(), entry);
+        return stores.request(segment, Purpose.TABLE_UPDATE, request).compose(reply -> {
+            if (reply instanceof TableEntriesUpdated || reply instanceof TableKeysRemoved) {
+                return Future.succeededFuture();
             }
-        }
-        return entries;
+            // A released segment treats the fencing token as a failed length condition.
+            return Future.failedFuture(
+                    reply instanceof SegmentIsTruncated
+                            ? TargetTableManager.notOwnedError(segment)
+                            : StoreConnectionPool.toError(segment, reply));
+        });
     }
 }

@@ -10,6 +10,8 @@ import io.headrace.client.SealedException;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.control.StreamMetadataCalls;
 import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.loop.ClientLoop.Cancellable;
+import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.DamageNotice;
 import io.headrace.codecs.wire.FailureReply;
@@ -18,8 +20,10 @@ import io.headrace.codecs.wire.FailureReply.InvalidEventNumber;
 import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
 import io.headrace.codecs.wire.FailureReply.SegmentIsSealed;
 import io.headrace.codecs.wire.FailureReply.WrongHost;
+import io.headrace.codecs.wire.MirroredNotice;
 import io.headrace.codecs.wire.Reply;
 import io.headrace.codecs.wire.Request;
+import io.headrace.codecs.wire.SegmentRequest.UpdateSegmentAttribute;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.net.HostAndPort;
@@ -28,6 +32,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreConnectionPool {
     private static final int MAX_CACHED_OWNERS = 4096;
+    private static final UUID UNUSED_ATTRIBUTE = UUID.fromString("3f6b9d52-1c84-4e07-a5d3-90b7e2c4681f");
 
     /** The number of writers after which a connection is replaced. Matches the Pravega client. */
     private static final int MAX_WRITERS = 2_000;
@@ -136,6 +143,9 @@ public final class StoreConnectionPool {
         if (reply instanceof SegmentIsSealed) {
             return new SealedException("segment " + segment + " is sealed");
         }
+        if (isMirrored(reply)) {
+            return new UnavailableException(MirroredNotice.of(describeParent(segment)));
+        }
         DamageNotice damage = DamageNotice.of(segment, reply);
         if (damage != null) {
             return new DamagedDataException(
@@ -150,6 +160,15 @@ public final class StoreConnectionPool {
             return new UnavailableException(message);
         }
         return reply instanceof FailureReply ? new RejectedException(message) : new ProtocolException(message);
+    }
+
+    /** Names the stream or table to which a segment belongs. */
+    private static String describeParent(String segment) {
+        SegmentName name = name(segment);
+        String parent = name.scope() + '/' + name.stream();
+        return Names.isTableStream(name.stream())
+                ? "table " + parent.substring(0, parent.lastIndexOf('_'))
+                : "stream " + parent;
     }
 
     private static SegmentName name(String segment) {
@@ -178,6 +197,26 @@ public final class StoreConnectionPool {
         if (tokens != null) {
             tokens.markStale(name(segment));
         }
+    }
+
+    /**
+     * Reports an error if a segment is mirrored once the deadline has passed. A server does not answer a writer's setup
+     * for such a segment, so this sends an attribute update whose condition never holds.
+     */
+    public Cancellable detectMirroredAfterDeadline(String segment, Consumer<HeadraceException> onMirrored) {
+        return loop.schedule(deadline, () -> connect(segment, Purpose.REQUEST)
+                .compose(connection -> connection.request(
+                        id -> new UpdateSegmentAttribute(id, segment, UNUSED_ATTRIBUTE, 0, 0, token(segment)),
+                        deadline))
+                .onSuccess(reply -> {
+                    if (isMirrored(reply)) {
+                        onMirrored.accept(toError(segment, reply));
+                    }
+                }));
+    }
+
+    private static boolean isMirrored(Reply reply) {
+        return reply instanceof WrongHost wrongHost && MirroredNotice.isIn(wrongHost.serverStackTrace());
     }
 
     /** Creates a request with the given ID and delegation token. Called again for each retry. */

@@ -8,6 +8,7 @@ import io.headrace.client.SealedException;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.loop.ClientLoop.Cancellable;
 import io.headrace.client.internal.wire.StoreConnection;
 import io.headrace.client.internal.wire.StoreConnectionPool;
 import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
@@ -112,7 +113,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
          */
         void onSealed(HeadraceException cause);
 
-        /** Called after a non-retryable failure. The appender has stopped. */
+        /** Called after a non-retryable failure, or if the segment stays mirrored. The appender has stopped. */
         void onFailed(HeadraceException cause);
     }
 
@@ -156,6 +157,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     // Per-connection state.
     private @Nullable StoreConnection connection;
     private long requestId;
+    private Cancellable setupTimer = () -> {};
     private boolean isAwaitingWritable;
 
     public SegmentAppender(LoopResources resources, String segment, UUID writerId, Handler<A> handler) {
@@ -252,6 +254,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         if (conn != null) {
             conn.unregister(requestId);
         }
+        setupTimer.cancel();
         connection = null;
         isAwaitingWritable = false;
         attempt++;
@@ -308,6 +311,13 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
     private void setUp(StoreConnection conn) {
         state = State.SETTING_UP;
         connection = conn;
+        int current = attempt;
+        setupTimer = resources.stores().detectMirroredAfterDeadline(segment, cause -> {
+            if (attempt == current && state == State.SETTING_UP) {
+                stop();
+                handler.onFailed(cause);
+            }
+        });
         requestId = conn.register(this);
         conn.send(
                 new SetupAppend(requestId, writerId, segment, resources.stores().token(segment)));
@@ -315,6 +325,7 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
 
     private void completeSetup(long stored) {
         int current = attempt;
+        setupTimer.cancel();
         backoff.reset();
         acknowledge(stored);
         if (attempt == current) {

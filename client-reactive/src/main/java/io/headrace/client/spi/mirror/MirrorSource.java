@@ -10,18 +10,24 @@ import io.headrace.client.Successor;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
 import io.headrace.client.spi.SegmentBounds;
-import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.UUID;
 
 /**
  * Provides the streams, reader groups and tables of a running server or an archive. Requests for missing resources fail
  * with {@link NotFoundException}. Confined to the mirror's event loop.
  */
 public interface MirrorSource {
+    Future<Boolean> hasScope(String scope);
+
+    /** Returns the ID that distinguishes a scope from others of the same name, or empty if the source has none. */
+    Future<Optional<UUID>> scopeId(String scope);
+
     /** Returns the names of all streams in a scope, including internal streams. */
     Future<List<String>> streams(String scope);
 
@@ -70,12 +76,38 @@ public interface MirrorSource {
 
     Future<StreamIdentity> identity(TableName table);
 
-    /** Returns a table's segment IDs, ordered by key range. */
-    Future<List<Long>> segments(TableName table);
+    /** Returns the qualified names of a table's segments, ordered by key range. */
+    Future<List<String>> segments(TableName table);
 
-    /** Returns a value that changes whenever the table segment is modified. */
-    Future<Long> segmentVersion(TableName table, long segment);
+    /**
+     * Returns the qualified names of a scope's table segments that belong to no key-value table, or empty if the source
+     * cannot list them. This can be expensive.
+     */
+    Future<Optional<List<String>>> tableSegments(String scope);
 
-    /** Returns a page of a table segment's entries in key order, starting at a key, or an empty list at the end. */
-    Future<List<TableEntry>> entries(TableName table, long segment, byte[] from);
+    /** Returns the state of a table segment, which may belong to a key-value table. */
+    Future<TableSegmentState> tableState(String segment);
+
+    /** Returns a reader for the entries of a table segment, given its recent state. */
+    TablePageReader entries(String segment, TableSegmentState state);
+
+    /** Returns whether a stream has open or prepared transactions, or false if the source cannot tell. */
+    default Future<Boolean> hasOpenTransactions(StreamName stream) {
+        return Future.succeededFuture(false);
+    }
+
+    /** Returns whether a stream has acknowledged commits that are not yet readable, or false if the source cannot tell. */
+    default Future<Boolean> hasCommittingTransactions(StreamName stream) {
+        return Future.succeededFuture(false);
+    }
+
+    /** Returns the names last passed to {@link MirrorTarget#setIncomplete} for a scope, if this source is an archive. */
+    default Set<String> incomplete(String scope) {
+        return Set.of();
+    }
+
+    /** Describes the kinds of data that this source cannot contain, if it is an archive. */
+    default List<String> omissions() {
+        return List.of();
+    }
 }

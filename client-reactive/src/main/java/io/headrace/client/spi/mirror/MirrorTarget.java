@@ -10,6 +10,8 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 
 /**
  * The destination of a mirror. All operations are idempotent. An operation fails with {@link ConflictException} and has
@@ -21,6 +23,12 @@ public interface MirrorTarget {
     MirrorSource contents();
 
     Future<Void> createScope(String scope);
+
+    /** Returns the {@linkplain MirrorSource#scopeId ID} of the scope from which a scope was copied, if it is known. */
+    Optional<UUID> origin(String scope);
+
+    /** Records a scope's {@link #origin}. An archive stores it; for a server, it lasts as long as this object. */
+    void setOrigin(String scope, UUID id);
 
     /**
      * Returns a mirrored stream's current epoch number, or empty if the stream does not exist. Fails with
@@ -36,7 +44,7 @@ public interface MirrorTarget {
     /** Starts the next epoch and seals the segments that it replaces. */
     Future<Void> advance(StreamName stream, StreamEpoch next);
 
-    /** Moves a segment's start and end offsets to {@code to} if the segment is shorter than that. */
+    /** Drops the data before {@code to}. A shorter segment becomes empty, starting at that offset. */
     Future<Void> skip(StreamName stream, long segment, long to);
 
     /**
@@ -51,6 +59,19 @@ public interface MirrorTarget {
     Future<Void> truncate(StreamName stream, Map<Long, Long> cut);
 
     Future<Void> seal(StreamName stream);
+
+    /** Seals one segment and leaves its stream open, as the writer of a byte stream does. */
+    Future<Void> sealSegment(StreamName stream, long segment);
+
+    /** Records on a segment whether its source is sealed for the cutover only. Has no effect on an archive. */
+    default Future<Void> keepOpen(StreamName stream, long segment, boolean isKeptOpen) {
+        return Future.succeededFuture();
+    }
+
+    /** Returns whether any process has called {@link #keepOpen} for a segment. */
+    default Future<Boolean> isKeptOpen(StreamName stream, long segment) {
+        return Future.succeededFuture(false);
+    }
 
     /** Converts a mirrored stream to a regular stream that accepts any writer. */
     Future<Void> release(StreamName stream);
@@ -70,11 +91,34 @@ public interface MirrorTarget {
     /** Deletes a table. Fails with {@link ConflictException} if this mirror does not own it. */
     Future<Void> deleteTable(TableName table);
 
-    /** Releases this mirror's ownership of a table. */
-    Future<Void> release(TableName table);
+    /**
+     * Like {@link #createTable}, for a table segment that belongs to no key-value table.
+     *
+     * @param keyLength see {@link TableSegmentState#keyLength}
+     */
+    Future<Void> createTableSegment(String segment, int keyLength);
 
-    /** Synchronizes a target table segment with the given source entries. Returns true if any entries differed. */
-    Future<Boolean> copy(TableName table, long segment, TablePageReader entries);
+    /** Like {@link #deleteTable}, for a table segment that belongs to no key-value table. */
+    Future<Void> deleteTableSegment(String segment);
+
+    /** Deletes a table segment that no mirror owns, if it exists. Only an operator's explicit request may cause this. */
+    Future<Void> discardTableSegment(String segment);
+
+    /** Returns whether an existing table segment belongs to this mirror. */
+    Future<Boolean> ownsTableSegment(String segment);
+
+    /** Opens a table segment to all writers. Returns false, without any effect, if this mirror does not own it. */
+    Future<Boolean> releaseTableSegment(String segment);
+
+    /** Replaces the entries of a table segment. Returns false if they are known to have been the same. */
+    Future<Boolean> copy(String segment, TablePageReader entries);
+
+    /**
+     * Records what could not be copied, so that an archive is not mistaken for a complete one.
+     *
+     * @param resources names that equal {@code scope} or start with it and a slash
+     */
+    default void setIncomplete(String scope, Set<String> resources) {}
 
     /** Reports the replication lag of each stream. Called every few seconds. */
     default Future<Void> reportLags(List<Lag> lags) {

@@ -1,19 +1,21 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.spi.mirror;
 
-import io.headrace.client.internal.table.TableScan;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.function.Function;
 
-/** Reads the entries of a table segment in key order. */
+/** Reads the entries of a table segment once. Keys of a fixed length are in ascending order, others in any order. */
 @FunctionalInterface
 public interface TablePageReader {
-    /** Returns the page of entries starting at a key, or an empty list at the end. The empty key sorts first. */
-    Future<List<TableEntry>> readFrom(byte[] key);
+    /** Returns the next page, or an empty list at the end. Only one call may be in flight. */
+    Future<List<TableEntry>> next();
 
-    /** Replaces a key, in place, with the next key of the same length. Returns false if there is none. */
-    static boolean advance(byte[] key) {
-        return TableScan.increment(key);
+    /** Passes each remaining page to {@code handler}, one at a time. */
+    default Future<Void> forEachPage(Function<List<TableEntry>, Future<Void>> handler) {
+        return AsyncRepeater.until(() -> next().compose(page -> page.isEmpty()
+                ? Future.succeededFuture(true)
+                : handler.apply(page).map(false)));
     }
 }

@@ -43,7 +43,17 @@ public sealed interface StreamReply {
         public static final Outdated INSTANCE = new Outdated();
     }
 
-    record Exists(boolean exists) implements StreamReply {}
+    /**
+     * Whether a scope or stream exists.
+     *
+     * @param scopeId null unless a scope was found by a node newer than version 0.2.0
+     * @param deleting whether the scope is being deleted recursively
+     */
+    record Exists(boolean exists, @Nullable UUID scopeId, boolean deleting) implements StreamReply {
+        public Exists(boolean exists) {
+            this(exists, null, false);
+        }
+    }
 
     record Valid(boolean valid) implements StreamReply {}
 

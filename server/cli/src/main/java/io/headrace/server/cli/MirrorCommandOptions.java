@@ -5,6 +5,7 @@ import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceException;
 import io.headrace.mirror.MirrorEndpoints;
 import io.headrace.mirror.MirrorEndpoints.Location;
+import io.headrace.mirror.MirrorSelection;
 import io.headrace.server.cli.session.CommonOptions;
 import io.headrace.server.cli.session.ContextStore;
 import io.headrace.server.cli.session.Identity;
@@ -13,6 +14,7 @@ import io.headrace.server.cli.text.CommandException;
 import io.headrace.tiering.StorageException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.regex.Pattern;
@@ -55,6 +57,13 @@ final class MirrorCommandOptions extends CommonOptions {
     @Option(names = "--timeout", paramLabel = "TIME", description = "Request timeout. Default: 30s.")
     Duration timeout = Duration.ofSeconds(30);
 
+    @Option(
+            names = "--table-segment",
+            paramLabel = "NAME",
+            description = "Table segment (SCOPE/NAME/NUMBER) that belongs to no key-value table, to copy from a"
+                    + " source that cannot list it, or to discard. Can be repeated.")
+    List<String> tableSegments = new ArrayList<>();
+
     @Parameters(paramLabel = "SCOPE", arity = "0..*", description = "Scopes to copy, including all their contents.")
     List<String> scopes = List.of();
 
@@ -63,17 +72,28 @@ final class MirrorCommandOptions extends CommonOptions {
         return ARCHIVE.matcher(from).matches() || ARCHIVE.matcher(to).matches();
     }
 
+    MirrorSelection selection() {
+        try {
+            return new MirrorSelection(scopes, tableSegments);
+        } catch (IllegalArgumentException e) {
+            throw CommandException.badUsage(String.valueOf(e.getMessage()));
+        }
+    }
+
     /** Opens the source and target, runs the action, and closes both. */
     void run(Action action) throws InterruptedException {
+        run(true, action);
+    }
+
+    /** @param opensSource false if the source only identifies the mirror */
+    void run(boolean opensSource, Action action) throws InterruptedException {
         if (from.isEmpty() || to.isEmpty() || scopes.isEmpty()) {
             throw CommandException.badUsage(
                     "source, target and scopes are required, for example: --from old:9090 --to new:9090" + " SCOPE...");
         }
-        if (scopes.stream().anyMatch(scope -> scope.startsWith("_"))) {
-            throw CommandException.badUsage("system scopes (starting with _) cannot be mirrored, got " + scopes);
-        }
+        var unused = selection(); // Rejects invalid names before connecting.
         try (MirrorEndpoints endpoints = MirrorEndpoints.open(
-                resolveLocation(from),
+                opensSource ? resolveLocation(from) : null,
                 resolveLocation(to),
                 id == null ? MirrorEndpoints.mirrorIdFor(canonicalName(from)) : id)) {
             action.run(endpoints);

@@ -1,14 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
-import io.headrace.client.ConflictException;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.name.Names;
 import io.headrace.mirror.BoundedFanOut;
-import io.headrace.mirror.Mirror;
 import io.headrace.mirror.Mirror.Progress;
 import io.headrace.mirror.MirrorBacklog;
 import io.headrace.mirror.MirrorEndpoints;
+import io.headrace.mirror.TargetRecovery;
+import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.Console;
 import io.headrace.server.cli.text.OutputRow;
 import io.headrace.server.cli.text.Units;
@@ -41,7 +41,7 @@ final class MirrorCommands implements Callable<Integer> {
     public Integer call() throws InterruptedException {
         options.run(endpoints -> {
             try (MirrorRunner run =
-                    new MirrorRunner(options.console(), endpoints, options.scopes, false, options.usesArchive())) {
+                    new MirrorRunner(options.console(), endpoints, options.selection(), options.usesArchive())) {
                 run.start();
                 follow(run);
             }
@@ -95,7 +95,8 @@ final class MirrorCommands implements Callable<Integer> {
         List<MirrorBacklog> found = new ArrayList<>();
         return BoundedFanOut.forEach(scopes, scope -> endpoints
                         .source()
-                        .streams(scope)
+                        .scopeId(scope)
+                        .compose(exists -> endpoints.source().streams(scope))
                         .compose(names -> BoundedFanOut.forEach(
                                 names.stream().filter(Names::isUserName).toList(), name -> MirrorBacklog.of(
                                                 endpoints.source(), endpoints.target(), new StreamName(scope, name))
@@ -144,17 +145,13 @@ final class MirrorCommands implements Callable<Integer> {
                                     + " if the source is permanently lost or a release was interrupted.")
                     boolean sourceLost)
             throws InterruptedException {
-        options.run(endpoints -> {
+        options.run(!sourceLost, endpoints -> {
             if (sourceLost) {
-                int streams = endpoints
-                        .await(() -> Mirror.releaseAsIs(endpoints.target(), options.scopes))
-                        .size();
-                if (streams == 0) {
-                    throw new ConflictException("the target has no streams from this mirror in "
-                            + String.join(", ", options.scopes) + "; they may already have been released");
-                }
+                endpoints
+                        .await(() -> TargetRecovery.releaseAsIs(endpoints.target(), options.scopes))
+                        .forEach(warning -> options.console().note("headrace: warning: " + warning));
             } else {
-                try (MirrorRunner run = new MirrorRunner(options.console(), endpoints, options.scopes, seal, true)) {
+                try (MirrorRunner run = new MirrorRunner(options.console(), endpoints, options.selection(), true)) {
                     run.start();
                     if (seal) {
                         awaitSealed(run);
@@ -170,6 +167,31 @@ final class MirrorCommands implements Callable<Integer> {
                                     .with("scopes", String.join(",", options.scopes))
                                     .with("released", true),
                             options.to + " now accepts writes to " + String.join(", ", options.scopes));
+        });
+    }
+
+    @Command(
+            name = "discard",
+            description = {
+                "Deletes the table segments given by --table-segment from the target, so that they can be copied again.",
+                "Their entries on the target are lost. Deletes nothing unless the source has a readable copy of each."
+            })
+    static void discard(@Mixin MirrorCommandOptions options) throws InterruptedException {
+        if (options.tableSegments.isEmpty()) {
+            throw CommandException.badUsage("name each segment to delete with --table-segment SCOPE/NAME/NUMBER");
+        }
+        if (options.from.equals(options.to)) {
+            throw CommandException.badUsage("--from and --to must name different locations");
+        }
+        options.run(endpoints -> {
+            endpoints.awaitDone(
+                    () -> TargetRecovery.discard(endpoints.source(), endpoints.target(), options.selection()));
+            options.printer()
+                    .printResult(
+                            new OutputRow()
+                                    .with("segments", String.join(",", options.tableSegments))
+                                    .with("deleted", true),
+                            "deleted " + String.join(", ", options.tableSegments) + " from " + options.to);
         });
     }
 

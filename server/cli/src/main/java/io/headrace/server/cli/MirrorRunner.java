@@ -6,17 +6,18 @@ import io.headrace.mirror.Mirror;
 import io.headrace.mirror.Mirror.Progress;
 import io.headrace.mirror.MirrorEndpoints;
 import io.headrace.mirror.MirrorListener;
+import io.headrace.mirror.MirrorSelection;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.Console;
 import io.headrace.server.cli.text.Units;
 import io.vertx.core.Future;
 import java.util.HashMap;
-import java.util.List;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 
 /** Runs a mirror on behalf of a blocking command and prints its warnings. */
 final class MirrorRunner implements MirrorListener, AutoCloseable {
@@ -29,25 +30,19 @@ final class MirrorRunner implements MirrorListener, AutoCloseable {
     /** Latest error per subject. Accessed only on the mirror's event loop. */
     private final Map<String, String> lastErrors = new HashMap<>();
 
-    /** Passes progress from the event loop to the command thread. A supplier throws to make the command fail. */
-    private final BlockingQueue<Supplier<Progress>> updates = new LinkedBlockingQueue<>();
+    /** The warnings printed so far. Accessed only on the mirror's event loop. */
+    private final Set<String> warnings = new HashSet<>();
 
-    /**
-     * @param failWhenStuck whether to fail when the mirror is stuck, so that a one-shot command does not wait indefinitely
-     */
-    MirrorRunner(
-            Console console, MirrorEndpoints endpoints, List<String> scopes, boolean keepsOpen, boolean failWhenStuck) {
+    /** Passes progress from the event loop to the command thread. */
+    private final BlockingQueue<Progress> updates = new LinkedBlockingQueue<>();
+
+    /** @param failWhenStuck whether to fail if something cannot be copied, instead of retrying indefinitely */
+    MirrorRunner(Console console, MirrorEndpoints endpoints, MirrorSelection selection, boolean failWhenStuck) {
         this.console = console;
         this.endpoints = endpoints;
         this.failWhenStuck = failWhenStuck;
-        this.mirror = new Mirror(
-                endpoints.loop(),
-                endpoints.source(),
-                endpoints.target(),
-                scopes,
-                this,
-                keepsOpen,
-                progress -> updates.add(() -> progress));
+        this.mirror =
+                new Mirror(endpoints.loop(), endpoints.source(), endpoints.target(), selection, this, updates::add);
     }
 
     void start() {
@@ -56,7 +51,22 @@ final class MirrorRunner implements MirrorListener, AutoCloseable {
 
     /** Waits for the next pass, after which the target has all data that the source had at the start of the pass. */
     Progress awaitPass() throws InterruptedException {
-        return updates.take().get();
+        Set<String> printed = Set.of();
+        while (true) {
+            Progress progress = updates.take();
+            if (progress.failures().isEmpty()) {
+                return progress;
+            }
+            if (failWhenStuck) {
+                throw CommandException.failed("the copy is incomplete:\n  " + String.join("\n  ", progress.failures()));
+            }
+            for (String failure : progress.failures()) {
+                if (!printed.contains(failure)) {
+                    console.note(failure);
+                }
+            }
+            printed = Set.copyOf(progress.failures());
+        }
     }
 
     long copied() {
@@ -98,13 +108,9 @@ final class MirrorRunner implements MirrorListener, AutoCloseable {
     }
 
     @Override
-    public void onPersistentFailure(String subject, String reason) {
-        if (!failWhenStuck) {
-            onTransientFailure(subject, reason);
-        } else if (reason.equals(lastErrors.put(subject, reason))) {
-            updates.add(() -> {
-                throw CommandException.failed(subject + ": " + reason);
-            });
+    public void onWarning(String message) {
+        if (warnings.add(message)) {
+            console.note("headrace: warning: " + message);
         }
     }
 }

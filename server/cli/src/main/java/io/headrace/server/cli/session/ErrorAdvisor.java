@@ -9,6 +9,7 @@ import io.headrace.client.ProtocolException;
 import io.headrace.client.SealedException;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.UnavailableException;
+import io.headrace.codecs.wire.MirroredNotice;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.settings.NameSuggester;
 import io.reactivex.rxjava3.core.Flowable;
@@ -37,6 +38,9 @@ public final class ErrorAdvisor {
     }
 
     private static String remedyFor(HeadraceException cause) {
+        if (MirroredNotice.isIn(cause.getMessage())) {
+            return "; write to the mirror's source, or cut over with: headrace mirror release";
+        }
         if (cause instanceof UnavailableException) {
             return "; retry, increase --timeout, or diagnose with: headrace doctor --controller HOST:PORT";
         }

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.mirror;
+package io.headrace.client.spi.mirror;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -9,11 +9,11 @@ import java.util.function.Supplier;
  * Repeats an asynchronous call sequentially. Unlike recursion, this does not grow the stack when calls complete
  * synchronously, as archive calls do.
  */
-final class AsyncRepeater {
+public final class AsyncRepeater {
     private AsyncRepeater() {}
 
     /** Repeats the call until it returns true or fails. */
-    static Future<Void> until(Supplier<Future<Boolean>> call) {
+    public static Future<Void> until(Supplier<Future<Boolean>> call) {
         Promise<Void> done = Promise.promise();
         iterate(Future.succeededFuture(false), call, done);
         return done.future();

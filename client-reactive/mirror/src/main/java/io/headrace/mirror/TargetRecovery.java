@@ -1,0 +1,122 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.mirror;
+
+import io.headrace.client.ConflictException;
+import io.headrace.client.NotFoundException;
+import io.headrace.client.StreamName;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.MirrorTarget;
+import io.headrace.codecs.name.Names;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Operations with which an operator resolves a copy that cannot be completed. Confined to the event loop. */
+public final class TargetRecovery {
+    private final MirrorTarget target;
+    private final List<StreamName> ownedStreams = new ArrayList<>();
+    private final Set<String> warnings = new TreeSet<>();
+
+    private TargetRecovery(MirrorTarget target) {
+        this.target = target;
+    }
+
+    /**
+     * Opens the target for writes in its current state. Fails with {@link ConflictException} if this mirror owns nothing
+     * in the scopes.
+     *
+     * @return warnings about what is or may be incomplete
+     */
+    public static Future<List<String>> releaseAsIs(MirrorTarget target, Collection<String> scopes) {
+        return new TargetRecovery(target).release(scopes);
+    }
+
+    /**
+     * Deletes table segments from the target so that they can be copied again. Deletes nothing unless all of them can be
+     * read in full from the source.
+     */
+    public static Future<Void> discard(MirrorSource source, MirrorTarget target, MirrorSelection selection) {
+        CopyBudget budget = new CopyBudget(TableMirror.BYTES_PER_COPY);
+        return BoundedFanOut.forEach(
+                        selection.tableSegments(),
+                        segment -> budget.run(TableMirror.BYTES_PER_COPY, () -> source.tableState(segment)
+                                .compose(state ->
+                                        source.entries(segment, state).forEachPage(page -> Future.succeededFuture()))))
+                .compose(readable -> BoundedFanOut.forEach(selection.scopes(), target::createScope))
+                .compose(created -> BoundedFanOut.forEach(selection.tableSegments(), target::discardTableSegment));
+    }
+
+    private Future<List<String>> release(Collection<String> scopes) {
+        List<String> tables = new ArrayList<>();
+        return BoundedFanOut.forEach(scopes, this::inspectScope)
+                .compose(done -> BoundedFanOut.forEach(scopes, scope -> TableMirror.release(target, scope, tables)))
+                .compose(done -> BoundedFanOut.forEach(ownedStreams, target::release))
+                .map(done -> {
+                    if (ownedStreams.isEmpty() && tables.isEmpty()) {
+                        throw new ConflictException("the target has no streams or tables from this mirror in "
+                                + String.join(", ", scopes) + "; they may already have been released");
+                    }
+                    List<String> all = new ArrayList<>(warnings);
+                    all.add("the copy was not compared with the source: streams may lack their last events, reader"
+                            + " groups may be behind, and anything that was never copied is missing");
+                    return all;
+                });
+    }
+
+    private Future<Void> inspectScope(String scope) {
+        MirrorSource copy = target.contents();
+        return copy.streams(scope)
+                .recover(cause -> Future.failedFuture(
+                        cause instanceof NotFoundException
+                                ? new NotFoundException("scope " + scope + " does not exist on the target")
+                                : cause))
+                .compose(names -> BoundedFanOut.forEach(names, name -> inspectStream(new StreamName(scope, name))))
+                .compose(done -> copy.tables(scope))
+                .compose(tables -> BoundedFanOut.forEach(tables, table -> copy.segments(table)
+                        .compose(segments -> inspectTable("table " + table, segments))))
+                .compose(done -> TableMirror.segmentsOnTarget(target, scope))
+                .compose(segments -> BoundedFanOut.forEach(
+                        segments, segment -> inspectTable("table segment " + segment, List.of(segment))));
+    }
+
+    private Future<Void> inspectStream(StreamName stream) {
+        return target.epoch(stream)
+                .compose(
+                        epoch -> {
+                            ownedStreams.add(stream);
+                            return Names.isReaderGroupStream(stream.name())
+                                    ? inspectGroup(stream.scope(), Names.groupOf(stream.name()))
+                                    : Future.succeededFuture();
+                        },
+                        cause -> cause instanceof ConflictException
+                                ? Future.succeededFuture()
+                                : Future.failedFuture(cause));
+    }
+
+    private Future<Void> inspectGroup(String scope, String group) {
+        return target.contents().group(scope, group).transform(found -> {
+            if (found.cause() instanceof NotFoundException) {
+                warnings.add("reader group " + scope + '/' + group + " is missing");
+            }
+            return Future.succeededFuture();
+        });
+    }
+
+    private Future<Void> inspectTable(String label, List<String> segments) {
+        AtomicLong entries = new AtomicLong();
+        return target.ownsTableSegment(segments.get(0))
+                .compose(isOwned -> isOwned
+                        ? BoundedFanOut.forEach(segments, segment -> target.contents()
+                                        .tableState(segment)
+                                        .map(state -> entries.addAndGet(state.entries()))
+                                        .mapEmpty())
+                                .map(done -> warnings.add(
+                                        label + (entries.get() == 0 ? " is empty" : " may be incomplete or outdated")))
+                                .mapEmpty()
+                        : Future.succeededFuture());
+    }
+}

@@ -1,0 +1,133 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.mirror;
+
+import io.headrace.client.ConflictException;
+import io.headrace.client.NotFoundException;
+import io.headrace.client.TableConfiguration;
+import io.headrace.client.TableName;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
+import io.headrace.client.internal.control.MirrorCalls;
+import io.headrace.client.internal.control.TableCalls;
+import io.headrace.client.internal.wire.StoreConnectionPool;
+import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.client.spi.mirror.TableSegmentState;
+import io.headrace.codecs.wire.FailureReply.SegmentAlreadyExists;
+import io.headrace.codecs.wire.MirrorTableClaim;
+import io.headrace.codecs.wire.SegmentReply.SegmentCreated;
+import io.headrace.codecs.wire.SegmentReply.SegmentDeleted;
+import io.headrace.codecs.wire.TableRequest.CreateTableSegment;
+import io.headrace.codecs.wire.TableRequest.DeleteTableSegment;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Creates, claims, deletes and releases the tables on a mirror's target server. A claimed segment rejects the updates
+ * of other clients. A key-value table belongs to the mirror if its first segment does, which is therefore claimed last.
+ * Confined to the event loop.
+ */
+final class TargetTableManager {
+    private final LoopResources resources;
+    private final UUID mirror;
+    private final MirrorSource contents;
+    private final MirrorCalls calls;
+    private final TableCalls tables;
+
+    TargetTableManager(LoopResources resources, UUID mirror, MirrorSource contents) {
+        this.resources = resources;
+        this.mirror = mirror;
+        this.contents = contents;
+        this.calls = new MirrorCalls(resources.controller(), mirror);
+        this.tables = new TableCalls(resources.controller());
+    }
+
+    static ConflictException notOwnedError(String table) {
+        return new ConflictException(
+                "target table " + table + " is not owned by this mirror: it was released or created independently");
+    }
+
+    Future<Void> create(TableName table, TableConfiguration settings) {
+        return tables.create(table, settings)
+                .compose(isNew -> contents.configuration(table))
+                .compose(existing -> existing.equals(settings)
+                        ? contents.segments(table).compose(segments -> claim(table, segments))
+                        : delete(table).compose(deleted -> create(table, settings)));
+    }
+
+    private Future<Void> claim(TableName table, List<String> segments) {
+        // Version 0.2 marked only the first segment, so the others may have copied entries but no claim.
+        return isOwned(segments.get(0))
+                .compose(isOwned -> isOwned ? claimAll(segments, true) : claimIfEmpty(table, segments));
+    }
+
+    /** Claims a new table, or one that a mirror created just before it exited. */
+    private Future<Void> claimIfEmpty(TableName table, List<String> segments) {
+        List<Future<TableSegmentState>> states =
+                segments.stream().map(contents::tableState).toList();
+        return Future.all(states)
+                .compose(
+                        done -> states.stream().allMatch(state -> state.result().entries() == 0)
+                                ? claimAll(segments, false)
+                                : Future.failedFuture(notOwnedError(table.toString())));
+    }
+
+    private Future<Void> claimAll(List<String> segments, boolean adopt) {
+        return Future.join(segments.stream()
+                        .skip(1)
+                        .map(segment -> calls.claimTableSegment(segment, adopt))
+                        .toList())
+                .compose(done -> calls.claimTableSegment(segments.get(0), adopt));
+    }
+
+    Future<Void> delete(TableName table) {
+        return contents.segments(table)
+                .compose(segments -> isOwned(segments.get(0)))
+                .compose(isOwned -> isOwned
+                        ? tables.delete(table).mapEmpty()
+                        : Future.failedFuture(notOwnedError(table.toString())));
+    }
+
+    Future<Void> createSegment(String segment, int keyLength) {
+        return resources
+                .stores()
+                .request(segment, (id, token) -> new CreateTableSegment(id, segment, token, false, keyLength, 0))
+                .compose(reply -> reply instanceof SegmentCreated || reply instanceof SegmentAlreadyExists
+                        ? claimSegment(segment)
+                        : Future.failedFuture(StoreConnectionPool.toError(segment, reply)))
+                .compose(claimed -> contents.tableState(segment))
+                .compose(existing -> existing.keyLength() == keyLength
+                        ? Future.succeededFuture()
+                        : calls.deleteTableSegment(segment).compose(deleted -> createSegment(segment, keyLength)));
+    }
+
+    private Future<Void> claimSegment(String segment) {
+        return calls.claimTableSegment(segment, false)
+                .recover(cause -> Future.failedFuture(
+                        cause instanceof ConflictException
+                                ? new ConflictException("target table segment " + segment
+                                        + " is not owned by this mirror; to replace it, run \"headrace mirror discard\" with"
+                                        + " the same arguments and --table-segment " + segment
+                                        + ", then repeat this command")
+                                : cause));
+    }
+
+    Future<Void> discardSegment(String segment) {
+        return resources
+                .stores()
+                .call(segment, SegmentDeleted.class, (id, token) -> new DeleteTableSegment(id, segment, false, token))
+                .<Void>mapEmpty()
+                .recover(cause ->
+                        cause instanceof NotFoundException ? Future.succeededFuture() : Future.failedFuture(cause));
+    }
+
+    Future<Boolean> releaseSegment(String segment) {
+        return isOwned(segment)
+                .compose(isOwned ->
+                        isOwned ? calls.releaseTableSegment(segment).map(true) : Future.succeededFuture(false));
+    }
+
+    Future<Boolean> isOwned(String segment) {
+        return SegmentOperations.attribute(resources, segment, mirror).map(claim -> claim == MirrorTableClaim.CLAIMED);
+    }
+}
