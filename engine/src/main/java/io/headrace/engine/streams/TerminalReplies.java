@@ -58,7 +58,12 @@ final class TerminalReplies {
                             UpdateStreamStatus.SUCCESS,
                             UpdateStreamStatus.STREAM_NOT_FOUND,
                             UpdateStreamStatus.SCOPE_NOT_FOUND),
-            StreamCommand.DeleteStream.class, Set.of(DeleteStreamStatus.SUCCESS, DeleteStreamStatus.STREAM_NOT_FOUND),
+            // Workflows seal a stream before deleting it, so an unsealed one is a new stream with the same name.
+            StreamCommand.DeleteStream.class,
+                    Set.of(
+                            DeleteStreamStatus.SUCCESS,
+                            DeleteStreamStatus.STREAM_NOT_FOUND,
+                            DeleteStreamStatus.STREAM_NOT_SEALED),
             StreamCommand.DeleteReaderGroup.class,
                     Set.of(DeleteReaderGroupStatus.SUCCESS, DeleteReaderGroupStatus.RG_NOT_FOUND),
             StreamCommand.DeleteTable.class, Set.of(DeleteTableStatus.SUCCESS, DeleteTableStatus.TABLE_NOT_FOUND));

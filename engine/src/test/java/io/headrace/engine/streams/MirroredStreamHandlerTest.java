@@ -75,6 +75,25 @@ class MirroredStreamHandlerTest {
     }
 
     @Test
+    void completesDeletionIfMarkStreamIsCreatedAtAnyStep() {
+        for (int steps = 0; steps < 20; steps++) {
+            StreamsHarness rig = mirrored(FIRST);
+            applyStep(rig, new MirrorStep.Seal());
+            var deletion = rig.submit(new StreamCommand.DeleteStream(S));
+            for (int step = 0; step < steps; step++) {
+                rig.step();
+            }
+            Advance single = new Advance(0, 100, List.of(range(0, 0, 0, 1)));
+            rig.submit(
+                    new StreamCommand.MirrorStream(S.mark(), MIRROR, new MirrorStep.Begin(fixed(1), List.of(single))));
+            rig.advanceTime(10_000);
+            assertThat(deletion.reply)
+                    .as("mark stream created after %d steps", steps)
+                    .isEqualTo(StreamReply.DeleteStreamStatus.SUCCESS);
+        }
+    }
+
+    @Test
     void recoversFromCrashAtAnyStep() {
         List<Object> expected = runScenario(new StreamsHarness());
         int points = 0;
