@@ -65,6 +65,9 @@ final class TransactionCoordinator implements Workflow {
     private final TransactionLeaseTracker leases = new TransactionLeaseTracker();
     private long nextPurgeMillis;
 
+    /** See {@link #ownerTag(StreamsContext)}; -1 until the first transaction. */
+    private long ownerTag = -1;
+
     TransactionCoordinator(StreamsOptions options) {
         this.options = options;
     }
@@ -95,7 +98,7 @@ final class TransactionCoordinator implements Workflow {
         } else {
             int epoch = stream.current().reference();
             long number = c.state().nextTransaction();
-            UUID id = new UUID((long) epoch << 32 | options.partition(), number);
+            UUID id = new UUID((long) epoch << 32 | ownerTag(c), number);
             long deadline = c.now() + Math.min(1_000 * lease, options.transactionMillis());
             c.put(new CounterRow(number + 1));
             c.put(TransactionRow.open(command.stream(), id, epoch, c.now(), deadline));
@@ -104,6 +107,17 @@ final class TransactionCoordinator implements Workflow {
             c.park(subject, Event.CREATED, replyTo);
             c.start(subject);
         }
+    }
+
+    /**
+     * Returns the 32 random bits in the IDs of this owner's transactions. The counter alone repeats on other servers and
+     * after a restore, where an application could mistake a new transaction for one whose ID it has saved.
+     */
+    private long ownerTag(StreamsContext c) {
+        if (ownerTag < 0) {
+            ownerTag = Integer.toUnsignedLong(c.turn().random().nextInt());
+        }
+        return ownerTag;
     }
 
     void ping(StreamCommand.PingTransaction command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {

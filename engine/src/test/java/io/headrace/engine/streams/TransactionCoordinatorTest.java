@@ -167,14 +167,15 @@ class TransactionCoordinatorTest {
         StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withMaxRuns(1));
         rig.execute(new StreamCommand.CreateScope("s"));
         rig.execute(StreamsFixtures.createStream(S, 1));
+        UUID secondId = new UUID(begin(rig).transaction().getMostSignificantBits(), 3);
         StreamsHarness.ReplyCaptor<StreamReply> first = rig.submit(new StreamCommand.CreateTransaction(S, 60_000));
         StreamsHarness.ReplyCaptor<StreamReply> second = rig.submit(new StreamCommand.CreateTransaction(S, 60_000));
-        rig.submit(new StreamCommand.AbortTransaction(S, new UUID(0, 2)));
+        rig.submit(new StreamCommand.AbortTransaction(S, secondId));
         rig.runUntilIdle();
         assertThat(first.reply).isInstanceOf(TransactionCreated.class);
         assertThat(second.reply)
                 .isInstanceOfSatisfying(Failed.class, f -> assertThat(f.code()).isEqualTo(Code.INVALID_ARGUMENT));
-        assertThat(state(rig, new UUID(0, 2))).isEqualTo(TransactionState.ABORTED);
+        assertThat(state(rig, secondId)).isEqualTo(TransactionState.ABORTED);
     }
 
     @Test

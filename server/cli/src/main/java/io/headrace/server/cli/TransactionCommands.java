@@ -17,8 +17,10 @@ import io.headrace.server.cli.text.OutputRow;
 import io.headrace.server.cli.text.Units;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -216,6 +218,8 @@ final class TransactionCommands {
             }
             List<OutputRow> rows =
                     session.administration().completedTransactions(stream).blockingGet().entrySet().stream()
+                            // The lower half of an ID counts the transactions.
+                            .sorted(Map.Entry.comparingByKey(Comparator.comparingLong(UUID::getLeastSignificantBits)))
                             .map(completed -> row(stream, completed.getKey(), completed.getValue()))
                             .toList();
             session.printer().list(rows, "no recently completed transactions in " + stream);
