@@ -133,6 +133,9 @@
                 <include>io/headrace/server/DirectoryTrees*</include>
                 <include>io/headrace/server/SubscriberAwaiter*</include>
                 <include>io/headrace/server/TestServer*</include>
+                <!-- These enable the leak check in every module that uses the server. -->
+                <include>junit-platform.properties</include>
+                <include>META-INF/services/org.junit.*</include>
               </includes>
             </configuration>
           </execution>

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import io.headrace.codecs.flow.LeakHooks;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.slf4j.Logger;
@@ -31,6 +32,7 @@ public final class StartedComponents {
                 // Acknowledged data is durable, so an unclean shutdown loses nothing.
                 LOG.warn("Failed to stop {} cleanly: {}", name, e.toString());
                 LOG.debug("Failed to stop {} cleanly", name, e);
+                LeakHooks.cleanupAbandoned(e);
             }
         }));
         return component;

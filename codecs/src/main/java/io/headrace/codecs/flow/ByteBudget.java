@@ -58,6 +58,7 @@ public final class ByteBudget {
      */
     public ByteBudget(long limit, long lowWaterMark) {
         this(limit, lowWaterMark, null, false);
+        LeakHooks.budgetCreated(inFlight::get);
     }
 
     private ByteBudget(long limit, long lowWaterMark, @Nullable ByteBudget parent, boolean isConfined) {

@@ -1,10 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.host;
 
+import io.headrace.codecs.flow.LeakHooks;
 import io.headrace.engine.partition.Loop;
 import io.headrace.verticles.vertx.VertxInternals;
 import io.netty.channel.EventLoop;
 import io.vertx.core.Context;
+import java.util.concurrent.RejectedExecutionException;
 
 /** A {@link Loop} on a Vert.x event-loop context. */
 public final class VertxLoop implements Loop {
@@ -27,7 +29,12 @@ public final class VertxLoop implements Loop {
 
     @Override
     public void execute(Runnable task) {
-        context.runOnContext(v -> task.run());
+        try {
+            context.runOnContext(v -> task.run());
+        } catch (RejectedExecutionException e) {
+            LeakHooks.cleanupAbandoned(e);
+            throw e;
+        }
     }
 
     @Override

@@ -19,12 +19,16 @@ public final class Sockets {
     }
 
     /**
-     * Writes a buffer and takes ownership of it. The buffer is guaranteed to be released only if the socket is open and
-     * no other write is in progress, because Vert.x leaks its queued buffers when a connection fails.
+     * Writes a buffer and takes ownership of it. The buffer is released even if the write fails.
      */
     public static Future<Void> write(NetSocket socket, ByteBuf bytes) {
         // Avoid write(Buffer), because a Vert.x buffer never releases the wrapped ByteBuf.
-        return ((NetSocketInternal) socket).writeMessage(bytes);
+        return ((NetSocketInternal) socket).writeMessage(bytes).onFailure(cause -> {
+            // With this exception, Vert.x has dropped the message without passing it to Netty, which would release it.
+            if (NetSocketInternal.CLOSED_EXCEPTION.equals(cause)) {
+                bytes.release();
+            }
+        });
     }
 
     /** Returns the number of bytes of the current write that the operating system has accepted. */

@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Buffers encoded replies and writes them to the socket, one write at a time. Replies added during a write are batched
- * into the next one to save system calls. This also keeps buffers out of the Vert.x write queue, which leaks them when
- * a connection fails. Confined to the connection's event loop.
+ * into the next one to save system calls. Confined to the connection's event loop.
  */
 final class Outbox {
     private static final int INITIAL_CAPACITY = 512;

@@ -3,12 +3,14 @@ package io.headrace.verticles.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.leak.LeavesBudgetsInUse;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+@LeavesBudgetsInUse("simulated writes never complete")
 final class ResponseQueueTest {
     private static final int COUNT = 1_000;
 

@@ -4,6 +4,7 @@ package io.headrace.verticles.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.testkit.leak.LeavesBudgetsInUse;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
+@LeavesBudgetsInUse("simulated peers never read")
 final class UnsentBytesLimiterTest {
     private final List<EmbeddedChannel> peers = new ArrayList<>();
     private long nanos;

@@ -16,7 +16,6 @@ import io.headrace.verticles.host.PartitionFactory;
 import io.headrace.verticles.host.PartitionHost;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.ListenerTls;
-import io.headrace.verticles.net.NettyLeakRecorder;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -58,7 +57,6 @@ final class TestStore implements AutoCloseable {
 
     TestStore(Vertx vertx, WireOptions options, long requestBytes, AccessService access) {
         this.vertx = vertx;
-        NettyLeakRecorder.install();
         timer = vertx.setPeriodic(10, id -> ticks.increment());
         host = await(PartitionHost.start(vertx, 2, HostOptions.DEFAULT, (name, cause) -> {}));
         PartitionFactory<SegmentCommand, SegmentReply> factory = (name, loop, listener) -> new Partition<>(
@@ -128,7 +126,6 @@ final class TestStore implements AutoCloseable {
             stopListener();
         }
         vertx.cancelTimer(timer);
-        NettyLeakRecorder.assertNoLeaks();
     }
 
     static <T> T await(Future<T> future) {

@@ -203,7 +203,7 @@ final class WireAppendsTest {
         assertThat(ByteBufUtil.getBytes(all)).isEqualTo(large);
     }
 
-    /** The test store checks for buffer leaks on close. */
+    /** The leak check verifies that the buffers are released. */
     @Test
     void releasesLargeAppendBuffersOnAllPaths() {
         byte[] large = new byte[1 << 20];

@@ -16,16 +16,18 @@ import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Base class that provides one server per JVM, and a new client and scope per test. */
+/** Base class that provides one server per class, and a new client and scope per test. */
 abstract class ClientTest {
     /** The timeout for expected outcomes, in seconds. */
     static final long TIMEOUT_SECONDS = 60;
@@ -37,11 +39,13 @@ abstract class ClientTest {
     Administration admin;
 
     @BeforeAll
-    static void startServer(TestInfo test) throws IOException {
-        if (test.getTestClass().orElseThrow().isAnnotationPresent(FreshServer.class)) {
-            SharedServer.discard();
-        }
-        server = SharedServer.get();
+    static void startServer(@TempDir Path data) {
+        server = TestServer.in(data);
+    }
+
+    @AfterAll
+    static void stopServer() {
+        server.close();
     }
 
     @BeforeEach

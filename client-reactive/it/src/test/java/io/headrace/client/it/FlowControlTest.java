@@ -30,6 +30,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
@@ -38,7 +39,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the client's limits on network traffic, memory, threads and connections. */
-@FreshServer
 @Tag("long")
 final class FlowControlTest extends ClientTest {
     private static final int EVENT_BYTES = 1000;
@@ -81,6 +81,26 @@ final class FlowControlTest extends ClientTest {
         SubscriberAwaiter.await(subscriber, 1);
         eventually(() -> readCount() - before >= 2);
         subscriber.cancel();
+    }
+
+    @Test
+    void fetchesNextBytesWhileSubscriberHandlesFirstEvent() {
+        StreamName stream = stream("a", 1);
+        client.writer(stream, Serializers.bytes())
+                .writeAll(Flowable.range(0, 3000).map(i -> new byte[EVENT_BYTES]))
+                .blockingAwait();
+        double before = readCount();
+        Semaphore handled = new Semaphore(0);
+        TestSubscriber<Event<byte[]>> subscriber = client.reader(stream, Serializers.bytes())
+                .events()
+                .doOnNext(event -> handled.acquire())
+                .test(1);
+        try {
+            eventually(() -> readCount() - before >= 2);
+        } finally {
+            handled.release();
+            subscriber.cancel();
+        }
     }
 
     @Test

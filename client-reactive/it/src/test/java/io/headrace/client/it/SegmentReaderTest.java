@@ -25,7 +25,6 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-@FreshServer
 final class SegmentReaderTest extends ClientTest {
     private SegmentReader<String> reader;
 

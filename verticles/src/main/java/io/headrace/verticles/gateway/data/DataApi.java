@@ -127,7 +127,7 @@ public final class DataApi {
         List.copyOf(sessions).forEach(SocketSession::tick);
     }
 
-    /** Closes all WebSockets, after a short wait for the responses to their requests in flight. */
+    /** Closes all WebSockets, after a short wait for the responses to their requests in flight, and then the feeds. */
     private Future<?> shutDown() {
         isShuttingDown = true;
         List<SocketSession> open = List.copyOf(sessions);
@@ -137,7 +137,8 @@ public final class DataApi {
                 .otherwise(timeout -> {
                     open.forEach(SocketSession::sendCloseFrame);
                     return null;
-                });
+                })
+                .andThen(closed -> reader.close());
     }
 
     private void upgrade(RoutingContext request) {

@@ -63,6 +63,11 @@ final class GatewayReader implements FeedEnvironment {
         hasOlderNodes = check;
     }
 
+    /** See {@link SubscriptionHub#close}. */
+    void close() {
+        hub.close();
+    }
+
     LargeEventFetcher largeEvents() {
         return largeEvents;
     }

@@ -45,6 +45,7 @@ public final class SubscriptionHub {
     private final Map<FeedSubscription, Long> queued = new LinkedHashMap<>();
 
     private boolean isTicking;
+    private boolean isClosed;
 
     /**
      * Creates a hub without subscriptions.
@@ -60,6 +61,17 @@ public final class SubscriptionHub {
     /** Creates a subscription that has no permits and has not started. */
     public FeedSubscription create(StreamName stream, Predicate<Event<byte[]>> filter, FeedSink sink) {
         return new FeedSubscription(this, environment, stream, filter, sink);
+    }
+
+    /**
+     * Stops all feeds and frees their buffers, because the timer that would expire them ends with the gateway. The caller
+     * must close the subscribers' connections.
+     */
+    public void close() {
+        isClosed = true;
+        feeds.forEach(TailFeed::close);
+        feeds.clear();
+        latestFeeds.clear();
     }
 
     /** Returns the memory that feeds and readers have reserved, in bytes. */
@@ -101,7 +113,7 @@ public final class SubscriptionHub {
 
     /** Starts a feed unless one is running. The tail must be recent, or later subscribers would wait for old events. */
     void ensureFeed(StreamName stream, StreamCursor tail) {
-        if (feedOf(stream) == null) {
+        if (!isClosed && feedOf(stream) == null) {
             TailFeed feed = new TailFeed(
                     environment, stream, tail, bufferBudget, () -> bufferBudget.limit() / Math.max(1, feeds.size()));
             feeds.add(feed);

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.Slots;
 import io.headrace.security.AccessService;
+import io.headrace.testkit.leak.LeavesBudgetsInUse;
 import io.headrace.verticles.gateway.AdminApi;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.host.PartitionRouter;
-import io.headrace.verticles.net.NettyLeakRecorder;
 import io.headrace.verticles.vertx.Channels;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -27,7 +27,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,6 +35,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests the timeouts, size limits and backpressure for request bodies. */
 @Timeout(120)
 @ExtendWith(VertxExtension.class)
+@LeavesBudgetsInUse("the handler of /v1/hold never responds")
 final class RequestBodyReaderTest {
     private static final int MAX_BYTES = 1_000;
 
@@ -45,13 +45,9 @@ final class RequestBodyReaderTest {
     /** Completes when a body reaches the handler that never finishes. */
     private final Promise<Void> held = Promise.promise();
 
-    private Vertx vertx;
-
     @BeforeEach
     void listen(Vertx vertx) throws Exception {
-        this.vertx = vertx;
         client = vertx.createNetClient();
-        NettyLeakRecorder.install();
         Promise<HttpServer> listening = Promise.promise();
         vertx.getOrCreateContext().runOnContext(nothing -> {
             Router router = Router.router(vertx);
@@ -91,13 +87,6 @@ final class RequestBodyReaderTest {
         } catch (RuntimeException e) {
             context.fail(e);
         }
-    }
-
-    @AfterEach
-    void tearDown() throws Exception {
-        // Close Vert.x early, so that the leak check covers its buffers.
-        var unused = vertx.close().await(60, TimeUnit.SECONDS);
-        NettyLeakRecorder.assertNoLeaks();
     }
 
     private Socket send(String headers, String body) throws Exception {

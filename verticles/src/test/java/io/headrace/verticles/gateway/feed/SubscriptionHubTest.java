@@ -8,6 +8,7 @@ import io.headrace.client.Event;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamCut;
 import io.headrace.client.TruncatedException;
+import io.headrace.testkit.leak.LeavesBudgetsInUse;
 import io.headrace.verticles.gateway.data.format.EventEncoding;
 import io.headrace.verticles.gateway.data.format.StreamCursor;
 import io.vertx.core.Future;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+@LeavesBudgetsInUse("the simulation stops with open subscriptions")
 final class SubscriptionHubTest {
     private static final long MEMORY_BYTES = 4 << 20;
     private static final int SEEDS = Integer.getInteger("headrace.seeds", 60);

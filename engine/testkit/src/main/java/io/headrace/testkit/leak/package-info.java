@@ -1,0 +1,24 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+
+/**
+ * The leak check for tests that run servers in their own JVM.
+ *
+ * <p>{@link io.headrace.testkit.leak.LeakCheckExtension} records every reference-counted Netty buffer and every root
+ * {@code ByteBudget} and {@code NodeBudget} that is created while a test class runs, on any thread. After the class has
+ * stopped its servers and clients, all buffers must be released and all budgets at zero. The check counts instead of
+ * sampling and needs no garbage collection. It waits for releases that are still in progress, on the test's thread.
+ *
+ * <p>The unit is the class, because a server that several tests share keeps data in its caches. A failure names the test
+ * that created the resource. Classes must therefore not share servers or run concurrently in one JVM.
+ *
+ * <p>A server limits the duration of its shutdown and does not wait for storage calls in flight. If a component fails to stop
+ * in time, or a completion finds its event loop stopped, resources remain by design. The check then only prints them, so
+ * that a slow machine cannot fail it.
+ *
+ * <p>A module enables the check through JUnit's extension autodetection. The service file is not part of this module,
+ * which is also used with other Netty versions.
+ */
+@NullMarked
+package io.headrace.testkit.leak;
+
+import org.jspecify.annotations.NullMarked;
