@@ -106,6 +106,22 @@ final class AdminApiIT {
     }
 
     @Test
+    void respondsWithCompactJsonOnPravegaPaths() throws Exception {
+        String scope = "/v1/scopes/compact";
+        assertThat(send("POST", "/v1/scopes", "{\"scopeName\": \"compact\"}").body())
+                .isEqualTo("{\"scopeName\":\"compact\"}\n");
+        send("POST", scope + "/streams", FIXED);
+        send("POST", scope + "/readergroups", "{\"readerGroupName\": \"g\", \"streamList\": [\"compact/a\"]}");
+        for (String path : List.of("", "/streams", "/streams/a", "/readergroups", "/readergroups/g")) {
+            assertThat(send("GET", scope + path, "").body().strip())
+                    .as(path)
+                    .startsWith("{\"")
+                    .doesNotContainAnyWhitespaces();
+        }
+        assertThat(send("GET", "/v1/scopes", "").body()).contains("\"scopeName\":\"compact\"");
+    }
+
+    @Test
     void createsListsAndDeletesScopes() throws Exception {
         createScope("one");
         createScope("another");
@@ -216,7 +232,7 @@ final class AdminApiIT {
                 send("GET", path + "?from=0&to=" + Long.MAX_VALUE, "").body());
         assertThat(events).hasSize(1);
         assertThat(events.getJsonObject(0).getJsonArray("segments")).hasSize(2);
-        assertThat(send("GET", path + "?from=0&to=1", "").body()).startsWith("[ ]");
+        assertThat(send("GET", path + "?from=0&to=1", "").body()).startsWith("[]");
         expectProblem(400, "from must be a timestamp", "GET", path + "?to=1", "");
         expectProblem(400, "from (2) must not be later than to (1)", "GET", path + "?from=2&to=1", "");
         expectProblem(

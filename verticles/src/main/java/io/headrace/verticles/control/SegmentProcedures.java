@@ -147,6 +147,10 @@ final class SegmentProcedures {
                                 .build()));
     }
 
+    /**
+     * Pravega ignores the timestamp, and its client sends 0. Released Headrace clients use it to read from a time, and
+     * would silently start at the head if it were ignored here.
+     */
     private static StreamCommand toCutCommand(GetSegmentsRequest request) {
         StreamName stream = FromProto.stream(request.getStreamInfo());
         return request.getTimestamp() > 0

@@ -68,21 +68,21 @@ public final class AdminApi {
     }
 
     /**
-     * An HTTP response.
+     * An HTTP response. The JSON is compact, because scripts written for Pravega match on its text.
      *
      * @param json the body, or an empty string if there is none
      */
     record ApiResponse(int status, String json) {
         static ApiResponse ok(JsonObject body) {
-            return new ApiResponse(200, body.encodePrettily());
+            return new ApiResponse(200, body.encode());
         }
 
         static ApiResponse ok(JsonArray body) {
-            return new ApiResponse(200, body.encodePrettily());
+            return new ApiResponse(200, body.encode());
         }
 
         static ApiResponse created(JsonObject body) {
-            return new ApiResponse(201, body.encodePrettily());
+            return new ApiResponse(201, body.encode());
         }
 
         static ApiResponse noContent() {

@@ -22,7 +22,8 @@ public final class HttpResponses {
         return json(request, status, body.encodePrettily());
     }
 
-    static Future<Void> json(HttpServerRequest request, int status, String json) {
+    /** Sends JSON that is already encoded. */
+    public static Future<Void> json(HttpServerRequest request, int status, String json) {
         return end(request, status, JSON, json);
     }
 

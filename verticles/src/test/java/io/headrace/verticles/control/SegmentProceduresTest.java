@@ -166,6 +166,23 @@ final class SegmentProceduresTest {
         assertNotFound("getTimesOfCut", cut(MISSING, Map.of(0L, 0L)), TimesOfCut.getDefaultInstance());
     }
 
+    @Test
+    void returnsHeadOfScaledStreamOnlyWithoutTimestamp() {
+        update(1);
+        assertThat(segmentsAt(0)).containsExactly(0L, 1L);
+        assertThat(segmentsAt(Long.MAX_VALUE)).containsExactly(id(2, 1));
+    }
+
+    private List<Long> segmentsAt(long millis) {
+        GetSegmentsRequest request = GetSegmentsRequest.newBuilder()
+                .setStreamInfo(STREAM)
+                .setTimestamp(millis)
+                .build();
+        return controller.callOk("getSegments", request, SegmentsAtTime.getDefaultInstance()).getSegmentsList().stream()
+                .map(location -> location.getSegmentId().getSegmentId())
+                .toList();
+    }
+
     /** Clients interpret a negative offset as a fully read segment. */
     @Test
     void clampsNegativeHeadOffsetToZero() {

@@ -169,7 +169,7 @@ final class GroupRoutes {
         }
     }
 
-    /** Responds only with the fields of Pravega's model classes, which reject unknown fields. */
+    /** Responds with compact JSON and only the fields of Pravega's model classes, which reject unknown fields. */
     private Future<?> get(RoutingContext context) {
         ReaderGroup group = group(context);
         return RxFutureAdapter.toFuture(loop, group.configuration().flatMap(settings -> group.readers()
@@ -181,7 +181,7 @@ final class GroupRoutes {
                                         new JsonArray(
                                                 List.copyOf(settings.streams().keySet())))
                                 .put("onlineReaderIds", new JsonArray(List.copyOf(readers))))))
-                .onSuccess(json -> HttpResponses.json(context.request(), 200, json));
+                .onSuccess(json -> HttpResponses.json(context.request(), 200, json.encode()));
     }
 
     private Future<?> delete(RoutingContext context) {
