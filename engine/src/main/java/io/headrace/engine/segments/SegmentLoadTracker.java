@@ -94,7 +94,9 @@ final class SegmentLoadTracker {
         if (meter == null) {
             meter = add(segment, now, now);
         }
-        meter.add(bytes, events, now);
+        // After each seal, the Pravega client sends an empty append with an event count of 1 to all its other segments.
+        // If these counted, scaling would cause more scaling.
+        meter.add(bytes, bytes == 0 ? 0 : events, now);
         report(meter, turn);
     }
 

@@ -92,6 +92,13 @@ class SegmentLoadReportingTest {
     }
 
     @Test
+    void doesNotCountEmptyAppendsAsEvents() {
+        open(A, 2);
+        write(A, 3 * MINUTE, 1, 0);
+        assertThat(lastReport().load().shortRate()).isZero();
+    }
+
+    @Test
     void ignoresSegmentsWithoutScalingPolicy() {
         open(A, 0);
         open(B, 7);

@@ -146,9 +146,9 @@ class AutoScaleTest {
         Load load = startWriting("a");
         await("a", () -> segmentCount("a") >= 2);
         load.stop();
-        assertThat(scalingStatus("a")).contains("\"decision\" : \"split\"");
+        assertThat(scalingStatus("a")).contains("\"decision\":\"split\"");
         await("a", () -> segmentCount("a") == 1);
-        assertThat(scalingStatus("a")).contains("\"decision\" : \"merge\"");
+        assertThat(scalingStatus("a")).contains("\"decision\":\"merge\"");
         client.write("a", "still there");
     }
 
@@ -173,7 +173,7 @@ class AutoScaleTest {
         Load load = new Load(i -> commitTransaction(writer, i));
         await("a", () -> segmentCount("a") >= 2);
         load.stop();
-        assertThat(scalingStatus("a")).contains("\"decision\" : \"split\"");
+        assertThat(scalingStatus("a")).contains("\"decision\":\"split\"");
     }
 
     private static void commitTransaction(TransactionalEventStreamWriter<String> writer, int number)
