@@ -10,7 +10,7 @@ fetch_hdfs() {
 
 # Starts each process separately, because `cluster start` gives them less than the default memory.
 start_cluster() { # [long-term storage URI]
-  local headrace=${distribution:-$home/server/target/headrace}/headrace n
+  local headrace=$distribution/headrace n
   start zookeeper "$headrace" zookeeper --data "$work/headrace/zookeeper" --port 12181
   await zookeeper READY 60 || return 1
   for n in 0 1 2; do
@@ -29,22 +29,26 @@ await_three() { # name, pattern
   await "$1-0" "$2" 120 && await "$1-1" "$2" 120 && await "$1-2" "$2" 120
 }
 
-start_cluster_on_hdfs() {
+start_hdfs() { # number of DataNodes and replicas
   local conf=$work/hdfs/conf servers=org.apache.hadoop.hdfs.server n
   local java=(java -Xmx512m -Dlogback.configurationFile="$home/benchmarks/peers/logback.xml" -cp "$conf:$work/hadoop/*:$lib")
   mkdir -p "$conf"
   hadoop_configuration fs.defaultFS hdfs://127.0.0.1:8020 hadoop.tmp.dir "$work/hdfs" >"$conf/core-site.xml"
-  hadoop_configuration dfs.replication 2 dfs.namenode.http-address 127.0.0.1:0 dfs.datanode.address 127.0.0.1:0 \
+  hadoop_configuration dfs.replication "$1" dfs.namenode.http-address 127.0.0.1:0 dfs.datanode.address 127.0.0.1:0 \
     dfs.datanode.ipc.address 127.0.0.1:0 dfs.datanode.http.address 127.0.0.1:0 dfs.datanode.hostname 127.0.0.1 >"$conf/hdfs-site.xml"
   quietly "${java[@]}" $servers.namenode.NameNode -format || return 1
   start namenode "${java[@]}" $servers.namenode.NameNode
-  for n in 0 1; do
+  for ((n = 0; n < $1; n++)); do
     start "datanode-$n" "${java[@]}" $servers.datanode.DataNode -D dfs.datanode.data.dir="$work/hdfs/data-$n"
   done
-  for n in 0 1; do
+  for ((n = 0; n < $1; n++)); do
     await "datanode-$n" "successfully registered with NN" 120 || return 1
   done
-  start_cluster "hdfs://127.0.0.1:8020/headrace?conf=$conf"
+  hdfs_uri="hdfs://127.0.0.1:8020/headrace?conf=$conf"
+}
+
+start_cluster_on_hdfs() {
+  start_hdfs 2 && start_cluster "$hdfs_uri"
 }
 
 hadoop_configuration() { # name, value, ...

@@ -53,8 +53,21 @@ public final class KafkaClientDriver implements BenchmarkDriver {
     }
 
     @Override
-    public void openBounded(String stream, long bytes) throws Exception {
-        open(stream, 1, Map.of("retention.bytes", Long.toString(bytes)));
+    public void openBounded(String stream, int segments, long bytes) throws Exception {
+        open(stream, segments, Map.of("retention.bytes", Long.toString(bytes / segments)));
+    }
+
+    @Override
+    public BenchmarkDriver fork() {
+        return new KafkaClientDriver(address);
+    }
+
+    @Override
+    public void stopReading() {
+        if (reading != null) {
+            reading.interrupt();
+            reading = null;
+        }
     }
 
     @Override
@@ -71,10 +84,7 @@ public final class KafkaClientDriver implements BenchmarkDriver {
         if (Boolean.getBoolean("flush")) {
             settings.put("flush.messages", "1");
         }
-        if (reading != null) {
-            reading.interrupt();
-            reading = null;
-        }
+        stopReading();
         writers.forEach(KafkaProducer::close);
         writers.clear();
         topic = stream + "-" + Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);

@@ -42,7 +42,6 @@ public final class ReactiveClientDriver implements BenchmarkDriver {
         }
     };
 
-    private final String scope = "run-" + Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
     private final HeadraceClient client;
     private final CompositeDisposable reading = new CompositeDisposable();
     private StreamName stream;
@@ -54,7 +53,7 @@ public final class ReactiveClientDriver implements BenchmarkDriver {
     public static void main(String[] arguments) throws IOException {
         HeadraceClient client = connect(arguments[1]);
         ReactiveClientDriver driver = new ReactiveClientDriver(client);
-        client.administration().createScope(driver.scope).blockingGet();
+        client.administration().createScope(SCOPE).blockingGet();
         BenchmarkRunner.of(driver, arguments).runAndExit();
     }
 
@@ -73,18 +72,28 @@ public final class ReactiveClientDriver implements BenchmarkDriver {
     @Override
     public void open(String name, int segments) {
         reading.clear();
-        stream = new StreamName(scope, name);
+        stream = new StreamName(SCOPE, name);
         Administration administration = client.administration();
         administration.createStream(stream, StreamConfiguration.fixed(segments)).blockingGet();
     }
 
     @Override
-    public void openBounded(String name, long bytes) {
+    public void openBounded(String name, int segments, long bytes) {
         reading.clear();
-        stream = new StreamName(scope, name);
+        stream = new StreamName(SCOPE, name);
         StreamConfiguration configuration =
-                StreamConfiguration.fixed(1).withRetention(new RetentionPolicy.BySize(bytes));
+                StreamConfiguration.fixed(segments).withRetention(new RetentionPolicy.BySize(bytes));
         client.administration().createStream(stream, configuration).blockingGet();
+    }
+
+    @Override
+    public BenchmarkDriver fork() {
+        return new ReactiveClientDriver(client);
+    }
+
+    @Override
+    public void stopReading() {
+        reading.clear();
     }
 
     @Override

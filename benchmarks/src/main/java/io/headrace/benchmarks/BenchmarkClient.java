@@ -41,7 +41,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class BenchmarkClient {
     static final long TIMEOUT_SECONDS = 60;
 
-    final String scope = "run-" + Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
+    final String scope = BenchmarkDriver.SCOPE;
     final Controller controller;
     final ConnectionPool connections;
     private final ScheduledExecutorService executor = Executors.newScheduledThreadPool(2);
@@ -113,10 +113,10 @@ final class BenchmarkClient {
         controller.createStream(scope, stream, fixed(segments)).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Creates a single-segment stream that retains {@code bytes} bytes. */
-    void createBounded(String stream, long bytes) throws Exception {
+    /** Creates a stream that retains {@code bytes} bytes. */
+    void createBounded(String stream, int segments, long bytes) throws Exception {
         StreamConfiguration configuration = StreamConfiguration.builder()
-                .scalingPolicy(ScalingPolicy.fixed(1))
+                .scalingPolicy(ScalingPolicy.fixed(segments))
                 .retentionPolicy(RetentionPolicy.bySizeBytes(bytes))
                 .build();
         controller.createStream(scope, stream, configuration).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -159,7 +159,7 @@ final class BenchmarkClient {
 
     /** Creates a reader group at the head of the stream and returns its only reader. */
     EventStreamReader<byte[]> reader(String stream) {
-        String group = "readers-of-" + stream;
+        String group = groupOf(stream);
         try (ReaderGroupManager groups = ReaderGroupManager.withScope(scope, config)) {
             groups.createReaderGroup(
                     group,
@@ -170,6 +170,17 @@ final class BenchmarkClient {
                 group,
                 new ByteArraySerializer(),
                 ReaderConfig.builder().build());
+    }
+
+    /** Deletes the group that {@link #reader} created, which the server would otherwise keep monitoring. */
+    void deleteReaderGroup(String stream) {
+        try (ReaderGroupManager groups = ReaderGroupManager.withScope(scope, config)) {
+            groups.deleteReaderGroup(groupOf(stream));
+        }
+    }
+
+    private static String groupOf(String stream) {
+        return "readers-of-" + stream;
     }
 
     /** Creates a factory for the same server and scope with separate connections. The caller must close it. */

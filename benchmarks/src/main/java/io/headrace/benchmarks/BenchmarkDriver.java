@@ -8,14 +8,24 @@ import java.util.function.Consumer;
  * interface, so each driver compiles against a single client library.
  */
 public interface BenchmarkDriver {
+    /** The scope of all streams. Client processes with the same {@code -Dscope} share their streams. */
+    String SCOPE = System.getProperty("scope", "run-" + Long.toString(System.currentTimeMillis(), Character.MAX_RADIX));
 
     /** Closes the current stream and creates a new one for subsequent writes and reads. */
     void open(String stream, int segments) throws Exception;
 
-    /** Like {@link #open}, but creates a single-segment stream with a retention limit of {@code bytes}. */
-    default void openBounded(String stream, long bytes) throws Exception {
+    /** Like {@link #open}, but with a retention limit of {@code bytes} for all segments together. */
+    default void openBounded(String stream, int segments, long bytes) throws Exception {
         throw new UnsupportedOperationException("retention is not supported");
     }
+
+    /** Returns another driver for the same server, so that a second stream can be open at the same time. */
+    default BenchmarkDriver fork() {
+        throw new UnsupportedOperationException("only one stream is supported");
+    }
+
+    /** Stops the reader that {@link #read} started, if any. */
+    default void stopReading() throws Exception {}
 
     /** Deletes the open stream and its data. */
     default void delete() throws Exception {

@@ -21,7 +21,7 @@ public final class BenchmarkRunner {
     private static final Logger LOG = LoggerFactory.getLogger(BenchmarkRunner.class);
 
     /** Always runs, before any measurement that involves the server. */
-    private static final String WARM_UP = "warm-up";
+    static final String WARM_UP = "warm-up";
 
     /** A single measurement. */
     @FunctionalInterface
@@ -54,6 +54,10 @@ public final class BenchmarkRunner {
                         "restart", () -> RestartBenchmark.measure(driver, directory, results, Metric.RESTART),
                         "late-restart",
                                 () -> RestartBenchmark.measure(driver, directory, results, Metric.LATE_RESTART)));
+        if (SteadyStateBenchmark.isEnabled()) {
+            new SteadyStateBenchmark(driver, directory, results).register(measurements);
+            return measurements;
+        }
         WriteBenchmark writes = new WriteBenchmark(driver, results);
         measurements.add("disk", () -> DiskBenchmark.measure(directory, results));
         measurements.add(WARM_UP, writes::warmUp);

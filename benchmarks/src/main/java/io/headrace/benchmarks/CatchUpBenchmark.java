@@ -48,11 +48,19 @@ final class CatchUpBenchmark {
         writer.write(events);
         writer.finish();
         new ServerResourceMonitor().awaitIdle();
+        return readAll(driver, events, eventBytes);
+    }
+
+    /** Reads the open stream, which holds {@code events} events, and returns the MB/s from the first to the last. */
+    static double readAll(BenchmarkDriver driver, long events, int eventBytes) throws Exception {
         AtomicLong read = new AtomicLong();
         AtomicLong end = new AtomicLong();
-        long start = System.nanoTime();
+        AtomicLong start = new AtomicLong();
         driver.read(event -> {
-            if (read.incrementAndGet() == events) {
+            long count = read.incrementAndGet();
+            if (count == 1) {
+                start.set(System.nanoTime());
+            } else if (count == events) {
                 end.set(System.nanoTime());
             }
         });
@@ -65,6 +73,6 @@ final class CatchUpBenchmark {
                 throw new IllegalStateException((events - seen) + " of " + events + " events were not read");
             }
         }
-        return events * eventBytes / 1e6 / ((end.get() - start) / 1e9);
+        return events * eventBytes / 1e6 / ((end.get() - start.get()) / 1e9);
     }
 }

@@ -28,10 +28,26 @@ final class FixedRateBenchmark {
 
     static void run(BenchmarkDriver driver, ResultRecorder results, int perSecond) throws Exception {
         driver.open("events-at-" + perSecond, 1);
-        int warmUp = perSecond * WARM_UP_SECONDS;
-        int total = warmUp + perSecond * MEASURED_SECONDS;
-        Latencies acknowledged = new Latencies(total);
-        Latencies read = new Latencies(total);
+        Sample sample = sample(driver, perSecond, WARM_UP_SECONDS, MEASURED_SECONDS, () -> {});
+        add(results, perSecond, "ACKNOWLEDGED", sample.acknowledged());
+        add(results, perSecond, "READ", sample.read());
+        results.add(Metric.valueOf("FIXED_RATE_" + perSecond + "_CPU"), sample.clientMicros());
+    }
+
+    /** The write and end-to-end latencies after the warm-up, and the client's CPU time per event in microseconds. */
+    record Sample(Latencies acknowledged, Latencies read, double clientMicros) {}
+
+    /**
+     * Writes and tails the open stream, which must be empty.
+     *
+     * @param warmedUp called when the warm-up ends; must not block
+     */
+    static Sample sample(BenchmarkDriver driver, int perSecond, int warmUpSeconds, int seconds, Runnable warmedUp)
+            throws Exception {
+        int warmUp = perSecond * warmUpSeconds;
+        int total = warmUp + perSecond * seconds;
+        Latencies acknowledged = new Latencies(warmUp, total);
+        Latencies read = new Latencies(warmUp, total);
         driver.read(event -> read.set(
                 read.count(), System.nanoTime() - ByteBuffer.wrap(event).getLong()));
         BenchmarkDriver.Writer writer = driver.writer();
@@ -40,6 +56,7 @@ final class FixedRateBenchmark {
         for (int i = 0; i < total; i++) {
             if (i == warmUp) {
                 cpuNanos = ClientCpuMeter.nanos();
+                warmedUp.run();
             }
             long due = start + TimeUnit.SECONDS.toNanos(i) / perSecond;
             for (long early = due - System.nanoTime(); early > 0; early = due - System.nanoTime()) {
@@ -52,27 +69,24 @@ final class FixedRateBenchmark {
         acknowledged.await(total);
         read.await(total);
         cpuNanos = ClientCpuMeter.nanos() - cpuNanos;
-        add(results, perSecond, "ACKNOWLEDGED", acknowledged.sorted(warmUp));
-        add(results, perSecond, "READ", read.sorted(warmUp));
-        results.add(Metric.valueOf("FIXED_RATE_" + perSecond + "_CPU"), cpuNanos / 1e3 / (total - warmUp));
+        driver.stopReading();
+        return new Sample(acknowledged, read, cpuNanos / 1e3 / (total - warmUp));
     }
 
-    private static void add(ResultRecorder results, int perSecond, String stage, long[] sorted) throws IOException {
-        results.add(Metric.valueOf("FIXED_RATE_" + perSecond + "_" + stage + "_P50"), percentile(sorted, 50));
-        results.add(Metric.valueOf("FIXED_RATE_" + perSecond + "_" + stage + "_P99"), percentile(sorted, 99));
-    }
-
-    /** Returns the percentile in milliseconds. */
-    private static double percentile(long[] sorted, int percentile) {
-        return sorted[(int) ((sorted.length - 1) * (long) percentile / 100)] / 1e6;
+    private static void add(ResultRecorder results, int perSecond, String stage, Latencies latencies)
+            throws IOException {
+        results.add(Metric.valueOf("FIXED_RATE_" + perSecond + "_" + stage + "_P50"), latencies.percentile(50));
+        results.add(Metric.valueOf("FIXED_RATE_" + perSecond + "_" + stage + "_P99"), latencies.percentile(99));
     }
 
     /** Per-event latencies in nanoseconds. */
-    private static final class Latencies {
+    static final class Latencies {
+        private final int warmUp;
         private final long[] nanos;
         private final AtomicInteger count = new AtomicInteger();
 
-        Latencies(int events) {
+        Latencies(int warmUp, int events) {
+            this.warmUp = warmUp;
             nanos = new long[events];
         }
 
@@ -96,11 +110,17 @@ final class FixedRateBenchmark {
             }
         }
 
-        /** Returns the sorted latencies, skipping events before {@code first}. */
-        long[] sorted(int first) {
-            long[] sorted = Arrays.copyOfRange(nanos, first, nanos.length);
+        /** Returns a percentile of the events after the warm-up, in milliseconds. */
+        double percentile(int percentile) {
+            return percentile(percentile, 0, 1);
+        }
+
+        /** Like {@link #percentile(int)}, for one of {@code windows} consecutive periods of equal length. */
+        double percentile(int percentile, int window, int windows) {
+            int events = (nanos.length - warmUp) / windows;
+            long[] sorted = Arrays.copyOfRange(nanos, warmUp + window * events, warmUp + (window + 1) * events);
             Arrays.sort(sorted);
-            return sorted;
+            return sorted[(int) ((events - 1) * (long) percentile / 100)] / 1e6;
         }
     }
 }

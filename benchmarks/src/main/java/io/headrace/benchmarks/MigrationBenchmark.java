@@ -32,6 +32,10 @@ final class MigrationBenchmark {
     private static final int HISTORY_EVENTS = 40_000;
     private static final int EVENTS_PER_SECOND = 2_000;
     private static final int TAILING_SECONDS = 30;
+
+    /** Lets a server free a deleted copy before the other build is measured. */
+    private static final int SETTLING_SECONDS = 3;
+
     private static final int MAX_IN_FLIGHT = 1_000;
     private static final Pattern SECONDS = Pattern.compile("\"seconds\":([0-9.]+)");
 
@@ -47,11 +51,53 @@ final class MigrationBenchmark {
         this.scope = scope;
     }
 
+    /** Takes the number of rounds, the source, the target and its launcher, and optionally those of a baseline. */
     public static void main(String[] arguments) throws Exception {
-        for (int round = 1; round <= Integer.parseInt(arguments[3]); round++) {
-            new MigrationBenchmark(arguments[0], arguments[1], arguments[2], "round-" + round).run();
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> BenchmarkDriver.fail(failure));
+        int rounds = Integer.parseInt(arguments[0]);
+        if (arguments.length > 4) {
+            MigrationBenchmark baseline = new MigrationBenchmark(arguments[1], arguments[4], arguments[5], "history");
+            new MigrationBenchmark(arguments[1], arguments[2], arguments[3], "history").compareWith(baseline, rounds);
+        } else {
+            for (int round = 1; round <= rounds; round++) {
+                new MigrationBenchmark(arguments[1], arguments[2], arguments[3], "round-" + round).run();
+            }
         }
         System.exit(0); // The client leaves threads running.
+    }
+
+    private void compareWith(MigrationBenchmark baseline, int rounds) throws Exception {
+        try (StreamManager streams = StreamManager.create(config(from));
+                EventStreamClientFactory source = EventStreamClientFactory.withScope(scope, config(from));
+                EventStreamWriter<byte[]> writer = writer(streams, source)) {
+            write(writer, HISTORY_EVENTS, Integer.MAX_VALUE);
+        }
+        for (int round = 0; round <= rounds; round++) {
+            double current = copyAndDelete();
+            double previous = baseline.copyAndDelete();
+            print(
+                    "%s: copied %.0f MB/s, %.2f times the baseline (%.0f MB/s)",
+                    round == 0 ? "warm-up" : "round " + round, current, current / previous, previous);
+        }
+    }
+
+    /** Returns the copy throughput in MB/s, and leaves the target empty. */
+    private double copyAndDelete() throws Exception {
+        Process mirror = startCommand("mirror", "-o", "json");
+        double seconds;
+        try {
+            seconds = copySeconds(mirror);
+        } finally {
+            mirror.destroyForcibly().waitFor();
+        }
+        Process deletion = new ProcessBuilder(launcher, "scope", "delete", "--recursive", scope, "--controller", to)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        if (deletion.waitFor() != 0) {
+            throw new IllegalStateException("scope delete failed");
+        }
+        TimeUnit.SECONDS.sleep(SETTLING_SECONDS);
+        return (double) HISTORY_EVENTS * EVENT_BYTES / 1e6 / seconds;
     }
 
     private void run() throws Exception {

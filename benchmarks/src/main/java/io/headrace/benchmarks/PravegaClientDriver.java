@@ -21,6 +21,7 @@ final class PravegaClientDriver implements BenchmarkDriver {
     private String stream = "";
     private int segments;
     private @Nullable Thread readerThread;
+    private volatile boolean isReading;
 
     private PravegaClientDriver(BenchmarkClient client) {
         this.client = client;
@@ -48,11 +49,11 @@ final class PravegaClientDriver implements BenchmarkDriver {
     }
 
     @Override
-    public void openBounded(String name, long bytes) throws Exception {
+    public void openBounded(String name, int segments, long bytes) throws Exception {
         closeCurrentStream();
         stream = name;
-        segments = 1;
-        client.createBounded(name, bytes);
+        this.segments = segments;
+        client.createBounded(name, segments, bytes);
     }
 
     @Override
@@ -61,11 +62,23 @@ final class PravegaClientDriver implements BenchmarkDriver {
         client.deleteStream(stream);
     }
 
-    private void closeCurrentStream() {
+    @Override
+    public BenchmarkDriver fork() {
+        return new PravegaClientDriver(client);
+    }
+
+    @Override
+    public void stopReading() throws InterruptedException {
         if (readerThread != null) {
-            readerThread.interrupt();
+            isReading = false;
+            readerThread.join();
             readerThread = null;
+            client.deleteReaderGroup(stream);
         }
+    }
+
+    private void closeCurrentStream() throws InterruptedException {
+        stopReading();
         writers.forEach(EventStreamWriter::close);
         writers.clear();
     }
@@ -87,17 +100,14 @@ final class PravegaClientDriver implements BenchmarkDriver {
     @Override
     public void read(Consumer<byte[]> events) {
         EventStreamReader<byte[]> reader = client.reader(stream);
+        isReading = true;
         Thread thread = new Thread(() -> {
             try (reader) {
-                while (!Thread.currentThread().isInterrupted()) {
+                while (isReading) {
                     byte[] event = reader.readNextEvent(POLL_MILLIS).getEvent();
                     if (event != null) {
                         events.accept(event);
                     }
-                }
-            } catch (RuntimeException e) {
-                if (!Thread.currentThread().isInterrupted()) {
-                    throw e;
                 }
             }
         });

@@ -73,12 +73,14 @@ public final class ReportGenerator {
     }
 
     /**
-     * Renders the per-round values. Returns an empty string for a single round, in which only startup is measured
-     * twice.
+     * Renders the per-round values. Returns an empty string for a single round, in which only startup and
+     * steal time are measured twice.
      */
     private static String renderRounds(Map<String, Map<Metric, List<Double>>> columns) {
         boolean several = columns.values().stream()
-                .anyMatch(column -> column.values().stream().allMatch(values -> values.size() > 1));
+                .flatMap(column -> column.entrySet().stream())
+                .filter(values -> values.getKey() != Metric.START && values.getKey() != Metric.STEAL)
+                .anyMatch(values -> values.getValue().size() > 1);
         return several
                 ? "\nThe next table lists the result of each round, in order and separated by dots:\n\n"
                         + renderTable(columns, (metric, values) -> values.stream()

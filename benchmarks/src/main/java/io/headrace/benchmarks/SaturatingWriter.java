@@ -5,6 +5,7 @@ import io.headrace.benchmarks.BenchmarkDriver.Writer;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 
 /** Writes fixed-size events as fast as a limit on unacknowledged bytes allows. Not thread-safe. */
 final class SaturatingWriter {
@@ -36,6 +37,13 @@ final class SaturatingWriter {
         this.maxInFlightEvents = bytes / eventBytes;
         this.permits = new Semaphore(maxInFlightEvents);
         this.acknowledged = acknowledged;
+    }
+
+    /** Returns enough routing keys to spread events across {@code segments} segments. */
+    static String[] keysFor(int segments) {
+        return IntStream.range(0, segments == 1 ? 1 : 16 * segments)
+                .mapToObj(number -> "key-" + number)
+                .toArray(String[]::new);
     }
 
     /** Writes until {@link System#nanoTime} reaches {@code end}. */

@@ -22,6 +22,11 @@ final class ServerResourceMonitor {
     /** Allowance for the writes of an idle server, such as storage progress markers. */
     private static final long MAX_IDLE_BYTES = 1 << 20;
 
+    // See Documentation/block/stat.rst in the Linux sources.
+    private static final int SECTORS_WRITTEN_FIELD = 6;
+    private static final int SECTOR_BYTES = 512;
+
+    private final Path diskStatistics = Path.of(System.getProperty("disk", ""));
     private final List<Path> processes;
 
     ServerResourceMonitor() {
@@ -43,8 +48,23 @@ final class ServerResourceMonitor {
         return ticks / TICKS_PER_SECOND;
     }
 
-    /** Returns the total bytes submitted for writing to disk. */
+    /**
+     * Returns the total bytes that any process has written to the servers' disk. The system property {@code disk} names
+     * its {@code stat} file in {@code /sys}. Without such a file, the result is {@link #bytesDirtied}.
+     */
     long bytesWritten() throws IOException {
+        if (!Files.isRegularFile(diskStatistics)) {
+            return bytesDirtied();
+        }
+        String[] fields = Files.readString(diskStatistics).strip().split(" +", -1);
+        return Long.parseLong(fields[SECTORS_WRITTEN_FIELD]) * SECTOR_BYTES;
+    }
+
+    /**
+     * Returns the total page cache that the servers have modified, in bytes. This only approximates their disk writes:
+     * Linux omits some file system metadata, and counts a whole folio, up to 2 MiB, even if it writes only one block.
+     */
+    long bytesDirtied() throws IOException {
         return sum("io", "write_bytes:");
     }
 
@@ -61,13 +81,13 @@ final class ServerResourceMonitor {
     /** Like {@link #awaitIdle()}, with a quiet period of {@code seconds}. */
     long awaitIdle(int seconds) throws IOException, InterruptedException {
         long before = Long.MIN_VALUE;
-        long written = bytesWritten();
+        long written = bytesDirtied();
         for (int i = 0; i < MAX_WAIT_SECONDS / seconds && written > before + MAX_IDLE_BYTES; i++) {
             TimeUnit.SECONDS.sleep(seconds);
             before = written;
-            written = bytesWritten();
+            written = bytesDirtied();
         }
-        return written;
+        return bytesWritten();
     }
 
     /** Returns the total resident memory in bytes. */

@@ -9,7 +9,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 
 /** Measures single-append latency and maximum write throughput. */
@@ -33,7 +32,7 @@ final class WriteBenchmark {
 
     private static final int MEASURED_SECONDS = 10;
 
-    /** Exceeds the default journal size of a standalone server. */
+    /** Several times the default journal size of a standalone server, so that it reaches its steady state. */
     private static final long PREFILL_BYTES = 9_000_000_000L;
 
     private static final long BURST_BYTES = 6_000_000_000L;
@@ -58,12 +57,22 @@ final class WriteBenchmark {
 
     /** Measures the latency of sequential appends to a single-segment stream. */
     void measureSingleAppends() throws Exception {
+        measureSingleAppends(SINGLE_APPEND_WARM_UP_SECONDS, 1);
+    }
+
+    void measureSingleAppends(int warmUpSeconds, int rounds) throws Exception {
         driver.open("lone-appends", 1);
         BenchmarkDriver.Writer writer = driver.writer();
+        long warm = System.nanoTime() + TimeUnit.SECONDS.toNanos(warmUpSeconds);
+        for (int round = 0; round < rounds; round++) {
+            recordSingleAppends(writer, warm);
+        }
+    }
+
+    private void recordSingleAppends(BenchmarkDriver.Writer writer, long warm) throws Exception {
         Histogram nanos = new Histogram(3);
         byte[] event = new byte[1_024];
         Semaphore acknowledged = new Semaphore(0);
-        long warm = System.nanoTime() + TimeUnit.SECONDS.toNanos(SINGLE_APPEND_WARM_UP_SECONDS);
         while (nanos.getTotalCount() < SINGLE_APPENDS) {
             long start = System.nanoTime();
             writer.write("key", event, acknowledged::release);
@@ -128,7 +137,7 @@ final class WriteBenchmark {
      */
     void measureSustained() throws Exception {
         ServerResourceMonitor servers = new ServerResourceMonitor();
-        driver.openBounded("events-of-1024-for-long", RETENTION_BYTES);
+        driver.openBounded("events-of-1024-for-long", 1, RETENTION_BYTES);
         long written = servers.bytesWritten();
         long start = System.nanoTime();
         AtomicLong acknowledged = new AtomicLong();
@@ -148,7 +157,7 @@ final class WriteBenchmark {
         producer.finish();
     }
 
-    private static double secondsSince(long start) {
+    static double secondsSince(long start) {
         return (System.nanoTime() - start) / 1e9;
     }
 
@@ -164,7 +173,7 @@ final class WriteBenchmark {
 
     /** Measures throughput with 1 KB events, 4 writers and 16 segments. */
     void measureParallelWriters() throws Exception {
-        Throughput throughput = measureThroughput("spread-events", 1_024, 16, 4);
+        Throughput throughput = measureThroughput("events-of-1024-spread", 1_024, 16, 4);
         results.add(Metric.WRITE_16_SEGMENTS, throughput.median());
         results.add(Metric.WRITE_16_SEGMENTS_WORST, throughput.worst());
     }
@@ -221,9 +230,7 @@ final class WriteBenchmark {
     private Throughput measureThroughput(String stream, int eventBytes, int segments, int writers, int warmUpSeconds)
             throws Exception {
         driver.open(stream, segments);
-        String[] keys = IntStream.range(0, segments == 1 ? 1 : 16 * segments)
-                .mapToObj(number -> "key-" + number)
-                .toArray(String[]::new);
+        String[] keys = SaturatingWriter.keysFor(segments);
         AtomicLong acknowledged = new AtomicLong();
         long start = System.nanoTime();
         long end = start + TimeUnit.SECONDS.toNanos(warmUpSeconds + MEASURED_SECONDS);
@@ -273,7 +280,7 @@ final class WriteBenchmark {
         return new Throughput(perSecond, acknowledged.get(), micros);
     }
 
-    private static void awaitTime(long time) throws InterruptedException {
+    static void awaitTime(long time) throws InterruptedException {
         for (long left = time - System.nanoTime(); left > 0; left = time - System.nanoTime()) {
             TimeUnit.NANOSECONDS.sleep(left);
         }
