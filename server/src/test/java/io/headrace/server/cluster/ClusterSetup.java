@@ -13,6 +13,7 @@ import java.util.stream.Stream;
  * @param smallDisks whether each process gets a file system that can be filled, which requires root
  * @param nodeOptions additional options for {@code headrace server}
  * @param bookieOptions additional options for {@code headrace bookie}
+ * @param javaOptions additional JVM options for all processes
  */
 record ClusterSetup(
         int nodes,
@@ -20,7 +21,19 @@ record ClusterSetup(
         SharedStorage.Type storage,
         boolean smallDisks,
         List<String> nodeOptions,
-        List<String> bookieOptions) {
+        List<String> bookieOptions,
+        String javaOptions) {
+
+    ClusterSetup(
+            int nodes,
+            String quorums,
+            SharedStorage.Type storage,
+            boolean smallDisks,
+            List<String> nodeOptions,
+            List<String> bookieOptions) {
+        this(nodes, quorums, storage, smallDisks, nodeOptions, bookieOptions, "");
+    }
+
     /** Returns a cluster of up to six nodes with the production partition counts. */
     static ClusterSetup growing() {
         return new ClusterSetup(

@@ -58,6 +58,11 @@ final class ClusterTraffic implements AutoCloseable {
         workloads.forEach(load -> load.slowDown(slowdown));
     }
 
+    /** Adds a workload that runs at its own rate. Call before {@link #start}. */
+    void add(Workload workload) {
+        workloads.add(workload);
+    }
+
     EventWorkload events() {
         return events;
     }

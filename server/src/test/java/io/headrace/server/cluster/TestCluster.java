@@ -199,6 +199,10 @@ final class TestCluster implements AutoCloseable {
         return directory.resolve(member.host()).resolve("data");
     }
 
+    Path logDirectory(TestMember member) {
+        return directory.resolve("logs").resolve(member.host());
+    }
+
     SmallDisk disk(TestMember member) {
         return Objects.requireNonNull(disks.get(member), "the cluster has no small disks");
     }
@@ -309,8 +313,9 @@ final class TestCluster implements AutoCloseable {
                                 .toList();
                     case NODE -> node(member);
                 };
-        String options = JAVA_OPTIONS + network.writeHostsFile(member, setup.members(), directory);
-        Path logs = Files.createDirectories(directory.resolve("logs").resolve(member.host()));
+        String options =
+                JAVA_OPTIONS + network.writeHostsFile(member, setup.members(), directory) + " " + setup.javaOptions();
+        Path logs = Files.createDirectories(logDirectory(member));
         processes.put(member, ServerProcess.start(options, logs, arguments.toArray(new String[0])));
     }
 
