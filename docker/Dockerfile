@@ -19,7 +19,11 @@ COPY --from=build /headrace/server/target/headrace /
 COPY server/packaging/licenses /licenses
 
 FROM eclipse-temurin:17-jre-noble
-COPY --from=distribution / /opt/headrace
+# A release archive also has documentation and templates, which the image does not need. Only an archive has the SBOM.
+COPY --from=distribution /headrace /LICENSE /sbom*.json /opt/headrace/
+COPY --from=distribution /conf /opt/headrace/conf
+COPY --from=distribution /licenses /opt/headrace/licenses
+COPY --from=distribution /lib /opt/headrace/lib
 # A CDS archive is only valid for the JVM and path that created it. The CLI archive is removed: it would be 10% of the image.
 RUN ln -s /opt/headrace/headrace /usr/local/bin/headrace \
     && headrace prepare \

@@ -6,8 +6,14 @@
       <includes>
         <include>lib/*.jar</include>
         <include>conf/**</include>
-        <include>LICENSE</include>
       </includes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
+      <!-- README.md, CHANGELOG.md, LICENSE and docs; see DocumentationPackager.java. -->
+      <directory>target/documentation</directory>
+      <outputDirectory>.</outputDirectory>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
@@ -54,10 +60,6 @@
       <source>../../docker/aws/boot</source>
       <outputDirectory>aws</outputDirectory>
       <fileMode>0755</fileMode>
-    </file>
-    <file>
-      <source>../../CHANGELOG.md</source>
-      <fileMode>0644</fileMode>
     </file>
     <file>
       <source>target/sbom.json</source>

@@ -237,6 +237,23 @@
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
+            <id>documentation</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <delete dir="${project.build.directory}/documentation"/>
+                <exec executable="${java.home}/bin/java" failonerror="true">
+                  <arg value="${project.basedir}/DocumentationPackager.java"/>
+                  <arg value="${project.basedir}/../.."/>
+                  <arg value="${project.build.directory}/documentation"/>
+                </exec>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
             <id>debian-files</id>
             <phase>prepare-package</phase>
             <goals>

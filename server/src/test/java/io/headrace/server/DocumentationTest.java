@@ -3,6 +3,7 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Checks documentation links and page sizes. */
 final class DocumentationTest {
@@ -24,17 +26,41 @@ final class DocumentationTest {
 
     @Test
     void hasNoBrokenLinks() throws IOException {
+        assertLinksResolve(ROOT, pages());
+    }
+
+    @Test
+    void packagesDocumentationWithAllLinkTargets(@TempDir Path temporary) throws Exception {
+        Path output = temporary.resolve("documentation");
+        ProcessBuilder command = new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "packaging/DocumentationPackager.java",
+                ROOT.toString(),
+                output.toString());
+        try (ServerProcess packager = ServerProcess.start(command, temporary, "packager")) {
+            assertThat(packager.awaitExit()).as("%s", packager).isZero();
+        }
+        try (Stream<Path> files = Files.walk(output)) {
+            List<Path> pages =
+                    files.filter(file -> file.toString().endsWith(".md")).toList();
+            assertThat(pages).contains(output.resolve("README.md"), output.resolve("docs/source/benchmarks/README.md"));
+            assertLinksResolve(output, pages);
+        }
+    }
+
+    private static void assertLinksResolve(Path root, List<Path> pages) throws IOException {
         List<String> broken = new ArrayList<>();
-        for (Path page : pages()) {
+        for (Path page : pages) {
             Matcher link = LINK.matcher(Files.readString(page));
             while (link.find()) {
                 Path target = link.group(1).isEmpty()
                         ? page
                         : page.resolveSibling(link.group(1)).normalize();
-                boolean exists = Files.exists(target)
+                boolean exists = target.startsWith(root)
+                        && Files.exists(target)
                         && (link.group(2) == null || anchors(target).contains(link.group(2)));
                 if (!exists) {
-                    broken.add(ROOT.relativize(page) + ": " + link.group());
+                    broken.add(root.relativize(page) + ": " + link.group());
                 }
             }
         }
