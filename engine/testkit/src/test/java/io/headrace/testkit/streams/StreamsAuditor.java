@@ -36,7 +36,9 @@ final class StreamsAuditor extends Actor {
         super(world, 200);
     }
 
+    /** Starts an audit, discarding the results of the previous one. */
     void begin() {
+        found.clear();
         started = true;
         world.history.all().forEach((SegmentHistory segment) -> remaining.add(segment.name));
         start();
@@ -61,8 +63,7 @@ final class StreamsAuditor extends Actor {
             send(
                     segment,
                     connectionId -> new SegmentCommand.Read(segment, offset, 1 << 20, connectionId),
-                    reply -> content.writeBytes(
-                            ((SegmentReply.Data) reply).data().duplicate()),
+                    this::onRead,
                     this::retry);
         } else {
             found.put(segment, isInternal(segment) ? List.of() : StreamEvents.parse(content, start, world.simulation));
@@ -82,6 +83,14 @@ final class StreamsAuditor extends Actor {
             content.clear();
         } else {
             next();
+        }
+    }
+
+    private void onRead(SegmentReply reply) {
+        if (reply instanceof SegmentReply.Truncated || reply instanceof SegmentReply.NoSuchSegment) {
+            retry(); // Retention ran after the segment's length was read.
+        } else {
+            content.writeBytes(((SegmentReply.Data) reply).data().duplicate());
         }
     }
 

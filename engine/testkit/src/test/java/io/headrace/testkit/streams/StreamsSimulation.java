@@ -135,8 +135,14 @@ final class StreamsSimulation {
         simulation.runFor(LEASE_EXPIRY_MICROS);
         runUntil(() -> allServing(last) && !isBusy(), "aborts complete");
         world.partitions().forEach(partition -> partition.setTickFactor(1));
-        audit.begin();
-        runUntil(() -> allServing(last) && audit.isComplete(), "audit completes");
+        // Retention keeps running, and may delete segments after the audit has read them.
+        List<String> audited;
+        do {
+            runUntil(() -> allServing(last) && !isBusy(), "truncations complete");
+            audited = settledSegments();
+            audit.begin();
+            runUntil(() -> allServing(last) && audit.isComplete(), "audit completes");
+        } while (audited == null || !audited.equals(settledSegments()));
         verify(audit);
         world.partitions().forEach(SimulatedPartition::crashAll);
         simulation.runUntilIdle(MAX_STEPS);
@@ -202,6 +208,17 @@ final class StreamsSimulation {
             busy = views().stream().anyMatch(view -> !view.unfinished().isEmpty());
         }
         return busy;
+    }
+
+    /** Returns the segments that must exist, or null while a workflow is unfinished. */
+    private @Nullable List<String> settledSegments() {
+        List<StreamsView> views = views();
+        return views.stream().allMatch(view -> view.unfinished().isEmpty())
+                ? views.stream()
+                        .flatMap(view -> view.segments().stream())
+                        .sorted()
+                        .toList()
+                : null;
     }
 
     private List<StreamsView> views() {

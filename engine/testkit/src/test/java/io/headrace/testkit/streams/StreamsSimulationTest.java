@@ -32,6 +32,11 @@ class StreamsSimulationTest {
                 .doesNotContain(0);
     }
 
+    @Test
+    void repeatsAuditIfRetentionDeletesSegmentsMeanwhile() {
+        SimulationRunner.runWithLeakCheck(() -> new StreamsSimulation(94843219600462L).run());
+    }
+
     /** Uses several seeds to verify that a run does not depend on earlier runs in the same process. */
     @Test
     void producesIdenticalRunForSameSeed() {

@@ -187,14 +187,14 @@ final class ProducerTest extends GatewayTest {
         try (TestWebSocketPeer first = new TestWebSocketPeer();
                 TestWebSocketPeer second = new TestWebSocketPeer()) {
             // The connections may be on different event loops, so establish which one is older.
-            assertThat(lastSequence(first.send(queryProducer("p-1")).nextJson()))
-                    .isZero();
-            for (int sequence = 1; sequence <= 40; sequence++) {
+            // The takeover may precede all other events, which leaves only this one to duplicate.
+            assertThat(first.send(publish("p-1", 1)).nextJson()).isEqualTo(published(1));
+            for (int sequence = 2; sequence <= 41; sequence++) {
                 first.send(publish("p-1", sequence));
             }
             int last = lastSequence(second.send(queryProducer("p-1")).nextJson());
             // Earlier events are acknowledged and later ones rejected. The rejections may arrive first.
-            int acknowledged = 0;
+            int acknowledged = 1;
             for (int i = 0; i < 40; i++) {
                 JsonObject response = first.nextJson();
                 if (!response.containsKey("status")) {

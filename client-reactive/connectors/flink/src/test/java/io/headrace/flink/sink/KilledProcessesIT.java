@@ -138,10 +138,11 @@ final class KilledProcessesIT {
         try {
             server.restartWithClockOffset(JOB_DOWNTIME);
             LeaseExpiryWaiter.awaitExpiry(client, stream, LEASE);
+            // The sink may have begun its next transaction, to which the restarted server grants the maximum lease.
             assertThat(openTransactions(stream))
+                    .filteredOn(OpenTransaction::isPrepared)
                     .singleElement()
-                    .matches(transaction ->
-                            transaction.isPrepared() && transaction.age().compareTo(JOB_DOWNTIME) > 0);
+                    .matches(transaction -> transaction.age().compareTo(JOB_DOWNTIME) > 0);
             flink.setRestartTaskManagers(true);
             submit(stream, COUNT, "1", "-", latestCheckpoint(job));
             assertExactlyOnce(stream, Integer.parseInt(COUNT));
