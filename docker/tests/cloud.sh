@@ -42,7 +42,7 @@ values() { grep -oE "<$1>[^<]*" | cut -d '>' -f 2; }
 
 # Starts the emulator and creates the release bucket. Sets $vpc and the comma-separated $subnets and $zones.
 emulate() {
-  moto_server -H 0.0.0.0 -p 5000 >/out/moto.log 2>&1 &
+  python3 /source/docker/tests/emulator.py -H 0.0.0.0 -p 5000 >/out/moto.log 2>&1 &
   await curl -fs -o /dev/null "$emulator/moto-api/"
   call s3 releases -X PUT
   checksum=$(sha256sum "$release" | cut -d ' ' -f 1)

@@ -8,7 +8,8 @@ import zipfile
 
 X86_64, ARM_64 = 62, 183  # ELF machine types
 # Optional for BookKeeper: the checksum has a Java fallback, and CPU affinity is used only with busy-waiting.
-OPTIONAL = {"circe-checksum", "cpu-affinity"}
+# Optional for Hazelcast: its libraries serve the ICMP failure detector and thread affinity, both of which are disabled.
+OPTIONAL = {"circe-checksum", "cpu-affinity", "hazelcast"}
 
 processors = collections.defaultdict(set)
 for path in glob.glob(sys.argv[1] + "/lib/*.jar"):
