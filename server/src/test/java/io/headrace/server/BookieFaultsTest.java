@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests node behaviour and health reporting when bookies are full or missing. */
+/** Tests node behavior and health reporting when bookies are full or missing. */
 @Tag("long")
 @Timeout(180)
 final class BookieFaultsTest {

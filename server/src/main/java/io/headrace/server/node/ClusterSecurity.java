@@ -58,7 +58,7 @@ public final class ClusterSecurity {
                     + " for mutual authentication: create a certificate with headrace cluster certificate HOST");
         }
         if (!securityEnabled && settings.get(Settings.CLUSTER_CERTIFICATE).isPresent()) {
-            throw new StartException(option + " requires --security on; otherwise clients would not be authenticated");
+            throw new StartException(option + " requires --security on, tls or proxy");
         }
         return of(settings);
     }

@@ -69,8 +69,8 @@ final class CommandBusTest {
         return result;
     }
 
-    private void stubNode(String id, Consumer<Message<Buffer>> behaviour) {
-        vertx.eventBus().<Buffer>consumer("headrace.segments." + id, behaviour::accept);
+    private void stubNode(String id, Consumer<Message<Buffer>> behavior) {
+        vertx.eventBus().<Buffer>consumer("headrace.segments." + id, behavior::accept);
     }
 
     private static void sendReply(Message<Buffer> message) {

@@ -59,7 +59,7 @@ final class AuditCommand implements Callable<Integer> {
                         .blockingForEach(line -> print(session, line));
             } catch (NotFoundException e) {
                 throw CommandException.failed(
-                        "the audit log is empty; it requires --security on and starts with the first" + " login");
+                        "the audit log is empty; it requires --security on or proxy, and starts with the first login");
             }
         });
         return ExitCode.OK;
