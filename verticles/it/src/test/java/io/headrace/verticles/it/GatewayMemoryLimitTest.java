@@ -92,8 +92,9 @@ final class GatewayMemoryLimitTest extends GatewayTest {
 
     @AfterEach
     void tearDown() throws Exception {
-        var unused = vertx.close().await(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        // Pending fetches must fail while the event loop can still release their reservations.
         client.close();
+        var unused = vertx.close().await(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     @Test
