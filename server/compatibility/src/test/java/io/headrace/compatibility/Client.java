@@ -142,14 +142,19 @@ final class Client implements AutoCloseable {
     }
 
     /**
-     * Returns a factory whose scheduler removes cancelled tasks. The default scheduler retains each closed connection
-     * (1 MB) for 20 seconds. Every writer and transaction opens connections, which would exhaust the heap.
+     * Replaces the client's default scheduler, which does not cope with the many connections that tests open. It retains
+     * each closed connection (1 MB) for 20 seconds, and wakes all of its threads every 20 ms while connections are open.
      */
+    private static ScheduledExecutorService newScheduler() {
+        ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(8);
+        scheduler.setRemoveOnCancelPolicy(true);
+        scheduler.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        return scheduler;
+    }
+
     synchronized EventStreamClientFactory events() {
         if (events == null) {
-            ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(8);
-            scheduler.setRemoveOnCancelPolicy(true);
-            scheduler.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+            ScheduledExecutorService scheduler = newScheduler();
             Controller factoryController = new ControllerImpl(
                     ControllerImplConfig.builder().clientConfig(config).build(), scheduler);
             events = register(new ClientFactoryImpl(
@@ -192,7 +197,7 @@ final class Client implements AutoCloseable {
 
     synchronized ConnectionPool pool() {
         if (pool == null) {
-            pool = register(new ConnectionPoolImpl(config, new SocketConnectionFactoryImpl(config)));
+            pool = register(new ConnectionPoolImpl(config, new SocketConnectionFactoryImpl(config, newScheduler())));
         }
         return pool;
     }
@@ -328,15 +333,18 @@ final class Client implements AutoCloseable {
         return register(new SafeClosingWriter<>(events().createEventWriter(stream, serializer, writerConfig)));
     }
 
-    /**
-     * Creates a transactional writer with the minimum lease of 10 seconds. It pings transactions until they complete.
-     */
+    /** Creates a transactional writer whose lease does not expire when a busy machine delays its pings. */
     TransactionalEventStreamWriter<String> transactions(String stream) {
+        return transactions(stream, Duration.ofMinutes(5));
+    }
+
+    /** Creates a transactional writer, which pings its transactions until they complete. */
+    TransactionalEventStreamWriter<String> transactions(String stream, Duration lease) {
         return register(events().createTransactionalEventWriter(
                         stream,
                         STRINGS,
                         EventWriterConfig.builder()
-                                .transactionTimeoutTime(10_000)
+                                .transactionTimeoutTime(lease.toMillis())
                                 .build()));
     }
 

@@ -7,10 +7,17 @@ import io.netty.buffer.Unpooled;
 import io.pravega.client.ByteStreamClientFactory;
 import io.pravega.client.KeyValueTableFactory;
 import io.pravega.client.SynchronizerClientFactory;
+import io.pravega.client.admin.ReaderGroupManager;
+import io.pravega.client.admin.impl.ReaderGroupManagerImpl;
 import io.pravega.client.byteStream.ByteStreamWriter;
+import io.pravega.client.byteStream.impl.ByteStreamClientImpl;
+import io.pravega.client.connection.impl.ConnectionPool;
 import io.pravega.client.control.impl.Controller;
 import io.pravega.client.segment.impl.Segment;
+import io.pravega.client.segment.impl.SegmentInputStreamFactoryImpl;
 import io.pravega.client.segment.impl.SegmentMetadataClient;
+import io.pravega.client.segment.impl.SegmentMetadataClientFactoryImpl;
+import io.pravega.client.segment.impl.SegmentOutputStreamFactoryImpl;
 import io.pravega.client.state.Revision;
 import io.pravega.client.state.RevisionedStreamClient;
 import io.pravega.client.state.SynchronizerConfig;
@@ -24,6 +31,7 @@ import io.pravega.client.stream.StreamConfiguration;
 import io.pravega.client.stream.Transaction;
 import io.pravega.client.stream.TransactionalEventStreamWriter;
 import io.pravega.client.stream.TruncatedDataException;
+import io.pravega.client.stream.impl.ClientFactoryImpl;
 import io.pravega.client.stream.impl.WriterPosition;
 import io.pravega.client.tables.KeyValueTable;
 import io.pravega.client.tables.KeyValueTableClientConfiguration;
@@ -31,6 +39,7 @@ import io.pravega.client.tables.KeyValueTableConfiguration;
 import io.pravega.client.tables.Put;
 import io.pravega.client.tables.Remove;
 import io.pravega.client.tables.TableKey;
+import io.pravega.client.tables.impl.KeyValueTableFactoryImpl;
 import io.pravega.shared.NameUtils;
 import io.pravega.shared.protocol.netty.Reply;
 import io.pravega.shared.protocol.netty.WireCommand;
@@ -68,6 +77,7 @@ final class RandomHistory {
     private final Random random;
     private final ByteStreamClientFactory bytes;
     private final SynchronizerClientFactory revisions;
+    private final ReaderGroupManager groups;
     private final KeyValueTableFactory tables;
     private final Set<String> streams = new HashSet<>();
     private final Set<String> sealedStreams = new HashSet<>();
@@ -85,9 +95,19 @@ final class RandomHistory {
         this.scope = client.scope();
         this.controller = client.controller();
         this.random = new Random(seed);
-        this.bytes = client.bytes();
-        this.revisions = client.synchronizers();
-        this.tables = client.register(KeyValueTableFactory.withScope(scope, client.config()));
+        // With a pool for each factory, the idle connections of 12 histories would use half a CPU.
+        ConnectionPool pool = client.pool();
+        this.bytes = client.register(new ByteStreamClientImpl(
+                scope,
+                controller,
+                pool,
+                new SegmentInputStreamFactoryImpl(controller, pool),
+                new SegmentOutputStreamFactoryImpl(controller, pool),
+                new SegmentMetadataClientFactoryImpl(controller, pool)));
+        ClientFactoryImpl factory = client.register(new ClientFactoryImpl(scope, controller, pool));
+        this.revisions = factory;
+        this.groups = client.register(new ReaderGroupManagerImpl(scope, controller, factory));
+        this.tables = client.register(new KeyValueTableFactoryImpl(scope, controller, pool));
         client.createStream(TIMED, 1);
         createTable(TABLE);
         for (String segment : tableSegments(scope)) {
@@ -227,7 +247,7 @@ final class RandomHistory {
     private void delete(String stream) {
         for (String group : List.copyOf(streamByGroup.keySet())) {
             if (streamByGroup.remove(group, stream)) {
-                client.groups().deleteReaderGroup(group);
+                groups.deleteReaderGroup(group);
             }
         }
         controller.sealStream(scope, stream).join();
@@ -320,7 +340,7 @@ final class RandomHistory {
     private String group() {
         String group = "group" + random.nextInt(2);
         if (!streamByGroup.containsKey(group)) {
-            client.groups().createReaderGroup(group, groupConfig(group));
+            groups.createReaderGroup(group, groupConfig(group));
         }
         return group;
     }
@@ -339,9 +359,9 @@ final class RandomHistory {
         String name = group();
         streamByGroup.remove(name);
         if (random.nextBoolean()) {
-            client.groups().deleteReaderGroup(name);
+            groups.deleteReaderGroup(name);
         } else {
-            try (ReaderGroup group = client.groups().getReaderGroup(name)) {
+            try (ReaderGroup group = groups.getReaderGroup(name)) {
                 group.resetReaderGroup(groupConfig(name));
             }
         }

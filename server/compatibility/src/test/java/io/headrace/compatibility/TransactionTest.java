@@ -17,6 +17,7 @@ import io.pravega.client.stream.Transaction;
 import io.pravega.client.stream.TransactionInfo;
 import io.pravega.client.stream.TransactionalEventStreamWriter;
 import io.pravega.client.stream.TxnFailedException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -32,6 +33,8 @@ import org.junit.jupiter.api.Tag;
 
 @DisplayName("Transactions")
 class TransactionTest {
+    private static final Duration MIN_LEASE = Duration.ofSeconds(10);
+
     @Tag(Server.CLUSTER)
     @Case({"TXN-01", "TXN-02", "TXN-03"})
     void exposesEventsOnlyAfterCommit(Client client) throws Exception {
@@ -107,10 +110,10 @@ class TransactionTest {
     @Case({"TXN-11", "TXN-27"})
     void abortsTransactionWhenLeaseExpires(Client client) throws Exception {
         client.createStream("a", 1);
-        Transaction<String> pinged = client.transactions("a").beginTxn();
+        Transaction<String> pinged = client.transactions("a", MIN_LEASE).beginTxn();
         pinged.writeEvent("k", "pinged");
         TransactionalEventStreamWriter<String> abandoningWriter =
-                client.newClientInSameScope().transactions("a");
+                client.newClientInSameScope().transactions("a", MIN_LEASE);
         Transaction<String> abandoned = abandoningWriter.beginTxn();
         abandoned.writeEvent("k", "left");
         abandoned.flush();
@@ -127,13 +130,7 @@ class TransactionTest {
         assertThatThrownBy(() ->
                         EventWriterConfig.builder().transactionTimeoutTime(1000).build())
                 .isInstanceOf(IllegalArgumentException.class);
-        TransactionalEventStreamWriter<String> writer = client.register(client.events()
-                .createTransactionalEventWriter(
-                        "a",
-                        Client.STRINGS,
-                        EventWriterConfig.builder()
-                                .transactionTimeoutTime(700_000)
-                                .build()));
+        TransactionalEventStreamWriter<String> writer = client.transactions("a", Duration.ofSeconds(700));
         assertStatus(Status.Code.INVALID_ARGUMENT, writer::beginTxn);
     }
 
@@ -260,7 +257,8 @@ class TransactionTest {
                         Server.startHeadrace("transaction-max-lifetime", "--transaction-max-lifetime", "15s");
                 Client client = new Client(server)) {
             client.createStream("a", 1);
-            Transaction<String> transaction = client.transactions("a").beginTxn();
+            Transaction<String> transaction =
+                    client.transactions("a", MIN_LEASE).beginTxn();
             transaction.writeEvent("k", "never seen");
             transaction.flush();
             // The writer keeps pinging in the background. Ping explicitly as well to observe the error.
