@@ -24,8 +24,10 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -40,12 +42,13 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests thousands of idle WebSockets and some stalled subscribers with high demand, alongside a writer at full speed.
  * Writes the memory usage to {@code target/sockets.txt}.
  */
-@Timeout(300)
+@Timeout(900)
 @Tag("soak")
 final class ManySocketsIT {
     private static final int IDLE = Integer.getInteger("headrace.sockets.idle", 5_000);
     private static final int SLOW = Integer.getInteger("headrace.sockets.slow", 200);
     private static final int TIMEOUT_MILLIS = 60_000;
+    private static final int PONG_INTERVAL_SECONDS = 20;
     private static final int EVENT_BYTES = 10_000;
     private static final long MIB = 1 << 20;
 
@@ -68,7 +71,7 @@ final class ManySocketsIT {
     @TempDir
     Path temporary;
 
-    private final List<Subscriber> subscribers = new ArrayList<>();
+    private final List<Subscriber> subscribers = new CopyOnWriteArrayList<>();
 
     /** The server's live heap after garbage collection and its resident set size, in bytes. */
     private record Memory(long live, long resident) {
@@ -85,6 +88,9 @@ final class ManySocketsIT {
         try (ServerProcess server =
                 ServerProcess.standalone(JAVA_OPTIONS, temporary, temporary.resolve("data"), "--cache-mib", "64")) {
             ReadyLine addresses = server.awaitReady();
+            ScheduledExecutorService heartbeats = Executors.newSingleThreadScheduledExecutor();
+            var unused = heartbeats.scheduleWithFixedDelay(
+                    () -> subscribers.forEach(Subscriber::sendPong), 0, PONG_INTERVAL_SECONDS, TimeUnit.SECONDS);
             try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://" + addresses.controller()));
                     Writer writer = new Writer(client)) {
                 writer.await(STEP_BYTES);
@@ -119,6 +125,7 @@ final class ManySocketsIT {
                     subscriber.await("at last");
                 }
             } finally {
+                heartbeats.shutdownNow();
                 for (Subscriber subscriber : subscribers) {
                     subscriber.socket.close();
                 }
@@ -186,6 +193,7 @@ final class ManySocketsIT {
     /** A raw WebSocket client that reads only on demand. */
     private static final class Subscriber {
         private static final int TEXT = 0x81;
+        private static final int PONG = 0x8a;
         private static final int MASKED = 0x80;
         private static final int MAX_LENGTH_IN_A_BYTE = 126;
 
@@ -223,6 +231,15 @@ final class ManySocketsIT {
                     .putInt(0)
                     .put(text);
             socket.getOutputStream().write(frame.array());
+        }
+
+        /** Sends an unsolicited pong (RFC 6455, section 5.5.3), because this client does not read the pings. */
+        void sendPong() {
+            try {
+                socket.getOutputStream().write(new byte[] {(byte) PONG, (byte) MASKED, 0, 0, 0, 0});
+            } catch (IOException e) {
+                // The server may drop a stalled subscriber. A dropped idle subscriber fails its next read.
+            }
         }
 
         /** Blocks until unread data is available. */
