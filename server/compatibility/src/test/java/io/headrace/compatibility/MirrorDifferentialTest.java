@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * both copies with the source. Each seed has its own scope. To repeat one, set {@code compat.seed}.
  */
 @DisplayName("Mirror and backup")
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
 class MirrorDifferentialTest {
     private static final long FIRST_SEED = Long.getLong("compat.seed", 1);
 
@@ -44,14 +45,12 @@ class MirrorDifferentialTest {
 
     @Test
     @Tag("soak")
-    @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void copiesLongHistoriesFromHeadrace(@TempDir Path archive) throws Exception {
         copyAndCompare(startHeadrace("source"), archive, 12, 4);
     }
 
     @Test
     @Tag("soak")
-    @Timeout(value = 15, unit = TimeUnit.MINUTES)
     @EnabledIfSystemProperty(named = "compat.isolated", matches = "true", disabledReason = "run .ci/soak migration")
     void copiesHistoriesFromPravega(@TempDir Path archive) throws Exception {
         copyAndCompare(Server.startReference("differential-pravega"), archive, 4, 2);

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs an external program with its output redirected to a file. Closing it kills the whole process tree. */
 final class ExternalProgram implements AutoCloseable {
-    private static final long EXIT_TIMEOUT_SECONDS = 30;
+    private static final long EXIT_TIMEOUT_SECONDS = 90;
 
     private final Process process;
     private final Path output;
