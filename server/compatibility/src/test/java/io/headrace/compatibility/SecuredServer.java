@@ -140,10 +140,15 @@ final class SecuredServer implements AutoCloseable {
 
     /**
      * Sends a GET request and returns the status code. Uses the username as the password, or no credentials if
-     * {@code user} is null.
+     * {@code user} is null. Retries on status 503, which the server returns if it is too busy to verify the password.
      */
     int getStatus(String path, @Nullable String user) {
-        return sendGet(path, user).statusCode();
+        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
+        int status;
+        do {
+            status = sendGet(path, user).statusCode();
+        } while (status == 503 && System.nanoTime() < deadline);
+        return status;
     }
 
     private HttpResponse<String> sendGet(String path, @Nullable String user) {
