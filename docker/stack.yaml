@@ -1,7 +1,7 @@
 # A cluster on three hosts of a Docker swarm: each has a ZooKeeper server, a bookie and a node, and any one host may fail.
 #
 # The hosts must reach each other, and clients must reach them, by the names that docker node ls shows. On a manager, with the
-# image in a registry (IMAGE=registry/headrace:0.2.0), or on all hosts (deploy --resolve-image never):
+# image in a registry (IMAGE=registry/headrace:0.3.0), or on all hosts (deploy --resolve-image never):
 #
 # docker run --rm --user "$(id -u)" -v "$PWD:/here" headrace cluster certificate --directory /here/security cluster HOST1 HOST2 HOST3
 # HOST1=a HOST2=b HOST3=c TIER2='s3://bucket/headrace?region=eu-west-1' docker stack deploy -c stack.yaml headrace
