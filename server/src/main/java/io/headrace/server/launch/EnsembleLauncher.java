@@ -49,7 +49,7 @@ public final class EnsembleLauncher {
                 ClusterSecurity.ofServer(settings),
                 settings.get(Settings.BOOKIE_TIMEOUT));
         return Server.start(started -> {
-            started.add("bookie", BookieMember.start(options, FatalErrorHandler::haltForRestart), BookieMember::close);
+            started.add("bookie", BookieMember.start(options, EnsembleLauncher::halt), BookieMember::close);
             return new JsonObject().put("bookie", new Endpoint(advertised, port).toString());
         });
     }
@@ -72,15 +72,14 @@ public final class EnsembleLauncher {
             started.add(
                     "data directory", DataDirectory.open(settings.get(Settings.DATA), "myid"), DataDirectory::close);
             ZooKeeperMember.start(
-                    settings.get(Settings.DATA),
-                    host,
-                    port,
-                    id,
-                    parsed,
-                    certificate,
-                    FatalErrorHandler::haltForRestart);
+                    settings.get(Settings.DATA), host, port, id, parsed, certificate, EnsembleLauncher::halt);
             return new JsonObject().put("zookeeper", new Endpoint(host.getHostAddress(), port).toString());
         });
+    }
+
+    /** Does not suggest a restart, which is no remedy for a server that has been replaced. */
+    private static void halt(String reason) {
+        FatalErrorHandler.halt("Fatal error: " + reason + "; halting the process");
     }
 
     private static InetAddress requireSpecificHost(Settings settings) {

@@ -31,7 +31,7 @@ final class BookKeeperClientFactory {
                         RETRY_BACKOFF_MILLIS, RETRY_BACKOFF_MILLIS, Integer.MAX_VALUE))
                 .build();
         try {
-            return new BookKeeper(conf, zooKeeper) {
+            BookKeeper client = new BookKeeper(conf, zooKeeper) {
                 @Override
                 public void close() throws BKException, InterruptedException {
                     try {
@@ -41,6 +41,8 @@ final class BookKeeperClientFactory {
                     }
                 }
             };
+            BookieDisconnector.install(client);
+            return client;
         } catch (IOException | InterruptedException | BKException | RuntimeException e) {
             zooKeeper.close();
             throw e;

@@ -17,6 +17,8 @@ import org.apache.bookkeeper.meta.zk.ZKMetadataClientDriver;
 import org.apache.bookkeeper.util.ZkUtils;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.Op;
+import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
@@ -128,8 +130,12 @@ public final class BookKeeperMetadata implements AutoCloseable {
         }
     }
 
-    /** Sets the data of a znode, creating it and its parents if necessary, and returns the new version. */
-    public int put(String path, byte[] data) throws KeeperException, InterruptedException {
+    /**
+     * Sets the data of a znode, creating it and its parents if necessary, and returns the new version.
+     *
+     * @param conditions checks that must pass for existing data to be replaced
+     */
+    public int put(String path, byte[] data, Op... conditions) throws KeeperException, InterruptedException {
         if (zooKeeper.exists(path, false) == null) {
             try {
                 ZkUtils.createFullPathOptimistic(
@@ -138,7 +144,11 @@ public final class BookKeeperMetadata implements AutoCloseable {
                 LOG.debug("{} was created concurrently", path);
             }
         }
-        return zooKeeper.setData(path, data, -1).getVersion();
+        List<Op> transaction = new ArrayList<>(List.of(conditions));
+        transaction.add(Op.setData(path, data, -1));
+        return ((OpResult.SetDataResult) zooKeeper.multi(transaction).get(conditions.length))
+                .getStat()
+                .getVersion();
     }
 
     Set<String> children(String path) throws KeeperException, InterruptedException {

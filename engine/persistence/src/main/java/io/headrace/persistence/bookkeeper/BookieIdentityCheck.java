@@ -1,10 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
+import io.netty.channel.ChannelHandler;
 import io.netty.util.AttributeKey;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.apache.bookkeeper.auth.AuthCallbacks.GenericCallback;
 import org.apache.bookkeeper.auth.AuthToken;
 import org.apache.bookkeeper.auth.ClientAuthProvider;
@@ -38,9 +40,15 @@ public final class BookieIdentityCheck implements ClientAuthProvider.Factory {
 
     private boolean usesTls;
 
-    /** Installs the check in a bookie that has not been started yet. */
-    public static void install(BookieServer server) throws IllegalAccessException, UnknownHostException {
-        RequestProcessor filter = new Filter(server.getBookieId().toString(), server.getBookieRequestProcessor());
+    /**
+     * Installs the check in a bookie that has not been started yet.
+     *
+     * @param responseHandlers creates a handler for each connection, through which all its responses pass
+     */
+    public static void install(BookieServer server, Supplier<ChannelHandler> responseHandlers)
+            throws IllegalAccessException, UnknownHostException {
+        RequestProcessor filter =
+                new Filter(server.getBookieId().toString(), responseHandlers, server.getBookieRequestProcessor());
         FieldUtils.writeField(FieldUtils.readField(server, "nettyServer", true), "requestProcessor", filter, true);
     }
 
@@ -95,10 +103,14 @@ public final class BookieIdentityCheck implements ClientAuthProvider.Factory {
         }
     }
 
-    private record Filter(String id, RequestProcessor next) implements RequestProcessor {
+    private record Filter(String id, Supplier<ChannelHandler> responseHandlers, RequestProcessor next)
+            implements RequestProcessor {
         @Override
         public void processRequest(Object message, BookieRequestHandler handler) {
             var channel = handler.ctx().channel();
+            if (channel.pipeline().context(PLUGIN) == null) {
+                channel.pipeline().addBefore(handler.ctx().name(), PLUGIN, responseHandlers.get());
+            }
             if (message instanceof Request request
                     && request.hasAuthRequest()
                     && request.getAuthRequest().getAuthPluginName().equals(PLUGIN)

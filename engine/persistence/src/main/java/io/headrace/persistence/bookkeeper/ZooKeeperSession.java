@@ -36,7 +36,7 @@ public final class ZooKeeperSession implements AutoCloseable {
      *
      * @param timer schedules retries if an expired client cannot be replaced
      */
-    ZooKeeperSession(String servers, int sessionMillis, ScheduledExecutorService timer) throws IOException {
+    public ZooKeeperSession(String servers, int sessionMillis, ScheduledExecutorService timer) throws IOException {
         this(watcher -> new ZooKeeper(servers, sessionMillis, watcher), timer);
     }
 

@@ -62,7 +62,6 @@ final class BookieCookieManager {
             if (!exists(zooKeeper, "")) {
                 initCluster(registration);
             }
-            removeStaleRegistration(registration, zooKeeper);
             Cookie cookie = Cookie.generateCookie(conf)
                     .setInstanceId(registration.getClusterInstanceId())
                     .build();
@@ -100,19 +99,6 @@ final class BookieCookieManager {
             }
         }
         return allPresent;
-    }
-
-    /**
-     * Removes a stale registration from a previous run. After a kill, the registration remains until the session
-     * expires, which would delay startup. The data directory lock guarantees that no other process is using it.
-     */
-    private void removeStaleRegistration(RegistrationManager registration, ZooKeeper zooKeeper) throws Exception {
-        if (exists(zooKeeper, "/available/" + bookie)) {
-            registration.unregisterBookie(bookie, false);
-        }
-        if (exists(zooKeeper, "/available/readonly/" + bookie)) {
-            registration.unregisterBookie(bookie, true);
-        }
     }
 
     private static boolean exists(ZooKeeper zooKeeper, String path) throws KeeperException, InterruptedException {

@@ -2,7 +2,6 @@
 package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
-import io.headrace.persistence.bookkeeper.BookieIdentityCheck;
 import io.headrace.persistence.bookkeeper.BookieRecord;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -84,7 +83,6 @@ final class BookieIntegrityChecker {
         this.openVerifier = new ReplicaVerifier(self, storage, metadata, previous);
         this.closedVerifier = new ReplicaVerifier(self, storage, metadata, previous);
 
-        BookieIdentityCheck.install(server);
         metadata.sync();
         long nextLedger = metadata.nextLedgerId();
         List<LedgerMetadata> ledgers = metadata.ledgers();

@@ -2,9 +2,11 @@
 package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
+import io.headrace.persistence.bookkeeper.BookieIdentityCheck;
 import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.disk.AtomicFileWriter;
+import io.headrace.persistence.disk.LockIdentity;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -41,6 +43,7 @@ import org.slf4j.LoggerFactory;
 public final class BookieMember implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookieMember.class);
     private static final int CONNECT_TIMEOUT_MILLIS = 30_000;
+    private static final String LOCK_FILE = "lock";
     private static final String NAME_FILE = "bookie-name";
     private static final String CORRUPTION_HINT =
             "If the files are corrupt and other bookies have replicas, start the bookie with an empty" + " directory";
@@ -55,7 +58,7 @@ public final class BookieMember implements AutoCloseable {
 
     /**
      * Starts a bookie and blocks until it is serving requests. The bookie name is stored in its directory, so it can be
-     * restarted at a different address.
+     * restarted at a different address. A {@link BookieLease} excludes copies of the directory.
      *
      * @param onFailure called on any thread if the bookie stops unexpectedly, for example after a write failure. The
      *     process should then exit; acknowledged data is recovered on restart
@@ -114,7 +117,7 @@ public final class BookieMember implements AutoCloseable {
         try {
             Files.createDirectories(directory);
             FileChannel channel =
-                    FileChannel.open(directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                    FileChannel.open(directory.resolve(LOCK_FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             if (!tryLock(channel)) {
                 channel.close();
                 throw new EnsembleException("data directory " + directory
@@ -157,7 +160,12 @@ public final class BookieMember implements AutoCloseable {
         conf.setBookieId("bookie-" + readOrCreateName(options.directory()));
         BookieCookieManager cookies = new BookieCookieManager(conf, options.directory());
         ZooKeeper zooKeeper = connect(options.zooKeeper());
+        BookieLease lease;
         try {
+            String lock = LockIdentity.of(options.directory().resolve(LOCK_FILE));
+            lease = new BookieLease(options, conf.getBookieId(), lock, onFailure);
+            shutdownActions.push(lease::close);
+            lease.acquire();
             cookies.prepare(zooKeeper);
         } finally {
             zooKeeper.close();
@@ -165,7 +173,8 @@ public final class BookieMember implements AutoCloseable {
         BookKeeperMetadata metadata =
                 BookKeeperMetadata.connect(LogOptions.of(options.zooKeeper()).withCertificate(options.certificate()));
         shutdownActions.push(metadata::close);
-        MetadataRollbackCheck rollback = new MetadataRollbackCheck(metadata, conf.getBookieId(), options.directory());
+        MetadataRollbackCheck rollback =
+                new MetadataRollbackCheck(metadata, lease, conf.getBookieId(), options.directory());
         rollback.verify(List.of());
         // BookKeeper would extract the library to the temp directory, where each killed process leaks a copy.
         RocksCheckpointStore.loadLibrary(options.directory());
@@ -176,6 +185,7 @@ public final class BookieMember implements AutoCloseable {
         shutdownActions.push(components::close);
         cookies.sync();
         BookieServer bookie = server.getBookieService().getServer();
+        BookieIdentityCheck.install(bookie, () -> new ResponseGate(lease));
         BookieIntegrityChecker integrity = new BookieIntegrityChecker(bookie, metadata, rollback, onFailure);
         shutdownActions.push(() -> integrity.stop(() -> {
             boolean wasRunning = bookie.isRunning();

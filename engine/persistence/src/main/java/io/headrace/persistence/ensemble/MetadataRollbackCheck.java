@@ -25,13 +25,16 @@ final class MetadataRollbackCheck {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataRollbackCheck.class);
 
     private final BookKeeperMetadata metadata;
+    private final BookieLease lease;
     private final String path;
     private final Path directory;
     private final Path file;
     private volatile int version;
 
-    MetadataRollbackCheck(BookKeeperMetadata metadata, String bookie, Path directory) throws IOException {
+    MetadataRollbackCheck(BookKeeperMetadata metadata, BookieLease lease, String bookie, Path directory)
+            throws IOException {
         this.metadata = metadata;
+        this.lease = lease;
         this.path = BookieRecord.ROOT + "/" + bookie;
         this.directory = directory;
         this.file = directory.resolve("metadata-version");
@@ -65,10 +68,10 @@ final class MetadataRollbackCheck {
         }
     }
 
-    /** Writes the bookie's record to ZooKeeper and stores its version on disk. */
+    /** Writes the bookie's record to ZooKeeper and stores its version on disk. Fails if the lease has been revoked. */
     void write(BookieRecord record) throws IOException, KeeperException, InterruptedException {
         verify(List.of());
-        int written = metadata.put(path, record.encode());
+        int written = metadata.put(path, record.encode(), lease.check());
         version = written;
         try {
             AtomicFileWriter.write(
@@ -84,9 +87,13 @@ final class MetadataRollbackCheck {
     }
 
     private EnsembleException rollbackException(String evidence) {
-        return new EnsembleException("ZooKeeper was wiped or restored from an older copy than the bookie data in "
+        return new EnsembleException(describe(directory, evidence));
+    }
+
+    static String describe(Path directory, String evidence) {
+        return "ZooKeeper was wiped or restored from an older copy than the bookie data in "
                 + directory + " (" + evidence
                 + "); no ledgers were deleted. Start ZooKeeper with its current data, or rebuild the"
-                + " cluster from long-term storage with empty bookies" + " (docs/operations/disaster-recovery.md)");
+                + " cluster from long-term storage with empty bookies" + " (docs/operations/disaster-recovery.md)";
     }
 }

@@ -2,6 +2,7 @@
 package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.tls.ProcessCertificate;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.zookeeper.server.DatadirCleanupManager;
@@ -39,7 +41,8 @@ public final class ZooKeeperMember {
      * @param id this server's ID
      * @param servers all servers in the ensemble as {@code host:port:port}, keyed by ID
      * @param certificate the server's certificate; if present, mutual TLS is required for clients and peers
-     * @param onFailure called on the server thread if the server stops unexpectedly
+     * @param onFailure called on any thread if the server stops unexpectedly or has been replaced; the process must
+     *     then exit
      */
     public static void start(
             Path directory,
@@ -73,6 +76,9 @@ public final class ZooKeeperMember {
             Files.createDirectories(directory);
             Files.writeString(directory.resolve("myid"), id + "\n", StandardCharsets.UTF_8);
             config.parseProperties(properties);
+            electionAddress(config).ifPresent(address -> ZooKeeperIdentityCheck.verifyAddress(id, address));
+            ZooKeeperIdentityCheck.verifyDirectory(
+                    directory, config.isDistributed() ? "server " + id + "=" + servers.get(id) : "a single server");
         } catch (IOException | QuorumPeerConfig.ConfigException e) {
             throw new EnsembleException("failed to start ZooKeeper in " + directory + ": " + e.getMessage(), e);
         }
@@ -87,6 +93,23 @@ public final class ZooKeeperMember {
         Thread thread = new Thread(() -> run(config, onFailure), "zookeeper");
         thread.start();
         awaitListening(thread, host, port);
+        electionAddress(config).ifPresent(address -> watchForReplacement(address, onFailure));
+    }
+
+    private static Optional<InetSocketAddress> electionAddress(QuorumPeerConfig config) {
+        return config.isDistributed()
+                ? Optional.ofNullable(config.getServers().get(config.getServerId()))
+                        .map(self -> self.electionAddr.getOne())
+                : Optional.empty();
+    }
+
+    private static void watchForReplacement(InetSocketAddress bound, Consumer<String> onFailure) {
+        var unused = Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("zookeeper-identity", true))
+                .scheduleWithFixedDelay(
+                        () -> ZooKeeperIdentityCheck.detectReplacement(bound).ifPresent(onFailure),
+                        TICK_MILLIS,
+                        TICK_MILLIS,
+                        TimeUnit.MILLISECONDS);
     }
 
     private static void run(QuorumPeerConfig config, Consumer<String> onFailure) {

@@ -12,6 +12,9 @@
  * responses until {@code ReplicaVerifier} has compared the ledger with its other replicas, and
  * {@code MetadataRollbackCheck} prevents garbage collection based on stale ZooKeeper data. {@code BookieIntegrityChecker} owns
  * their threads. {@code AutoRecoverySupervisor} re-replicates the ledgers of lost bookies.
+ *
+ * <p>A directory may be a copy whose original is still running. {@code BookieLease} and {@code ResponseGate} let only one
+ * process respond under a bookie ID, and {@code ZooKeeperIdentityCheck} ties a ZooKeeper server to its address.
  */
 @NullMarked
 package io.headrace.persistence.ensemble;

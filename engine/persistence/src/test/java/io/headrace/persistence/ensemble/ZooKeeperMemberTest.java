@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.headrace.testkit.net.TestPorts;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -61,6 +63,48 @@ final class ZooKeeperMemberTest {
                     .isInstanceOf(EnsembleException.class)
                     .hasMessageContaining("cannot listen on port " + port);
         }
+    }
+
+    @Test
+    void rejectsCloneWhileOriginalHasElectionAddress(@TempDir Path directory) throws IOException {
+        InetAddress host = InetAddress.getLoopbackAddress();
+        try (ServerSocket original = new ServerSocket(0, 1, host)) {
+            Map<Integer, String> servers = Map.of(1, entry(original.getLocalPort()), 2, entry(TestPorts.next()));
+            assertThatThrownBy(() -> ZooKeeperMember.start(
+                            directory, host, TestPorts.next(), 1, servers, Optional.empty(), reason -> {}))
+                    .hasMessageContainingAll("ZooKeeper server 1 cannot listen", "clone");
+        }
+    }
+
+    @Test
+    void rejectsDirectoryOfMemberAtAnotherAddress(@TempDir Path directory) throws IOException {
+        ZooKeeperIdentityCheck.verifyDirectory(directory, "server 1=original:2888:3888");
+        Map<Integer, String> edited = Map.of(1, entry(TestPorts.next()), 2, entry(TestPorts.next()));
+        for (Map<Integer, String> servers : List.of(edited, Map.<Integer, String>of())) {
+            assertThatThrownBy(() -> ZooKeeperMember.start(
+                            directory,
+                            InetAddress.getLoopbackAddress(),
+                            TestPorts.next(),
+                            1,
+                            servers,
+                            Optional.empty(),
+                            reason -> {}))
+                    .hasMessageContaining("belongs to server 1=original:2888:3888");
+        }
+    }
+
+    @Test
+    void detectsThatHostNameHasMoved() throws IOException {
+        InetAddress previous = InetAddress.getByAddress("localhost", new byte[] {127, 0, 0, 9});
+        assertThat(ZooKeeperIdentityCheck.detectReplacement(new InetSocketAddress(previous, 1))
+                        .orElseThrow())
+                .contains("instead of 127.0.0.9");
+        assertThat(ZooKeeperIdentityCheck.detectReplacement(new InetSocketAddress("localhost", 1)))
+                .isEmpty();
+    }
+
+    private static String entry(int electionPort) {
+        return "127.0.0.1:" + TestPorts.next() + ":" + electionPort;
     }
 
     /** Writes a series of snapshots, each preceded by a separate transaction log. */

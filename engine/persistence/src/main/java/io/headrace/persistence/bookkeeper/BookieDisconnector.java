@@ -1,0 +1,54 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.bookkeeper;
+
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.bookkeeper.client.BookKeeper;
+import org.apache.bookkeeper.discover.RegistrationClient;
+import org.apache.bookkeeper.net.BookieId;
+import org.apache.bookkeeper.proto.BookieClientImpl;
+
+/**
+ * Closes a client's connections to bookies that lose their registration. BookKeeper keeps a connection for as long as
+ * TCP does, so a client would keep using a process whose ID has passed to another. Thread-safe.
+ */
+final class BookieDisconnector {
+    private final BookieClientImpl connections;
+    private Set<BookieId> writable = Set.of();
+    private Set<BookieId> readOnly = Set.of();
+
+    private BookieDisconnector(BookieClientImpl connections) {
+        this.connections = connections;
+    }
+
+    /** Watches the registrations until the client is closed. */
+    static void install(BookKeeper client) {
+        var disconnector =
+                new BookieDisconnector((BookieClientImpl) client.getClientCtx().getBookieClient());
+        RegistrationClient registrations = client.getMetadataClientDriver().getRegistrationClient();
+        var unused = CompletableFuture.allOf(
+                registrations.watchWritableBookies(bookies -> disconnector.onWritable(bookies.getValue())),
+                registrations.watchReadOnlyBookies(bookies -> disconnector.onReadOnly(bookies.getValue())));
+    }
+
+    private synchronized void onWritable(Set<BookieId> bookies) {
+        Set<BookieId> previous = writable;
+        writable = Set.copyOf(bookies);
+        previous.forEach(this::disconnectIfUnregistered);
+    }
+
+    private synchronized void onReadOnly(Set<BookieId> bookies) {
+        Set<BookieId> previous = readOnly;
+        readOnly = Set.copyOf(bookies);
+        previous.forEach(this::disconnectIfUnregistered);
+    }
+
+    private void disconnectIfUnregistered(BookieId bookie) {
+        if (!writable.contains(bookie) && !readOnly.contains(bookie)) {
+            var pool = connections.lookupClient(bookie);
+            if (pool != null) {
+                pool.disconnect(false);
+            }
+        }
+    }
+}
