@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
@@ -9,9 +10,9 @@ import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
+import io.headrace.verticles.zookeeper.SessionFile;
 import io.headrace.verticles.zookeeper.ZooKeeperRegistry;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -76,12 +77,13 @@ public final class ClusterMembership {
     }
 
     /** Joins the cluster, creating it if necessary, and waits until the node name is available. */
-    Member join(Path data) throws IOException, InterruptedException {
+    Member join(Path data, SessionFile session) throws IOException, InterruptedException {
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, (int) STARTUP_TIMEOUT.toMillis())) {
             ClusterMetadata facts = validatePartitionCounts(
                     admin.getOrCreateMetadata(layout(UUID.randomUUID().toString(), settings)));
             String node = NodeFile.readOrCreate(data, settings, facts.id()).node();
-            awaitNameAvailable(admin, node, data);
+            session.closePreviousSession(zooKeeper, sessionMillis);
+            awaitNameAvailable(admin, node);
             return new Member(facts, node);
         }
     }
@@ -111,13 +113,10 @@ public final class ClusterMembership {
         }
     }
 
-    /**
-     * Waits until no other node uses this name. Must precede any use of the name. Returns immediately if the data
-     * directory holds the session of a previous run, because that session is closed instead.
-     */
-    private void awaitNameAvailable(ClusterAdmin admin, String id, Path data) throws InterruptedException {
+    /** Waits until no other node uses this name. Must precede any use of the name. */
+    private void awaitNameAvailable(ClusterAdmin admin, String id) throws InterruptedException {
         long deadline = System.nanoTime() + registrationTimeout().toNanos();
-        while (!Files.exists(data.resolve(SESSION_FILE)) && admin.view().nodes().containsKey(id)) {
+        while (admin.view().nodes().containsKey(id)) {
             if (System.nanoTime() > deadline) {
                 throw nameInUseError(id, null);
             }
@@ -133,12 +132,17 @@ public final class ClusterMembership {
     private StartException nameInUseError(String id, @Nullable Exception cause) {
         return new StartException(
                 "failed to register this node in ZooKeeper at " + zooKeeper + ": most likely another node named " + id
-                        + " is running; stop it, or choose another name with --" + Settings.NODE.name(),
+                        + " is running; stop it, or start this node with an empty directory and another --"
+                        + Settings.NODE.name(),
                 cause);
     }
 
     /** Registers this node and blocks until the registration is visible to other nodes. */
     void announce(ZooKeeperRegistry registry, NodeInfo self) throws InterruptedException {
+        var unused = registry.replaced()
+                .thenRun(() -> FatalErrorHandler.halt("Another process has registered as node " + self.id()
+                        + ", probably from a copy of this data directory; halting the process. To run both, start this node"
+                        + " with an empty directory and another --" + Settings.NODE.name()));
         registry.register(self);
         try {
             registry.registered()

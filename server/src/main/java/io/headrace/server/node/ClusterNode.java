@@ -141,7 +141,8 @@ public final class ClusterNode {
         DataDirectory directory = started.add(
                 "data directory", DataDirectory.open(settings.get(Settings.DATA), NodeFile.NAME), DataDirectory::close);
         Path data = directory.path();
-        ClusterMembership.Member self = membership.join(data);
+        SessionFile session = new SessionFile(data.resolve(ClusterMembership.SESSION_FILE), directory.lockIdentity());
+        ClusterMembership.Member self = membership.join(data, session);
         PartitionCounts counts = new PartitionCounts(
                 self.facts().segmentsPartitions(), self.facts().streamsPartitions());
 
@@ -150,10 +151,7 @@ public final class ClusterNode {
         RocksCheckpointStore checkpoints =
                 storage.openCheckpoints(data, tier2.claim().orElseThrow());
         ZooKeeperRegistry registry = started.add(
-                "registry",
-                ZooKeeperRegistry.start(
-                        zooKeeper, sessionMillis, new SessionFile(data.resolve(ClusterMembership.SESSION_FILE))),
-                ZooKeeperRegistry::close);
+                "registry", ZooKeeperRegistry.start(zooKeeper, sessionMillis, session), ZooKeeperRegistry::close);
 
         AllPartitions all = AllPartitions.of(self);
         Optional<ApplicationBus> applications = ApplicationBus.create(settings, listenerConfig, self, all.state);

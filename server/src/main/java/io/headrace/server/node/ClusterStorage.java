@@ -72,8 +72,8 @@ public final class ClusterStorage {
 
     /**
      * Opens the shared long-term storage. Startup fails with the wrong storage, such as an unmounted directory, because
-     * the node would acquire partitions that it cannot open. It also fails if the storage belongs to another cluster or
-     * is newer than the ZooKeeper data.
+     * the node would acquire partitions that it cannot open. It also fails if the storage belongs to another cluster,
+     * is newer than the ZooKeeper data, or is an outdated copy.
      */
     LongTermStorage openLongTermStorage(Path data, ClusterMetadata facts) throws IOException, InterruptedException {
         ZooKeeperTokenIssuer issuer = started.add(
@@ -84,15 +84,15 @@ public final class ClusterStorage {
                 LongTermStorage::close);
         ClusterLabel label = tier2.clusterLabel();
         // Bind the cluster and the storage to each other only after verifying that neither is bound elsewhere.
-        try {
-            label.verify(facts.id());
-        } catch (StorageException e) {
-            throw new StartException("cannot read the long-term storage " + tier + ": " + e.getMessage(), e);
-        }
-        String identity = tier2.identity(STARTUP_TIMEOUT);
+        StorageClaim claim = tier2.claim().orElseThrow();
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, (int) STARTUP_TIMEOUT.toMillis())) {
-            admin.verifyStorage(identity);
+            label.verify(facts.id());
+            claim.join(admin::verifyStorage, admin::hasNodes);
+        } catch (StorageException e) {
+            throw new StartException(
+                    claim.conflict().orElse("cannot read the long-term storage " + tier + ": " + e.getMessage()), e);
         }
+        tier2.identity(STARTUP_TIMEOUT);
         label.write(facts);
         return tier2;
     }

@@ -89,13 +89,14 @@ public final class StandaloneServer {
         Path rows = data.path().resolve("rows");
         ChunkStorage chunks =
                 LocalClaims.openCheckpoints(data.path(), journal.logs().pacer(), started);
+        Optional<String> lock = LocalClaims.lockIfStorageIsExternal(data, settings);
         LongTermStorage tier2 = started.add(
                 "long-term storage",
                 LongTermStorage.open(
                         settings,
                         data.path(),
                         Optional.of(journal),
-                        storage -> LocalClaims.longTermIssuer(chunks, storage)),
+                        storage -> LocalClaims.longTermIssuer(chunks, storage, lock)),
                 LongTermStorage::close);
 
         journal.reclaimOnLowSpace(() -> tier2.statuses().values().stream()

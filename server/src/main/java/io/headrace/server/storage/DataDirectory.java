@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
+import io.headrace.persistence.disk.LockIdentity;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.IoErrorMessages;
 import java.io.IOException;
@@ -64,6 +65,11 @@ public final class DataDirectory implements AutoCloseable {
 
     public Path path() {
         return path;
+    }
+
+    /** Returns the {@link LockIdentity} of this process's lock, which differs in a copy of the directory. */
+    public String lockIdentity() throws IOException {
+        return LockIdentity.of(path.resolve(LOCK));
     }
 
     private static void lock(Path path, FileChannel lockFile) throws IOException {

@@ -4,6 +4,7 @@ package io.headrace.server.storage;
 import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.StartException;
 import io.headrace.server.StartedComponents;
+import io.headrace.server.settings.Settings;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.DiskPacer;
@@ -12,7 +13,10 @@ import io.headrace.tiering.SyncChunkClient;
 import io.headrace.tiering.claim.DirectoryTokenIssuer;
 import io.headrace.tiering.claim.StorageClaim;
 import io.headrace.tiering.claim.TokenIssuer;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * The two storage claims of a standalone server. The journal claims the checkpoints, and the checkpoints claim
@@ -40,6 +44,7 @@ public final class LocalClaims {
                     tokens,
                     checkpoints,
                     () -> "journal",
+                    Optional.empty(),
                     (file, isStorageOlder) -> "the journal in " + data + " is " + (isStorageOlder ? "newer" : "older")
                             + " than the checkpoints next to it, so events would be lost:"
                             + " restore the whole data directory from one backup. To accept the loss, create the empty file journal/claim/"
@@ -57,12 +62,29 @@ public final class LocalClaims {
         }
     }
 
-    /** Returns the issuer for the claim on long-term storage. */
-    public static TokenIssuer longTermIssuer(ChunkStorage checkpoints, ChunkStorage longTerm) {
+    /**
+     * Returns the directory's lock identity if a copy of the directory would share its long-term storage, and empty if
+     * the storage is part of the directory.
+     */
+    public static Optional<String> lockIfStorageIsExternal(DataDirectory data, Settings settings) throws IOException {
+        Path inside = data.path().resolve("tier2");
+        boolean isExternal = settings.get(Settings.TIER2).isPresent()
+                || Files.isSymbolicLink(inside)
+                || (Files.exists(inside) && !Files.getFileStore(inside).equals(Files.getFileStore(data.path())));
+        return isExternal ? Optional.of(data.lockIdentity()) : Optional.empty();
+    }
+
+    /**
+     * Returns the issuer for the claim on long-term storage.
+     *
+     * @param lock see {@link #lockIfStorageIsExternal}
+     */
+    public static TokenIssuer longTermIssuer(ChunkStorage checkpoints, ChunkStorage longTerm, Optional<String> lock) {
         return new DirectoryTokenIssuer(
                 checkpoints,
                 longTerm,
                 new SyncChunkClient(checkpoints)::identity,
+                lock,
                 (file, isStorageOlder) -> (isStorageOlder
                                 ? "the long-term storage (--tier2) is older than this data directory, so it may lack"
                                         + " chunks: restore the current storage"

@@ -267,7 +267,9 @@ public final class LongTermStorage implements AutoCloseable {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(IDENTITY_TIMEOUT_SECONDS);
         while (partitions.values().stream().anyMatch(status -> status.state() == TierStatus.State.STARTING)) {
             throwIfConflict();
-            if (System.nanoTime() > deadline) {
+            if (claim != null && claim.isAwaitingPredecessor()) {
+                deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(IDENTITY_TIMEOUT_SECONDS);
+            } else if (System.nanoTime() > deadline) {
                 LOG.warn(
                         "Long-term storage {} is not responding. Until it recovers, new data stays in"
                                 + " the log and tiered data cannot be read. {}",

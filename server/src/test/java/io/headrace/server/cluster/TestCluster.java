@@ -438,8 +438,8 @@ final class TestCluster implements AutoCloseable {
             incarnation.set(view.incarnationOf(node.host()));
             return view.nodes().containsKey(node.host());
         });
-        try (ZooKeeperRegistry peer =
-                ZooKeeperRegistry.start(zooKeeper(), CONNECT_MILLIS, new SessionFile(directory.resolve("evictor")))) {
+        try (ZooKeeperRegistry peer = ZooKeeperRegistry.start(
+                zooKeeper(), CONNECT_MILLIS, new SessionFile(directory.resolve("evictor"), "lock"))) {
             awaitView(node + " is evicted", view -> {
                 peer.evict(node.host(), incarnation.get());
                 return view.incarnationOf(node.host()) != incarnation.get();

@@ -62,7 +62,7 @@ final class ClusterCommandsTest {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("ensemble"));
                 ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), 60_000);
                 ZooKeeperRegistry registry = ZooKeeperRegistry.start(
-                        ensemble.connectString(), 10_000, new SessionFile(directory.resolve("session")))) {
+                        ensemble.connectString(), 10_000, new SessionFile(directory.resolve("session"), "lock"))) {
             admin.getOrCreateMetadata(CLUSTER);
             registry.register(node("a", 1).withRejected(Set.of("segments-0")));
             registry.registered().toCompletableFuture().get();

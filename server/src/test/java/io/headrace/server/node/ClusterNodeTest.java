@@ -3,8 +3,10 @@ package io.headrace.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.headrace.persistence.ensemble.TestEnsemble;
+import io.headrace.server.DirectoryTrees;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.ports.ServerAddresses;
@@ -29,6 +31,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -69,6 +73,49 @@ final class ClusterNodeTest {
                     .isInstanceOf(StartException.class)
                     .hasMessageContaining("belongs to another cluster");
             start(second, directory.resolve("three"), directory.resolve("own")).stop();
+        }
+    }
+
+    @Test
+    void rejectsCopyOfRunningNode(@TempDir Path directory) throws Exception {
+        Path shared = directory.resolve("shared");
+        try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"));
+                ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), 60_000)) {
+            var original = start(ensemble, directory.resolve("node"), shared);
+            try {
+                Path copy = Files.createDirectory(directory.resolve("copy"));
+                for (String file : List.of("lock", "node.properties", "session")) {
+                    Files.copy(directory.resolve("node").resolve(file), copy.resolve(file));
+                }
+                var before = admin.view().incarnations();
+                assertThatThrownBy(() -> start(ensemble, copy, shared).stop())
+                        .hasMessageContaining("another node named");
+                assertThat(admin.view().incarnations()).isEqualTo(before);
+            } finally {
+                original.stop();
+            }
+        }
+    }
+
+    @Test
+    void rejectsCopyOfStorageUnlessItIsCurrentOrAccepted(@TempDir Path directory) throws Exception {
+        Path shared = directory.resolve("shared");
+        Path second = directory.resolve("second");
+        try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"))) {
+            start(ensemble, directory.resolve("first"), shared).stop();
+            Path moved = DirectoryTrees.copy(shared, directory.resolve("moved"));
+            var first = start(ensemble, directory.resolve("first"), moved);
+            try {
+                assertThatThrownBy(() -> start(ensemble, second, shared).stop()).hasMessageContaining("outdated copy");
+            } finally {
+                first.stop();
+            }
+            String message = String.valueOf(
+                    catchThrowable(() -> start(ensemble, second, shared).stop()));
+            Matcher token = Pattern.compile("tokens/\\S+").matcher(message);
+            assertThat(token.find()).as(message).isTrue();
+            Files.createFile(shared.resolve(token.group()));
+            start(ensemble, second, shared).stop();
         }
     }
 
@@ -169,7 +216,7 @@ final class ClusterNodeTest {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"));
                 ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), 60_000);
                 ZooKeeperRegistry registry = ZooKeeperRegistry.start(
-                        ensemble.connectString(), 30_000, new SessionFile(directory.resolve("session")))) {
+                        ensemble.connectString(), 30_000, new SessionFile(directory.resolve("session"), "lock"))) {
             registry.listen(state);
             registry.register(self);
             registry.registered().toCompletableFuture().get();

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,14 +13,19 @@ import io.headrace.server.TestServer;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
+import io.headrace.tiering.Done;
 import io.headrace.tiering.SyncChunkClient;
 import io.headrace.tiering.claim.StorageClaim;
+import io.headrace.tiering.claim.TokenIssuer;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
@@ -119,6 +125,75 @@ final class StorageClaimTest {
                 .withMessageContaining(CONFLICT_MESSAGE);
     }
 
+    /** The copy has the newest token, so only the original's next renewal reveals it. */
+    @Test
+    void rejectsCurrentCopyOfRunningServer() throws IOException {
+        try (ChunkStorage chunks = chunks(data);
+                ChunkStorage longTerm = ChunkStorages.open(storage.toUri())) {
+            StorageClaim original = lockedClaim(chunks, longTerm, "original", NEVER);
+            identify(original.guard(longTerm));
+            try (ChunkStorage copied = chunks(copy(data));
+                    StorageClaim copy = lockedClaim(copied, longTerm, "copy", NEVER)) {
+                CompletableFuture<Void> started = CompletableFuture.runAsync(() -> identify(copy.guard(longTerm)));
+                eventually(() -> copy.isAwaitingPredecessor() || started.isDone());
+                original.close();
+                assertThatThrownBy(started::join).hasMessageContaining(CONFLICT_MESSAGE);
+            }
+            assertThat(original.conflict()).isEmpty();
+        }
+    }
+
+    @Test
+    void doesNotWaitForPredecessorThatHeldTheSameLock() {
+        try (ChunkStorage chunks = chunks(data);
+                ChunkStorage longTerm = ChunkStorages.open(storage.toUri());
+                StorageClaim killed = lockedClaim(chunks, longTerm, "lock", NEVER);
+                StorageClaim restarted = lockedClaim(chunks, longTerm, "lock", NEVER)) {
+            identify(killed.guard(longTerm));
+            identify(restarted.guard(longTerm));
+        }
+    }
+
+    @Test
+    void deletesNothingAfterCopyReplacedSuspendedServer() throws Exception {
+        Duration period = Duration.ofMillis(100);
+        Semaphore running = new Semaphore(1, true);
+        try (ChunkStorage chunks = chunks(data);
+                ChunkStorage longTerm = ChunkStorages.open(storage.toUri())) {
+            TokenIssuer issuer = LocalClaims.longTermIssuer(chunks, longTerm, Optional.of("original"));
+            TokenIssuer suspendable = (TokenIssuer) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {TokenIssuer.class}, (proxy, method, arguments) -> {
+                        if (method.getName().equals("issue")) {
+                            running.acquire();
+                            running.release();
+                        }
+                        return method.invoke(issuer, arguments);
+                    });
+            try (StorageClaim original = new StorageClaim(longTerm, suspendable, period, reason -> {})) {
+                ChunkStorage guarded = original.guard(longTerm);
+                identify(guarded);
+                new SyncChunkClient(guarded).put("chunk", "data");
+                running.acquire();
+                eventually(running::hasQueuedThreads);
+                try (ChunkStorage copied = chunks(copy(data));
+                        StorageClaim copy = lockedClaim(copied, longTerm, "copy", period)) {
+                    identify(copy.guard(longTerm));
+                }
+
+                CompletableFuture<Done> deleted = new CompletableFuture<>();
+                guarded.delete("chunk", Runnable::run, Callback.of(deleted::complete, deleted::completeExceptionally));
+                running.release();
+                assertThatThrownBy(deleted::join).hasMessageContaining(CONFLICT_MESSAGE);
+                assertThat(storage.resolve("chunk")).exists();
+            }
+        }
+    }
+
+    private static StorageClaim lockedClaim(ChunkStorage chunks, ChunkStorage longTerm, String lock, Duration period) {
+        return new StorageClaim(
+                longTerm, LocalClaims.longTermIssuer(chunks, longTerm, Optional.of(lock)), period, reason -> {});
+    }
+
     /** A copy of the data directory contains only the symlink, so it shares the storage. */
     @Test
     void guardsSymlinkedDefaultStorage() throws IOException {
@@ -146,7 +221,8 @@ final class StorageClaimTest {
 
     private static StorageClaim claim(
             ChunkStorage chunks, ChunkStorage longTerm, Duration period, Consumer<String> onLoss) {
-        return new StorageClaim(longTerm, LocalClaims.longTermIssuer(chunks, longTerm), period, onLoss);
+        return new StorageClaim(
+                longTerm, LocalClaims.longTermIssuer(chunks, longTerm, Optional.empty()), period, onLoss);
     }
 
     private static void identify(ChunkStorage shared) {

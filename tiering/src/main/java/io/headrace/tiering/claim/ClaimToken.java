@@ -12,17 +12,28 @@ import java.util.stream.Collectors;
 /**
  * Represents one renewal of a claim. Stored as an empty chunk.
  *
- * @param name a 12-digit generation, a hyphen and a unique suffix, so that tokens sort by age
+ * @param name a 12-digit generation, a hyphen and a unique suffix, so that tokens sort by age. While a standalone
+ *     server is running, its tokens end with {@code -held-by-} and the identity of its directory lock
  */
 public record ClaimToken(String name) implements Comparable<ClaimToken> {
     static final String ROOT = "tokens/";
 
+    private static final String HELD_BY = "-held-by-";
     private static final int DIGITS = 12;
     private static final Pattern NAME = Pattern.compile("\\d{" + DIGITS + "}-.+");
 
     /** Creates a globally unique token. */
     public static ClaimToken create(long generation) {
         return new ClaimToken(String.format(Locale.ROOT, "%012d-%s", generation, UUID.randomUUID()));
+    }
+
+    ClaimToken heldBy(String lock) {
+        return new ClaimToken(name + HELD_BY + lock);
+    }
+
+    /** Returns whether a process with a different directory lock was running when it wrote this token. */
+    boolean isHeldByOtherThan(String lock) {
+        return name.contains(HELD_BY) && !name.endsWith(HELD_BY + lock);
     }
 
     /** Returns the directory that holds the tokens shared with a peer. */

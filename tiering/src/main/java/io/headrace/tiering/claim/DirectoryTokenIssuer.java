@@ -4,6 +4,7 @@ package io.headrace.tiering.claim;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.SyncChunkClient;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Records tokens as empty files in a directory that one process uses at a time. */
@@ -11,6 +12,7 @@ public final class DirectoryTokenIssuer implements TokenIssuer {
     private final SyncChunkClient directory;
     private final SyncChunkClient claimed;
     private final Supplier<String> owner;
+    private final Optional<String> lock;
     private final ConflictMessage conflictMessage;
 
     /** Formats a conflict message for the operator. */
@@ -29,12 +31,18 @@ public final class DirectoryTokenIssuer implements TokenIssuer {
      * Creates an issuer without accessing either storage.
      *
      * @param directory the token directory, which is backed up and restored together with the metadata
+     * @param lock see {@link #lock}
      */
     public DirectoryTokenIssuer(
-            ChunkStorage directory, ChunkStorage claimed, Supplier<String> owner, ConflictMessage conflictMessage) {
+            ChunkStorage directory,
+            ChunkStorage claimed,
+            Supplier<String> owner,
+            Optional<String> lock,
+            ConflictMessage conflictMessage) {
         this.directory = new SyncChunkClient(directory);
         this.claimed = new SyncChunkClient(claimed);
         this.owner = owner;
+        this.lock = lock;
         this.conflictMessage = conflictMessage;
     }
 
@@ -44,8 +52,8 @@ public final class DirectoryTokenIssuer implements TokenIssuer {
     }
 
     @Override
-    public boolean isShared() {
-        return false;
+    public Optional<String> lock() {
+        return lock;
     }
 
     @Override
@@ -54,16 +62,19 @@ public final class DirectoryTokenIssuer implements TokenIssuer {
     }
 
     @Override
-    public ClaimToken issue() {
+    public ClaimToken issue(boolean isFinal) {
         NavigableSet<ClaimToken> issued = issued();
         ClaimToken token =
                 ClaimToken.create(issued.isEmpty() ? 1 : issued.last().generation() + 1);
+        if (lock.isPresent() && !isFinal) {
+            token = token.heldBy(lock.get());
+        }
         directory.put(file(token), "");
         return token;
     }
 
     @Override
-    public void retireBefore(ClaimToken token) {
+    public void confirm(ClaimToken token) {
         issued().headSet(token).forEach(older -> directory.delete(file(older)));
     }
 

@@ -32,6 +32,10 @@ import org.slf4j.LoggerFactory;
  * stale copy never catches up. The claim is renewed at startup, periodically, at shutdown and, in a cluster, whenever a
  * partition opens.
  *
+ * <p>The metadata also records that the token was stored, which reveals a stale copy of the storage. A copy of either
+ * side that was taken after the last renewal looks current, so a process that may have a running predecessor or peer
+ * waits for that process's next renewal before it writes a token itself.
+ *
  * <p>Thread-safe.
  */
 public final class StorageClaim implements AutoCloseable {
@@ -43,20 +47,34 @@ public final class StorageClaim implements AutoCloseable {
     public static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(15);
 
     private static final long CLOSE_TIMEOUT_MILLIS = 1_000;
+    private static final long POLL_MILLIS = 100;
+
+    /** Nodes of version 0.3.0 replace tokens without confirming them, so a single listing can miss both tokens. */
+    private static final int LISTINGS_BEFORE_CONFLICT = 3;
 
     private final SyncChunkClient storage;
     private final TokenIssuer issuer;
+    private final long periodNanos;
     private final Consumer<String> onLoss;
     private final ScheduledExecutorService renewals = newExecutor("storage-claim-renewal");
 
     /** A separate executor in a cluster, so that stalled storage writes do not delay failover. */
     private final ScheduledExecutorService checks;
 
-    /** Pending {@code identity} calls, at most two per opening partition. A single check completes all of them. */
+    /**
+     * Calls that wait for a check: at most two {@code identity} calls per opening partition, and the deletions in flight.
+     * A single check completes all of them.
+     */
     private final BlockingQueue<Callback<Done>> waiting = new LinkedBlockingQueue<>();
 
     private final AtomicBoolean renewalQueued = new AtomicBoolean();
     private volatile boolean held;
+    private volatile boolean isClosing;
+    private volatile boolean isAwaitingPredecessor;
+
+    /** When the last successful renewal started. No copy can take over for more than one period after that. */
+    private volatile long renewedAt;
+
     private volatile Optional<String> conflict = Optional.empty();
     private volatile Optional<String> failure = Optional.empty();
 
@@ -70,7 +88,12 @@ public final class StorageClaim implements AutoCloseable {
         this.storage = new SyncChunkClient(storage);
         this.issuer = issuer;
         this.onLoss = onLoss;
-        this.checks = issuer.isShared() ? newExecutor("storage-claim-check") : renewals;
+        this.periodNanos = period.toNanos();
+        this.renewedAt = System.nanoTime() - periodNanos;
+        this.checks = issuer instanceof SharedTokenIssuer ? newExecutor("storage-claim-check") : renewals;
+        if (issuer instanceof SharedTokenIssuer shared) {
+            shared.onRenewalRequest(this::scheduleRenewal);
+        }
         var unused = renewals.scheduleWithFixedDelay(
                 this::renewInBackground, period.toMillis(), period.toMillis(), TimeUnit.MILLISECONDS);
     }
@@ -95,18 +118,101 @@ public final class StorageClaim implements AutoCloseable {
                         : Optional.of("storage ownership has not been verified yet")) {
             @Override
             public void identity(CallbackExecutor executor, Callback<String> callback) {
-                waiting.add(Callback.of(
-                        done -> super.identity(executor, callback),
-                        cause -> executor.execute(() -> callback.failed(cause))));
-                try {
-                    checks.execute(StorageClaim.this::completeWaiters);
-                } catch (RejectedExecutionException closed) {
-                    drainWaiters()
-                            .forEach(caller -> caller.failed(
-                                    new StorageException(StorageException.Kind.UNAVAILABLE, "the storage is closed")));
+                afterCheck(() -> super.identity(executor, callback), executor, callback);
+            }
+
+            @Override
+            public void delete(String chunk, CallbackExecutor executor, Callback<Done> callback) {
+                if (held && conflict.isEmpty() && isRenewalOverdue()) {
+                    afterCheck(() -> super.delete(chunk, executor, callback), executor, callback);
+                } else {
+                    super.delete(chunk, executor, callback);
                 }
             }
         };
+    }
+
+    private void afterCheck(Runnable call, CallbackExecutor executor, Callback<?> callback) {
+        waiting.add(Callback.of(done -> call.run(), cause -> executor.execute(() -> callback.failed(cause))));
+        try {
+            checks.execute(this::completeWaiters);
+        } catch (RejectedExecutionException closed) {
+            drainWaiters()
+                    .forEach(caller -> caller.failed(
+                            new StorageException(StorageException.Kind.UNAVAILABLE, "the storage is closed")));
+        }
+    }
+
+    /** Returns whether a copy may have taken over, as after a suspension or a storage outage. */
+    private boolean isRenewalOverdue() {
+        return issuer.lock().isPresent() && System.nanoTime() - renewedAt >= periodNanos;
+    }
+
+    /** Returns whether the claim is waiting to see if the previous holder is still running. The server must not serve yet. */
+    public boolean isAwaitingPredecessor() {
+        return isAwaitingPredecessor;
+    }
+
+    /**
+     * Verifies that this process uses the same storage as the others that share the claim, and not a copy. Call before
+     * the claim is acquired. Blocks until one of them renews the claim, for at most a third more than the period.
+     *
+     * @param identityCheck receives the storage's identity, and throws if the metadata belongs to an unrelated storage
+     * @param hasPeers returns whether any other process is running
+     * @throws StorageException BAD_REQUEST on a conflict
+     */
+    public void join(IdentityCheck identityCheck, PeerCheck hasPeers) throws InterruptedException {
+        SharedTokenIssuer shared = (SharedTokenIssuer) issuer;
+        verifyMetadata();
+        identityCheck.verify(storage.identity());
+        long issued = shared.requestRenewal();
+        long start = System.nanoTime();
+        while (newestGeneration(verify()) <= issued && hasPeers.test()) {
+            if (!pauseForRenewal(start)) {
+                LOG.warn(
+                        "No running node has renewed the storage claim; cannot verify that all nodes share one long-term storage");
+                return;
+            }
+        }
+    }
+
+    /** See {@link #join}. */
+    public interface IdentityCheck {
+        void verify(String identity) throws InterruptedException;
+    }
+
+    /** See {@link #join}. */
+    public interface PeerCheck {
+        boolean test() throws InterruptedException;
+    }
+
+    /** Pauses briefly, or returns false if a running process would have renewed the claim since {@code start}. */
+    private boolean pauseForRenewal(long start) throws InterruptedException {
+        if (System.nanoTime() - start > periodNanos + periodNanos / 3) {
+            return false;
+        }
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        return true;
+    }
+
+    /** Fails with a conflict if the previous holder, which did not shut down cleanly, renews the claim again. */
+    private void awaitPredecessor() {
+        LOG.info(
+                "The previous run did not stop cleanly; watching long-term storage to verify that it is not running elsewhere");
+        isAwaitingPredecessor = true;
+        try {
+            for (long start = System.nanoTime(); pauseForRenewal(start); ) {
+                if (isClosing) {
+                    throw new StorageException(StorageException.Kind.UNAVAILABLE, "the storage is closed");
+                }
+                verify();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StorageException(StorageException.Kind.UNAVAILABLE, "interrupted while watching the storage", e);
+        } finally {
+            isAwaitingPredecessor = false;
+        }
     }
 
     /**
@@ -149,7 +255,7 @@ public final class StorageClaim implements AutoCloseable {
     }
 
     private void acquire() {
-        if (issuer.isShared()) {
+        if (issuer instanceof SharedTokenIssuer) {
             // Shared metadata can be replaced while this process runs, so it is checked every time.
             verify();
             held = true;
@@ -165,6 +271,8 @@ public final class StorageClaim implements AutoCloseable {
                 verify();
             }
             held = true;
+        } else if (isRenewalOverdue()) {
+            verify();
         }
     }
 
@@ -180,6 +288,10 @@ public final class StorageClaim implements AutoCloseable {
 
     private void renewInBackground() {
         renewalQueued.set(false);
+        if (!held && issuer instanceof SharedTokenIssuer) {
+            // Startup is still in progress. A token in an unverified storage would make the correct one look outdated.
+            return;
+        }
         try {
             renew();
             failure = Optional.empty();
@@ -192,11 +304,40 @@ public final class StorageClaim implements AutoCloseable {
         }
     }
 
+    /** Verifies that neither the metadata nor the storage is outdated, and returns the stored tokens. */
+    private NavigableSet<ClaimToken> verify() {
+        if (!(issuer instanceof SharedTokenIssuer shared)) {
+            return verifyMetadata();
+        }
+        long confirmed = shared.confirmedGeneration();
+        for (int misses = 0; misses < LISTINGS_BEFORE_CONFLICT; ) {
+            NavigableSet<ClaimToken> stored = verifyMetadata();
+            if (newestGeneration(stored) >= confirmed) {
+                return stored;
+            }
+            // A listing is not atomic. A token is certain to appear only if no newer one was confirmed meanwhile.
+            long latest = shared.confirmedGeneration();
+            misses = latest == confirmed ? misses + 1 : 0;
+            confirmed = latest;
+        }
+        String reason = "the long-term storage (--tier2) is an outdated copy: it lacks generation " + confirmed
+                + " of the cluster's claim, so it may lack events. Use the current storage, or stop all nodes and"
+                + " complete the copy. To accept the loss, stop all nodes and create the empty file "
+                + ClaimToken.directory(issuer.owner())
+                + ClaimToken.create(confirmed).name() + " in the storage";
+        conflict = Optional.of(reason);
+        throw new StorageException(StorageException.Kind.BAD_REQUEST, reason);
+    }
+
+    private static long newestGeneration(NavigableSet<ClaimToken> tokens) {
+        return tokens.isEmpty() ? 0 : tokens.last().generation();
+    }
+
     /**
      * Verifies the newest stored token and returns all tokens. Older tokens are not checked, because they may have
      * arrived late from a request that timed out.
      */
-    private NavigableSet<ClaimToken> verify() {
+    private NavigableSet<ClaimToken> verifyMetadata() {
         throwIfConflict();
         NavigableSet<ClaimToken> stored = ClaimToken.list(storage, issuer.owner());
         if (!stored.isEmpty() && !issuer.hasIssued(stored.last())) {
@@ -217,8 +358,14 @@ public final class StorageClaim implements AutoCloseable {
 
     private void renew() {
         NavigableSet<ClaimToken> previous = verify();
+        if (!held
+                && !previous.isEmpty()
+                && issuer.lock().filter(previous.last()::isHeldByOtherThan).isPresent()) {
+            awaitPredecessor();
+        }
+        long start = System.nanoTime();
         String directory = ClaimToken.directory(issuer.owner());
-        ClaimToken token = issuer.issue();
+        ClaimToken token = issuer.issue(isClosing);
         storage.put(directory + token.name(), "");
         // Two copies may have passed the check concurrently. At least one of them now sees the other's token.
         NavigableSet<ClaimToken> stored = ClaimToken.list(storage, issuer.owner());
@@ -230,11 +377,12 @@ public final class StorageClaim implements AutoCloseable {
                 throwIfConflict();
             }
         }
+        renewedAt = start;
         try {
+            issuer.confirm(token);
             previous.headSet(token).forEach(older -> storage.delete(directory + older.name()));
-            issuer.retireBefore(token);
         } catch (StorageException e) {
-            LOG.debug("Failed to delete old tokens; retrying at the next renewal", e);
+            LOG.debug("Failed to retire old tokens; retrying at the next renewal", e);
         }
     }
 
@@ -244,6 +392,7 @@ public final class StorageClaim implements AutoCloseable {
      */
     @Override
     public void close() {
+        isClosing = true;
         if (held) {
             scheduleRenewal();
         }

@@ -10,6 +10,7 @@ import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.SyncChunkClient;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -89,7 +90,8 @@ final class ArchiveClaimTest {
                         ChunkStorages.open(directory.resolve("server").toUri());
                 StorageClaim claim = new StorageClaim(
                         storage,
-                        new DirectoryTokenIssuer(tokens, storage, () -> "server", (file, isOlder) -> file),
+                        new DirectoryTokenIssuer(
+                                tokens, storage, () -> "server", Optional.empty(), (file, isOlder) -> file),
                         Duration.ofDays(1),
                         reason -> {})) {
             new SyncChunkClient(claim.guard(storage)).identity();

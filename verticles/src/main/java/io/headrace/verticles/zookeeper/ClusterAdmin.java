@@ -137,6 +137,11 @@ public final class ClusterAdmin implements AutoCloseable {
         }
     }
 
+    /** Returns whether any node is registered. */
+    public boolean hasNodes() throws InterruptedException {
+        return !childNames(RegistryPaths.NODES).isEmpty();
+    }
+
     /** Returns the live nodes, the partition owners and the stored assignment. */
     public ClusterView view() throws InterruptedException {
         Map<String, NodeInfo> nodes = new TreeMap<>();

@@ -84,6 +84,7 @@ final class NodeRegistrar {
                     if (session.owns(stat)) {
                         set(path, data);
                     } else {
+                        registry.onRegistrationConflict(session, stat.getEphemeralOwner());
                         registry.schedule(ZooKeeperRegistry.RETRY_BACKOFF_MILLIS, this::register);
                     }
                 },
@@ -153,7 +154,7 @@ final class NodeRegistrar {
 
     private void onRegistered() {
         registered = true;
-        registry.onRegistered(session);
+        registry.onRegistered(session, client.getSessionId());
     }
 
     /**

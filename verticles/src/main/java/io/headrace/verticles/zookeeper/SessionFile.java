@@ -16,20 +16,24 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores a node's ZooKeeper session in its data directory, so that the next run can close the session after a kill.
- * Otherwise other nodes would have to wait for it to expire. This is safe because only one process at a time can use
- * the directory. If the file is missing or invalid, the session expires normally.
+ * Otherwise other nodes would have to wait for it to expire. The session is closed only by a process that holds the
+ * same directory lock, because the original of a copied directory may still be running. In all other cases, the session
+ * expires normally.
  */
 public final class SessionFile {
     private static final Logger LOG = LoggerFactory.getLogger(SessionFile.class);
 
     private final Path path;
+    private final String lock;
 
     /**
      * Creates a session file handle.
      *
      * @param path a file in a directory that this process uses exclusively
+     * @param lock identifies the lock on that directory; contains no spaces
      */
-    public SessionFile(Path path) {
+    public SessionFile(Path path, String lock) {
+        this.lock = lock;
         this.path = path;
     }
 
@@ -37,17 +41,18 @@ public final class SessionFile {
         try {
             Files.writeString(
                     path,
-                    Long.toHexString(id) + " " + HexFormat.of().formatHex(password) + "\n",
+                    Long.toHexString(id) + " " + HexFormat.of().formatHex(password) + " " + lock + "\n",
                     StandardCharsets.UTF_8);
         } catch (IOException e) {
             LOG.warn("Failed to write session file {}: {}", path, e.toString());
         }
     }
 
-    void closePreviousSession(String servers, int sessionMillis) throws InterruptedException {
+    /** Closes the session of the previous run under the same lock, if any. Blocks. */
+    public void closePreviousSession(String servers, int sessionMillis) throws InterruptedException {
         try {
             String[] parts = Files.readString(path).strip().split(" ", -1);
-            if (parts.length == 2) {
+            if (parts.length == 3 && parts[2].equals(lock)) {
                 closeSession(
                         servers,
                         sessionMillis,

@@ -2,11 +2,13 @@
 package io.headrace.verticles.zookeeper;
 
 import io.headrace.verticles.cluster.ClusterRegistry;
+import io.headrace.verticles.cluster.ClusterRegistry.ClaimCallback;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
 import io.headrace.verticles.cluster.PartitionAssignment;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -42,6 +44,10 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
         return worker;
     });
     private final CompletableFuture<Void> registered = new CompletableFuture<>();
+    private final CompletableFuture<Void> replaced = new CompletableFuture<>();
+
+    /** The IDs of this process's sessions that may still own the node's registration. */
+    private final Set<Long> ownSessions = new HashSet<>();
 
     private @Nullable Listener listener;
     private @Nullable NodeInfo localNode;
@@ -58,15 +64,13 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
     }
 
     /**
-     * Starts connecting to ZooKeeper. If the previous run of this node was killed, blocks until its session is closed.
+     * Starts connecting to ZooKeeper.
      *
      * @param servers the ZooKeeper connect string, as {@code host:port,host:port}
      * @param sessionMillis the session timeout, after which an unresponsive node's partitions fail over
      * @param file stores the session so that the next run can close it
      */
-    public static ZooKeeperRegistry start(String servers, int sessionMillis, SessionFile file)
-            throws InterruptedException {
-        file.closePreviousSession(servers, sessionMillis);
+    public static ZooKeeperRegistry start(String servers, int sessionMillis, SessionFile file) {
         ZooKeeperRegistry registry = new ZooKeeperRegistry(servers, sessionMillis, file);
         registry.execute(registry::startSession);
         return registry;
@@ -78,6 +82,14 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
      */
     public CompletionStage<Void> registered() {
         return registered;
+    }
+
+    /**
+     * Returns a stage that completes if another process registers under this node's ID after this node has lost its
+     * session. The node must then stop.
+     */
+    public CompletionStage<Void> replaced() {
+        return replaced;
     }
 
     @Override
@@ -223,14 +235,22 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
         localNode = node;
     }
 
-    void onRegistered(RegistrySession source) {
+    void onRegistered(RegistrySession source, long id) {
         if (source == session) {
+            ownSessions.retainAll(Set.of(id));
             registered.complete(null);
+        }
+    }
+
+    void onRegistrationConflict(RegistrySession source, long owner) {
+        if (source == session && registered.isDone() && !ownSessions.contains(owner)) {
+            replaced.complete(null);
         }
     }
 
     void onConnected(RegistrySession source, long id, byte[] password) {
         if (source == session) {
+            ownSessions.add(id);
             file.write(id, password);
         }
     }

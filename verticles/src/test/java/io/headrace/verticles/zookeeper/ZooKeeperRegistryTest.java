@@ -62,8 +62,8 @@ final class ZooKeeperRegistryTest {
     }
 
     private ZooKeeperRegistry startRegistry(String servers, String file, RecordingListener listener) throws Exception {
-        ZooKeeperRegistry registry =
-                ZooKeeperRegistry.start(servers, SESSION_MILLIS, new SessionFile(directory.resolve("session-" + file)));
+        ZooKeeperRegistry registry = ZooKeeperRegistry.start(
+                servers, SESSION_MILLIS, new SessionFile(directory.resolve("session-" + file), "lock"));
         registries.add(registry);
         registry.listen(listener);
         return registry;
@@ -181,9 +181,11 @@ final class ZooKeeperRegistryTest {
         otherListener.await(view -> view.owners().containsKey("segments-2"));
         long session = listener.view().session();
         // Simulate a restart of the node with the same ID.
-        new SessionFile(directory.resolve("session-a")).closePreviousSession(ensemble.connectString(), SESSION_MILLIS);
+        new SessionFile(directory.resolve("session-a"), "lock")
+                .closePreviousSession(ensemble.connectString(), SESSION_MILLIS);
         listener.await(view -> view.session() > session && view.nodes().size() == 2);
         assertThat(listener.lostSessions).isEqualTo(1);
+        assertThat(registry.replaced()).isNotDone();
         otherListener.await(view -> view.nodes().size() == 2 && !view.owners().containsKey("segments-2"));
         CompletableFuture<Boolean> late = new CompletableFuture<>();
         registry.claim(session, "segments-2", late::complete);
@@ -195,6 +197,24 @@ final class ZooKeeperRegistryTest {
         assertThat(claim(registry, listener, "segments-2"))
                 .as("claim while the other node still owns the partition")
                 .isFalse();
+    }
+
+    @Test
+    void reportsReplacementByAnotherProcess() throws Exception {
+        try (LossyProxy proxy = LossyProxy.to(ensemble.connectString())) {
+            ZooKeeperRegistry original = startRegistry(proxy.address(), "a", listener);
+            original.register(node("a", 1));
+            original.registered().toCompletableFuture().get();
+            proxy.block();
+            ZooKeeperRegistry copy = startRegistry("copy", otherListener);
+            copy.register(node("a", 1));
+            copy.registered().toCompletableFuture().get();
+
+            proxy.unblock();
+            original.replaced().toCompletableFuture().get();
+            assertThat(copy.replaced()).isNotDone();
+            original.close();
+        }
     }
 
     @Test

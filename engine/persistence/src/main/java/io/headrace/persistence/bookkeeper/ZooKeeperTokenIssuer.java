@@ -3,7 +3,7 @@ package io.headrace.persistence.bookkeeper;
 
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.claim.ClaimToken;
-import io.headrace.tiering.claim.TokenIssuer;
+import io.headrace.tiering.claim.SharedTokenIssuer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -14,16 +14,22 @@ import java.util.function.LongUnaryOperator;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.Op;
+import org.apache.zookeeper.WatchedEvent;
+import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * Issues storage claim tokens for a cluster. The latest generation is stored as a big-endian i64 in a znode next to the
- * log descriptors. Thread-safe; all methods block.
+ * Issues storage claim tokens for a cluster. The latest issued and confirmed generations are stored as big-endian i64s
+ * in znodes next to the log descriptors. Changing a third znode requests a renewal.
+ *
+ * <p>Thread-safe; all methods block.
  */
-public final class ZooKeeperTokenIssuer implements TokenIssuer, AutoCloseable {
-    private static final String PATH = "/headrace/storage-generation";
+public final class ZooKeeperTokenIssuer implements SharedTokenIssuer, AutoCloseable {
+    private static final String ISSUED = "/headrace/storage-generation";
+    private static final String CONFIRMED = "/headrace/storage-confirmed";
+    private static final String REQUESTS = "/headrace/storage-renewal-requests";
     private static final long RETRY_MILLIS = 100;
 
     /**
@@ -36,6 +42,11 @@ public final class ZooKeeperTokenIssuer implements TokenIssuer, AutoCloseable {
     private final long timeoutNanos;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final ZooKeeperSession session;
+
+    /** Reused, because the client would otherwise accumulate one watcher per renewal. */
+    private final Watcher requestWatcher = this::onWatchEvent;
+
+    private volatile Runnable requestHandler = () -> {};
 
     /**
      * Creates an issuer and starts connecting to ZooKeeper.
@@ -54,18 +65,43 @@ public final class ZooKeeperTokenIssuer implements TokenIssuer, AutoCloseable {
     }
 
     @Override
-    public boolean isShared() {
-        return true;
+    public long confirmedGeneration() {
+        return update(CONFIRMED, LongUnaryOperator.identity());
+    }
+
+    @Override
+    public void confirm(ClaimToken token) {
+        update(CONFIRMED, generation -> Math.max(generation, token.generation()));
+    }
+
+    @Override
+    public long requestRenewal() {
+        long issued = update(ISSUED, LongUnaryOperator.identity());
+        update(REQUESTS, count -> count + 1);
+        return issued;
+    }
+
+    @Override
+    public void onRenewalRequest(Runnable handler) {
+        requestHandler = handler;
+    }
+
+    private void onWatchEvent(WatchedEvent event) {
+        if (event.getType() != Watcher.Event.EventType.None) {
+            requestHandler.run();
+        }
     }
 
     @Override
     public boolean hasIssued(ClaimToken token) {
-        return update(LongUnaryOperator.identity()) >= token.generation();
+        return update(ISSUED, LongUnaryOperator.identity()) >= token.generation();
     }
 
     @Override
-    public ClaimToken issue() {
-        return ClaimToken.create(update(generation -> generation + 1));
+    public ClaimToken issue(boolean isFinal) {
+        // The watch is set before the token is issued, so each request either triggers it or precedes the token.
+        session.client().exists(REQUESTS, requestWatcher, (rc, path, context, stat) -> {}, null);
+        return ClaimToken.create(update(ISSUED, generation -> generation + 1));
     }
 
     /**
@@ -75,7 +111,7 @@ public final class ZooKeeperTokenIssuer implements TokenIssuer, AutoCloseable {
      * @param storedGeneration the generation of the newest token in the storage, or 0 if no token exists
      */
     public void takeOver(long storedGeneration) {
-        update(generation -> Math.max(generation, storedGeneration) + TAKEOVER_GAP);
+        update(ISSUED, generation -> Math.max(generation, storedGeneration) + TAKEOVER_GAP);
     }
 
     @Override
@@ -85,13 +121,13 @@ public final class ZooKeeperTokenIssuer implements TokenIssuer, AutoCloseable {
                 + " current ZooKeeper data, or see headrace cluster rebuild --help";
     }
 
-    /** Returns the new generation. Even an unchanged value is confirmed by the quorum, because a plain read may be stale. */
-    private long update(LongUnaryOperator change) {
+    /** Returns the new value. Even an unchanged value is confirmed by the quorum, because a plain read may be stale. */
+    private long update(String path, LongUnaryOperator change) {
         long start = System.nanoTime();
         try {
             while (true) {
                 try {
-                    return tryUpdate(session.client(), change);
+                    return tryUpdate(session.client(), path, change);
                 } catch (KeeperException e) {
                     if (timer.isShutdown() || System.nanoTime() - start > timeoutNanos) {
                         throw new StorageException(
@@ -110,22 +146,22 @@ public final class ZooKeeperTokenIssuer implements TokenIssuer, AutoCloseable {
         }
     }
 
-    private static long tryUpdate(ZooKeeper client, LongUnaryOperator change)
+    private static long tryUpdate(ZooKeeper client, String path, LongUnaryOperator change)
             throws KeeperException, InterruptedException {
         Stat stat = new Stat();
         long current;
         try {
-            current = ByteBuffer.wrap(client.getData(PATH, false, stat)).getLong();
+            current = ByteBuffer.wrap(client.getData(path, false, stat)).getLong();
         } catch (KeeperException.NoNodeException e) {
             long first = change.applyAsLong(0);
-            client.create(PATH, encode(first), ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+            client.create(path, encode(first), ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
             return first;
         }
         long next = change.applyAsLong(current);
         client.multi(List.of(
                 next == current
-                        ? Op.check(PATH, stat.getVersion())
-                        : Op.setData(PATH, encode(next), stat.getVersion())));
+                        ? Op.check(path, stat.getVersion())
+                        : Op.setData(path, encode(next), stat.getVersion())));
         return next;
     }
 
