@@ -24,6 +24,7 @@
   <modules>
     <module>codecs</module>
     <module>codecs/pem</module>
+    <module>codecs/platform</module>
     <module>verticles/security</module>
     <module>client-reactive</module>
     <module>client-reactive/mirror</module>
@@ -147,6 +148,11 @@
       <dependency>
         <groupId>io.headrace</groupId>
         <artifactId>headrace-pem</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.headrace</groupId>
+        <artifactId>headrace-platform</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -16,6 +16,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-platform</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-buffer</artifactId>
     </dependency>

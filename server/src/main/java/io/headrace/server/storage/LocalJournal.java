@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
-import io.headrace.persistence.disk.AtomicFileWriter;
 import io.headrace.persistence.disk.DiskSpaceMonitor;
 import io.headrace.persistence.journal.CorruptJournalException;
 import io.headrace.persistence.journal.JournalErasure;
 import io.headrace.persistence.journal.JournalLogStore;
 import io.headrace.persistence.journal.JournalLogStore.SpaceStatus;
 import io.headrace.persistence.journal.JournalOptions;
+import io.headrace.platform.AtomicFileWriter;
 import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;

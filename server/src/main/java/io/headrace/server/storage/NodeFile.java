@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
-import io.headrace.persistence.disk.AtomicFileWriter;
+import io.headrace.platform.AtomicFileWriter;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
 import java.io.IOException;

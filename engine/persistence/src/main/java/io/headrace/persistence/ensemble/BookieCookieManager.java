@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
-import io.headrace.persistence.disk.AtomicFileWriter;
+import io.headrace.platform.AtomicFileWriter;
 import java.io.File;
 import java.io.FileNotFoundException;
 import java.io.IOException;

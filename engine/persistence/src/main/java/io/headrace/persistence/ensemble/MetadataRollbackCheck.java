@@ -3,7 +3,7 @@ package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookieRecord;
-import io.headrace.persistence.disk.AtomicFileWriter;
+import io.headrace.platform.AtomicFileWriter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

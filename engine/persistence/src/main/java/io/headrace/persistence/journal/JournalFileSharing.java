@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.journal;
 
-import io.headrace.persistence.disk.AtomicFileWriter;
+import io.headrace.platform.AtomicFileWriter;
 import io.headrace.tiering.HardLinks;
 import io.headrace.tiering.retained.SharedJournal;
 import java.io.IOException;

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.persistence.disk;
+package io.headrace.platform;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
