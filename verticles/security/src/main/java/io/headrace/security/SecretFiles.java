@@ -1,15 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
+import io.headrace.platform.AtomicFileWriter;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
@@ -21,41 +18,21 @@ public final class SecretFiles {
     private SecretFiles() {}
 
     /**
-     * Atomically creates or replaces a file. Readers see either the old or the new contents, even after a crash.
+     * Durably creates or replaces a file. Readers see either the old or the new contents, even after a crash.
      *
      * <p>If the process may change ownership, an existing file keeps its owner and a new file inherits the directory's,
      * so that a service can read files written by root. The file is readable only by its owner, and by its group if it
      * was group-readable but not world-readable before.
      */
     public static void replace(Path path, byte[] bytes) throws IOException {
-        write(path, bytes, true);
+        Path directory = Objects.requireNonNull(path.toAbsolutePath().getParent());
+        AtomicFileWriter.writePrivate(
+                path, bytes, temporary -> copyOwnership(temporary, Files.exists(path) ? path : directory));
     }
 
     /** Like {@link #replace}, but the file is always owned by the current user. */
     static void replaceAsCurrentUser(Path path, byte[] bytes) throws IOException {
-        write(path, bytes, false);
-    }
-
-    private static void write(Path path, byte[] bytes, boolean preserveOwner) throws IOException {
-        Path directory = Objects.requireNonNull(path.toAbsolutePath().getParent());
-        // Java creates temporary files with owner-only permissions.
-        Path temporary = Files.createTempFile(directory, "." + path.getFileName(), ".new");
-        try {
-            try (FileChannel channel =
-                    FileChannel.open(temporary, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
-                ByteBuffer buffer = ByteBuffer.wrap(bytes);
-                while (buffer.hasRemaining()) {
-                    channel.write(buffer);
-                }
-                channel.force(true);
-            }
-            if (preserveOwner) {
-                copyOwnership(temporary, Files.exists(path) ? path : directory);
-            }
-            Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        } finally {
-            Files.deleteIfExists(temporary);
-        }
+        AtomicFileWriter.writePrivate(path, bytes, temporary -> {});
     }
 
     private static void copyOwnership(Path file, Path reference) throws IOException {

@@ -1,17 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli.session;
 
+import io.headrace.platform.AtomicFileWriter;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.Console;
 import io.headrace.server.settings.EnvVariables;
 import io.headrace.server.settings.IoErrorMessages;
 import java.io.IOException;
 import java.io.Reader;
-import java.io.Writer;
+import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -184,12 +184,10 @@ public final class ContextStore {
     /** Replaces the file atomically. */
     private void store(Properties properties) {
         try {
-            Path directory = Files.createDirectories(file.toAbsolutePath().getParent());
-            Path next = Files.createTempFile(directory, "contexts", ".new");
-            try (Writer writer = Files.newBufferedWriter(next, StandardCharsets.UTF_8)) {
-                properties.store(writer, "Headrace CLI contexts; see headrace context --help");
-            }
-            Files.move(next, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
+            Files.createDirectories(file.toAbsolutePath().getParent());
+            StringWriter text = new StringWriter();
+            properties.store(text, "Headrace CLI contexts; see headrace context --help");
+            AtomicFileWriter.writePrivate(file, text.toString().getBytes(StandardCharsets.UTF_8), temporary -> {});
         } catch (IOException e) {
             throw CommandException.failed("cannot write " + file + ": " + IoErrorMessages.describe(e));
         }
