@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import io.headrace.platform.DaemonThreads;
 import io.headrace.server.settings.Settings;
 import io.netty.util.internal.PlatformDependent;
 import io.vertx.core.VertxOptions;
@@ -102,9 +103,7 @@ public final class Server<A> {
      * Stops the server and blocks until shutdown completes. Halts the process if shutdown exceeds its timeout.
      */
     public void stopOrHalt() {
-        Thread watchdog = new Thread(this::haltOnTimeout, "shutdown-watchdog");
-        watchdog.setDaemon(true);
-        watchdog.start();
+        DaemonThreads.create("shutdown-watchdog", this::haltOnTimeout).start();
         stop();
     }
 

@@ -9,6 +9,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.name.Names;
+import io.headrace.platform.DaemonThreads;
 import io.headrace.security.SecretFiles;
 import io.reactivex.rxjava3.core.Flowable;
 import java.io.IOException;
@@ -85,11 +86,7 @@ public final class AuditWriter implements AutoCloseable {
     }
 
     private static ScheduledExecutorService newExecutor(String name) {
-        return Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
-            return thread;
-        });
+        return Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory(name));
     }
 
     /** Drains the audit log, writes the events to the file, and queues them for the stream. */

@@ -4,6 +4,7 @@ package io.headrace.server.integrity;
 import io.headrace.engine.segments.DamagedRange;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
+import io.headrace.platform.DaemonThreads;
 import io.headrace.server.integrity.ScrubPositions.Cursor;
 import io.headrace.server.metrics.Metric;
 import io.headrace.server.metrics.MetricSamples;
@@ -46,7 +47,7 @@ public final class Scrubber implements AutoCloseable {
     private final long bytesPerSecond;
     private final long periodMillis;
     private final long recheckIntervalMillis;
-    private final Thread thread = new Thread(this::run, "scrubber");
+    private final Thread thread = DaemonThreads.create("scrubber", this::run);
 
     private final LongAdder bytes = new LongAdder();
     private final LongAdder passes = new LongAdder();
@@ -73,7 +74,6 @@ public final class Scrubber implements AutoCloseable {
             Settings settings, PartitionHost host, ChunkVerificationClient chunks, RocksCheckpointStore checkpoints) {
         Scrubber scrubber = new Scrubber(settings, host, chunks, checkpoints);
         if (scrubber.bytesPerSecond > 0) {
-            scrubber.thread.setDaemon(true);
             scrubber.thread.start();
         }
         return scrubber;

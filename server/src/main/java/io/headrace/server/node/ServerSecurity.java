@@ -3,6 +3,7 @@ package io.headrace.server.node;
 
 import io.headrace.client.Credentials;
 import io.headrace.persistence.tls.ProcessCertificate;
+import io.headrace.platform.DaemonThreads;
 import io.headrace.security.AccessControl;
 import io.headrace.security.AccessOptions;
 import io.headrace.security.AccessService;
@@ -98,11 +99,7 @@ final class ServerSecurity implements AutoCloseable {
         if (control != null && Files.exists(password)) {
             readyFields.put("user", ADMIN).put("passwordFile", password.toString());
         }
-        this.reloader = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "security-reloader");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.reloader = Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("security-reloader"));
         var unused = reloader.scheduleWithFixedDelay(() -> reloadIfChanged(files), 1, 1, TimeUnit.SECONDS);
     }
 

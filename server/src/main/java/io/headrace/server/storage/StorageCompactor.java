@@ -3,6 +3,7 @@ package io.headrace.server.storage;
 
 import io.headrace.engine.segments.tier.TierStatus;
 import io.headrace.persistence.journal.JournalErasure;
+import io.headrace.platform.DaemonThreads;
 import io.headrace.server.health.Problem;
 import io.headrace.tiering.retained.RetainedFileManager;
 import io.vertx.core.json.JsonObject;
@@ -46,11 +47,8 @@ public final class StorageCompactor implements AutoCloseable {
     private final LocalJournal journal;
     private final LongTermStorage storage;
     private final Supplier<List<Problem>> problems;
-    private final ExecutorService executor = Executors.newSingleThreadExecutor(task -> {
-        Thread thread = new Thread(task, "storage-compactor");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ExecutorService executor =
+            Executors.newSingleThreadExecutor(DaemonThreads.factory("storage-compactor"));
 
     /** Results by run ID, oldest first. Guarded by this. */
     private final Map<String, CompletableFuture<JsonObject>> runs = new LinkedHashMap<>();

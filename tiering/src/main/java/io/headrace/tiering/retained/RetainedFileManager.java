@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.retained;
 
+import io.headrace.platform.DaemonThreads;
 import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.DiskPacer;
 import io.headrace.tiering.Done;
@@ -47,7 +48,7 @@ public final class RetainedFileManager implements ReferenceStore, AutoCloseable 
     private final LivenessScan scan;
     private final TrashQueue trash;
     private final RetainedFileCleaner cleaner;
-    private final Thread thread = new Thread(this::run, "retained-file-cleaner");
+    private final Thread thread = DaemonThreads.create("retained-file-cleaner", this::run);
 
     private RetainedFileManager(
             RetainedDirectory directory,
@@ -103,7 +104,6 @@ public final class RetainedFileManager implements ReferenceStore, AutoCloseable 
 
     /** Starts the cleaner thread. */
     public void start() {
-        thread.setDaemon(true);
         thread.start();
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.worker;
 
+import io.headrace.platform.DaemonThreads;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -17,7 +18,7 @@ interface DeadlineTimer {
     /** Creates a timer with a dedicated thread. */
     static DeadlineTimer create() {
         ScheduledThreadPoolExecutor executor =
-                new ScheduledThreadPoolExecutor(1, StorageOperationScheduler.daemonThreadFactory("tiering-timer"));
+                new ScheduledThreadPoolExecutor(1, DaemonThreads.factory("tiering-timer"));
         executor.setRemoveOnCancelPolicy(true);
         return new DeadlineTimer() {
             @Override

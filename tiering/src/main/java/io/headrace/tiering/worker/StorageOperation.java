@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.worker;
 
+import io.headrace.platform.DaemonThreads;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.StorageException;
@@ -140,9 +141,7 @@ final class StorageOperation<T> {
     void abort(StorageException failure) {
         if (fail(failure) && isRunning()) {
             // Use a separate thread: the interrupt closes the worker's file channel, which may also block.
-            Thread interrupter = new Thread(this::interrupt, "tiering-interrupt");
-            interrupter.setDaemon(true);
-            interrupter.start();
+            DaemonThreads.create("tiering-interrupt", this::interrupt).start();
         }
     }
 

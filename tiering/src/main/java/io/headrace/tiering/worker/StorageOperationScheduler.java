@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.worker;
 
+import io.headrace.platform.DaemonThreads;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageOptions;
 import java.util.ArrayDeque;
@@ -9,7 +10,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +46,7 @@ final class StorageOperationScheduler implements AutoCloseable {
                 KEEP_ALIVE_SECONDS,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(),
-                daemonThreadFactory("tiering-worker"));
+                DaemonThreads.factory("tiering-worker"));
         workers.allowCoreThreadTimeOut(true);
         this.timer = timer;
     }
@@ -171,13 +171,5 @@ final class StorageOperationScheduler implements AutoCloseable {
 
     private static StorageException unavailable(String message) {
         return new StorageException(StorageException.Kind.UNAVAILABLE, message);
-    }
-
-    static ThreadFactory daemonThreadFactory(String name) {
-        return task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
-            return thread;
-        };
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.hazelcast;
 
+import io.headrace.platform.DaemonThreads;
 import io.headrace.verticles.cluster.ApplicationDirectory;
 import io.vertx.core.Completable;
 import io.vertx.core.Context;
@@ -55,11 +56,8 @@ public final class HazelcastDirectory implements ApplicationDirectory, AutoClose
     private final Set<Registration> registrations = ConcurrentHashMap.newKeySet();
     private final Set<Registration> withdrawn = ConcurrentHashMap.newKeySet();
     private final Set<String> lookedUp = ConcurrentHashMap.newKeySet();
-    private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "hazelcast-member");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService executor =
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("hazelcast-member"));
 
     private volatile @Nullable LocalBus bus;
     private volatile @Nullable HazelcastMember member;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.zookeeper;
 
+import io.headrace.platform.DaemonThreads;
 import io.headrace.verticles.cluster.PartitionAssignment;
 import java.io.IOException;
 import org.apache.zookeeper.KeeperException.Code;
@@ -127,8 +128,7 @@ final class RegistrySession {
      * claiming its partitions.
      */
     private void closeAsync() {
-        Thread closer = new Thread(this::closeClient, "session-end");
-        closer.setDaemon(true);
+        Thread closer = DaemonThreads.create("session-end", this::closeClient);
         try {
             closer.start();
         } catch (OutOfMemoryError e) {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.zookeeper;
 
+import io.headrace.platform.DaemonThreads;
 import io.headrace.verticles.cluster.ClusterRegistry;
 import io.headrace.verticles.cluster.ClusterRegistry.ClaimCallback;
 import io.headrace.verticles.cluster.ClusterView;
@@ -38,11 +39,8 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
     private final String servers;
     private final int sessionMillis;
     private final SessionFile file;
-    private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, task -> {
-        Thread worker = new Thread(task, "cluster");
-        worker.setDaemon(true);
-        return worker;
-    });
+    private final ScheduledThreadPoolExecutor executor =
+            new ScheduledThreadPoolExecutor(1, DaemonThreads.factory("cluster"));
     private final CompletableFuture<Void> registered = new CompletableFuture<>();
     private final CompletableFuture<Void> replaced = new CompletableFuture<>();
 

@@ -7,6 +7,7 @@ import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.LogStore;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.partition.Loop;
+import io.headrace.platform.DaemonThreads;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -96,11 +97,8 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     }
 
     static BookKeeperLogStore connect(LogOptions options, ClientFactory clientFactory) throws InterruptedException {
-        ScheduledExecutorService background = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "log-background");
-            thread.setDaemon(true);
-            return thread;
-        });
+        ScheduledExecutorService background =
+                Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("log-background"));
         BookKeeper client = null;
         ZooKeeperSession session = null;
         boolean connected = false;

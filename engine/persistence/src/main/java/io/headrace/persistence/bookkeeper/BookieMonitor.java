@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.headrace.platform.DaemonThreads;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Executors;
@@ -25,7 +25,7 @@ final class BookieMonitor implements AutoCloseable {
     private static final long HEALTHY_REPORT_TTL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final ScheduledExecutorService executor =
-            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("bookie-monitor", true));
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("bookie-monitor"));
     private final BookKeeperMetadata metadata;
     private final AtomicBoolean haveBookiesChanged = new AtomicBoolean();
     private volatile Optional<ReplicationReport> report = Optional.empty();

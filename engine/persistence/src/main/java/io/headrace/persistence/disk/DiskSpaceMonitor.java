@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.disk;
 
+import io.headrace.platform.DaemonThreads;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.util.concurrent.Executors;
@@ -36,11 +37,8 @@ public final class DiskSpaceMonitor implements AutoCloseable {
 
     private final Disk disk;
     private final long maxReserveBytes;
-    private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "disk-watch");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService executor =
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("disk-watch"));
 
     private volatile long freeBytes;
     private volatile long resumeBytes;

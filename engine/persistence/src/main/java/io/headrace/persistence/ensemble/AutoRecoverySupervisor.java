@@ -5,7 +5,7 @@ import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.LogOptions;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.headrace.platform.DaemonThreads;
 import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -36,7 +36,7 @@ final class AutoRecoverySupervisor implements AutoCloseable {
     private static final int BATCH_ENTRIES = 32;
 
     private final ScheduledExecutorService executor =
-            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("auto-recovery", true));
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("auto-recovery"));
     private final BookieOptions options;
     private final String bookie;
     private final BookKeeperMetadata metadata;

@@ -3,7 +3,7 @@ package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookieRecord;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.headrace.platform.DaemonThreads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -41,9 +41,9 @@ final class BookieIntegrityChecker {
     private static final int PRUNE_STEP = 64;
 
     private final ScheduledExecutorService verifyExecutor =
-            Executors.newScheduledThreadPool(2, new DefaultThreadFactory("bookie-verifier", true));
+            Executors.newScheduledThreadPool(2, DaemonThreads.factory("bookie-verifier"));
     private final ScheduledExecutorService recordExecutor =
-            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("bookie-record", true));
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("bookie-record"));
     private final BookKeeperMetadata metadata;
     private final MetadataRollbackCheck rollback;
     private final GuardedLedgerStorage storage;

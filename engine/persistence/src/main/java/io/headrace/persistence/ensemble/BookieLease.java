@@ -2,7 +2,7 @@
 package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.bookkeeper.ZooKeeperSession;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.headrace.platform.DaemonThreads;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
     private static final long CONNECT_TIMEOUT_MILLIS = 30_000;
 
     private final ScheduledExecutorService executor =
-            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("bookie-lease", true));
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("bookie-lease"));
     private final AtomicReference<@Nullable CompletableFuture<Void>> queuedRenewal = new AtomicReference<>();
     private final String incarnation = UUID.randomUUID().toString();
     private final BookieOptions options;

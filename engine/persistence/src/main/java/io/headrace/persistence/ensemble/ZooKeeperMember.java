@@ -2,7 +2,7 @@
 package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.tls.ProcessCertificate;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.headrace.platform.DaemonThreads;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -104,7 +104,7 @@ public final class ZooKeeperMember {
     }
 
     private static void watchForReplacement(InetSocketAddress bound, Consumer<String> onFailure) {
-        var unused = Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("zookeeper-identity", true))
+        var unused = Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("zookeeper-identity"))
                 .scheduleWithFixedDelay(
                         () -> ZooKeeperIdentityCheck.detectReplacement(bound).ifPresent(onFailure),
                         TICK_MILLIS,

@@ -7,6 +7,7 @@ import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.LogStore;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.partition.Loop;
+import io.headrace.platform.DaemonThreads;
 import io.headrace.tiering.DiskPacer;
 import io.headrace.tiering.retained.SharedJournal;
 import io.netty.buffer.ByteBuf;
@@ -92,11 +93,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
                 0,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(),
-                task -> {
-                    Thread thread = new Thread(task, name);
-                    thread.setDaemon(true);
-                    return thread;
-                },
+                DaemonThreads.factory(name),
                 // Discard requests submitted after close; a closed store invokes no callbacks.
                 new ThreadPoolExecutor.DiscardPolicy());
     }

@@ -4,6 +4,7 @@ package io.headrace.persistence.journal;
 import io.headrace.engine.log.Callback;
 import io.headrace.engine.log.Done;
 import io.headrace.engine.log.LogException;
+import io.headrace.platform.DaemonThreads;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ final class JournalWriter {
     private final Consumer<String> onFailure;
     private final ExecutorService syncer;
     private final BlockingQueue<Request> queue = new LinkedBlockingQueue<>();
-    private final Thread thread = new Thread(this::run, "journal-writer");
+    private final Thread thread = DaemonThreads.create("journal-writer", this::run);
 
     // Accessed only on the writer thread.
     private List<Request> started = new ArrayList<>();
@@ -65,7 +66,6 @@ final class JournalWriter {
         this.syncedFile = journal.newestFile();
         this.onRollover = onRollover;
         this.onFailure = onFailure;
-        thread.setDaemon(true);
         thread.start();
     }
 

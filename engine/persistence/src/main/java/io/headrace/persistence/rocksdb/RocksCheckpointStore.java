@@ -6,6 +6,7 @@ import io.headrace.engine.log.CheckpointStore;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.PartitionCheckpoints;
 import io.headrace.engine.partition.Loop;
+import io.headrace.platform.DaemonThreads;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.SyncChunkClient;
 import java.io.IOException;
@@ -20,7 +21,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
@@ -80,12 +80,7 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     }
 
     private static ExecutorService newThreadPool(String name, int count) {
-        AtomicInteger number = new AtomicInteger();
-        return Executors.newFixedThreadPool(count, task -> {
-            Thread thread = new Thread(task, name + "-" + number.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-        });
+        return Executors.newFixedThreadPool(count, DaemonThreads.factory(name));
     }
 
     @Override
