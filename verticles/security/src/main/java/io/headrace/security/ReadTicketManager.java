@@ -2,10 +2,7 @@
 package io.headrace.security;
 
 import com.nimbusds.jose.JOSEException;
-import com.nimbusds.jose.JWSAlgorithm;
-import com.nimbusds.jose.crypto.MACVerifier;
 import com.nimbusds.jwt.JWTClaimsSet;
-import com.nimbusds.jwt.SignedJWT;
 import java.text.ParseException;
 import java.util.Arrays;
 import java.util.function.BooleanSupplier;
@@ -61,7 +58,7 @@ final class ReadTicketManager {
                 .claim(END_CLAIM, end)
                 .build();
         return new ReadTicket(
-                ReadTicket.PREFIX + StoreTokenManager.sign(claims, keys.get().newest()), end);
+                ReadTicket.PREFIX + SignedToken.sign(claims, keys.get().newest()), end);
     }
 
     Principal verify(String ticket) throws LoginFailedException {
@@ -69,16 +66,13 @@ final class ReadTicketManager {
             throw invalid();
         }
         try {
-            SignedJWT token = SignedJWT.parse(ticket.substring(ReadTicket.PREFIX.length()));
-            for (byte[] key : keys.get().keys()) {
-                if (JWSAlgorithm.HS512.equals(token.getHeader().getAlgorithm()) && token.verify(new MACVerifier(key))) {
-                    return holderOf(token.getJWTClaimsSet(), key);
-                }
-            }
+            SignedToken token = SignedToken.verify(ticket.substring(ReadTicket.PREFIX.length()), keys.get())
+                    .orElseThrow(ReadTicketManager::invalid);
+            return holderOf(token.claims(), token.key());
         } catch (ParseException | JOSEException e) {
-            // Rejected below, without the cause, which may quote the ticket.
+            // The cause is omitted, because it may quote the ticket.
+            throw invalid();
         }
-        throw invalid();
     }
 
     private Principal holderOf(JWTClaimsSet claims, byte[] key) throws ParseException, LoginFailedException {

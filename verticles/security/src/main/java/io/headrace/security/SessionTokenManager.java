@@ -2,10 +2,7 @@
 package io.headrace.security;
 
 import com.nimbusds.jose.JOSEException;
-import com.nimbusds.jose.JWSAlgorithm;
-import com.nimbusds.jose.crypto.MACVerifier;
 import com.nimbusds.jwt.JWTClaimsSet;
-import com.nimbusds.jwt.SignedJWT;
 import java.text.ParseException;
 import java.time.Instant;
 import java.util.Date;
@@ -47,13 +44,10 @@ final class SessionTokenManager {
     /** See {@link AccessService#resumeSession}. */
     Optional<SessionToken> resume(String text, long nowMillis) {
         try {
-            SignedJWT token = SignedJWT.parse(text);
-            for (byte[] key : keys.get().keys()) {
-                if (JWSAlgorithm.HS512.equals(token.getHeader().getAlgorithm()) && token.verify(new MACVerifier(key))) {
-                    return resumeVerified(text, token.getJWTClaimsSet(), key, nowMillis);
-                }
-            }
-            return Optional.empty();
+            Optional<SignedToken> token = SignedToken.verify(text, keys.get());
+            return token.isEmpty()
+                    ? Optional.empty()
+                    : resumeVerified(text, token.get().claims(), token.get().key(), nowMillis);
         } catch (ParseException | JOSEException e) {
             return Optional.empty();
         }
@@ -89,6 +83,6 @@ final class SessionTokenManager {
                 .claim(LOGIN_VERSION_CLAIM, user.loginVersion())
                 .claim(END_CLAIM, endMillis)
                 .build();
-        return new SessionToken(id, user, endMillis, StoreTokenManager.sign(claims, key));
+        return new SessionToken(id, user, endMillis, SignedToken.sign(claims, key));
     }
 }

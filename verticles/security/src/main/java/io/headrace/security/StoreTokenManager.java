@@ -2,12 +2,7 @@
 package io.headrace.security;
 
 import com.nimbusds.jose.JOSEException;
-import com.nimbusds.jose.JWSAlgorithm;
-import com.nimbusds.jose.JWSHeader;
-import com.nimbusds.jose.crypto.MACSigner;
-import com.nimbusds.jose.crypto.MACVerifier;
 import com.nimbusds.jwt.JWTClaimsSet;
-import com.nimbusds.jwt.SignedJWT;
 import io.headrace.codecs.name.Names;
 import java.text.ParseException;
 import java.time.Duration;
@@ -39,7 +34,6 @@ final class StoreTokenManager {
     private static final String NODE = "node";
     private static final String CONTROLLER = "controller";
     private static final long NODE_TOKEN_TTL_MILLIS = 60_000;
-    private static final JWSHeader HEADER = new JWSHeader(JWSAlgorithm.HS512);
 
     /** Tolerated clock skew between servers. */
     private static final long LEEWAY_MILLIS = 5_000;
@@ -151,38 +145,18 @@ final class StoreTokenManager {
     }
 
     private String sign(JWTClaimsSet claims) {
-        return sign(claims, keys.get().newest());
-    }
-
-    static String sign(JWTClaimsSet claims, byte[] key) {
-        SignedJWT token = new SignedJWT(HEADER, claims);
-        try {
-            token.sign(new MACSigner(key));
-        } catch (JOSEException e) {
-            throw new IllegalStateException("failed to sign token", e);
-        }
-        return token.serialize();
+        return SignedToken.sign(claims, keys.get().newest());
     }
 
     private JWTClaimsSet verifiedClaims(String text) throws InvalidTokenException {
         try {
-            SignedJWT token = SignedJWT.parse(text);
-            if (!JWSAlgorithm.HS512.equals(token.getHeader().getAlgorithm()) || !hasValidSignature(token)) {
-                throw new InvalidTokenException("token is not signed with any of this server's keys", true);
-            }
-            return token.getJWTClaimsSet();
+            return SignedToken.verify(text, keys.get())
+                    .orElseThrow(
+                            () -> new InvalidTokenException("token is not signed with any of this server's keys", true))
+                    .claims();
         } catch (ParseException | JOSEException e) {
             throw new InvalidTokenException("token is malformed", false);
         }
-    }
-
-    private boolean hasValidSignature(SignedJWT token) throws JOSEException {
-        for (byte[] key : keys.get().keys()) {
-            if (token.verify(new MACVerifier(key))) {
-                return true;
-            }
-        }
-        return false;
     }
 
     private StoreToken fromClaims(JWTClaimsSet claims) throws ParseException {
