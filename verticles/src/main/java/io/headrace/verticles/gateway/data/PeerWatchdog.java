@@ -18,7 +18,12 @@ final class PeerWatchdog {
      * @param isWriteBlocked whether the socket has no room for more data
      * @param isReadDeferred whether the server has stopped reading for lack of its own capacity or quota
      */
-    record Sample(long reads, long writes, boolean isWriteBlocked, boolean isReadDeferred) {}
+    record Sample(long reads, long writes, boolean isWriteBlocked, boolean isReadDeferred) {
+        /** Returns a sample in which only input from the peer counts. */
+        static Sample ofReads(long reads) {
+            return new Sample(reads, 0, false, false);
+        }
+    }
 
     enum Action {
         NONE,
@@ -26,10 +31,18 @@ final class PeerWatchdog {
         EXPIRE
     }
 
+    private final int maxSilentSamples;
     private Sample previous;
     private int silentSamples;
 
+    /** Creates a watchdog that is sampled every {@link #intervalMillis}. */
     PeerWatchdog(Sample initial) {
+        // The silence may have begun one interval before the first silent sample.
+        this(initial, SAMPLES_PER_TIMEOUT - 1);
+    }
+
+    PeerWatchdog(Sample initial, int maxSilentSamples) {
+        this.maxSilentSamples = maxSilentSamples;
         previous = initial;
     }
 
@@ -44,8 +57,7 @@ final class PeerWatchdog {
         boolean isAlive = sample.reads != previous.reads || isDraining || sample.isReadDeferred;
         previous = sample;
         silentSamples = isAlive ? 0 : silentSamples + 1;
-        // The silence may have begun one interval before the first silent sample.
-        if (silentSamples >= SAMPLES_PER_TIMEOUT - 1) {
+        if (silentSamples >= maxSilentSamples) {
             return Action.EXPIRE;
         }
         return isAlive || sample.isWriteBlocked ? Action.NONE : Action.PING;

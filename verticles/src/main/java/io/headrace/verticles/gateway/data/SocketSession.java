@@ -130,7 +130,12 @@ final class SocketSession implements SocketPeer {
     private long anonymousBytes;
     private long authenticationTimer = NO_TIMER;
     private long heartbeatTimer = NO_TIMER;
-    private int idleTicks;
+    private int closingTicks;
+
+    /** The upgrade request, complete messages and accepted pongs. A trickle of bytes does not keep a connection open. */
+    private long peerMessages = 1;
+
+    private final PeerWatchdog keepAlive = new PeerWatchdog(PeerWatchdog.Sample.ofReads(0), MAX_IDLE_TICKS);
     private long reads;
     private long completedWrites;
 
@@ -171,7 +176,7 @@ final class SocketSession implements SocketPeer {
         socket.pongHandler(bytes -> {
             // A peer that holds a reservation must complete its message; pongs do not keep it alive.
             if (reservation == ReservationState.NONE && state == State.OPEN) {
-                idleTicks = 0;
+                peerMessages++;
             }
         });
         Channels.onReceived(channel, bytes -> {
@@ -296,7 +301,6 @@ final class SocketSession implements SocketPeer {
             closeReason = reason;
             frameBytes = 0;
             partialFrameBytes = 0;
-            idleTicks = 0;
             updateFlowControl();
         }
     }
@@ -330,7 +334,7 @@ final class SocketSession implements SocketPeer {
      */
     void tick() {
         if (state != State.OPEN) {
-            if (idleTicks++ < MAX_IDLE_TICKS) {
+            if (closingTicks++ < MAX_IDLE_TICKS) {
                 updateFlowControl();
             } else {
                 Channels.abort(channel);
@@ -340,7 +344,8 @@ final class SocketSession implements SocketPeer {
         if (isFull() || !channel.isWritable()) {
             return;
         }
-        if (input == InputMode.PAUSED || idleTicks++ < MAX_IDLE_TICKS) {
+        if (input == InputMode.PAUSED
+                || keepAlive.onSample(PeerWatchdog.Sample.ofReads(peerMessages)) != PeerWatchdog.Action.EXPIRE) {
             var unused = socket.writePing(Buffer.buffer());
         } else {
             terminate(SocketCloseReason.PING_TIMEOUT);
@@ -380,7 +385,7 @@ final class SocketSession implements SocketPeer {
         if (state != State.OPEN) {
             return;
         }
-        idleTicks = 0;
+        peerMessages++;
         pendingMessages.add(new PendingMessage(parser, bytes));
         updateFlowControl();
     }
