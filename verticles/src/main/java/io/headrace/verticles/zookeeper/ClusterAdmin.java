@@ -19,14 +19,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.apache.bookkeeper.proto.BookieServiceInfoFormat;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
-import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ZKClientConfig;
@@ -62,26 +59,19 @@ public final class ClusterAdmin implements AutoCloseable {
      * @param timeoutMillis the connect timeout
      */
     public static ClusterAdmin connect(String servers, int timeoutMillis) throws InterruptedException {
-        CountDownLatch connected = new CountDownLatch(1);
-        ZooKeeper client;
+        Optional<ZooKeeper> client;
         try {
-            client = new ZooKeeper(servers, timeoutMillis, event -> {
-                if (event.getState() == KeeperState.SyncConnected) {
-                    connected.countDown();
-                }
-            });
+            client = ZooKeeperConnector.connect(servers, timeoutMillis);
         } catch (IOException | IllegalArgumentException e) {
             throw new ClusterException("cannot connect to ZooKeeper at " + servers + ": " + e.getMessage(), e);
         }
-        ClusterAdmin admin = new ClusterAdmin(servers, client);
-        if (!connected.await(timeoutMillis, TimeUnit.MILLISECONDS)) {
-            admin.close();
+        if (client.isEmpty()) {
             throw new ClusterException(
                     "no response from ZooKeeper at " + servers + " within " + timeoutMillis
                             + " ms: check that it is running and that the address is correct; " + tlsHint(),
                     null);
         }
-        return admin;
+        return new ClusterAdmin(servers, client.get());
     }
 
     /** Returns a troubleshooting hint, because a TLS mismatch closes the connection without an error message. */

@@ -7,9 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HexFormat;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import org.apache.zookeeper.Watcher.Event.KeeperState;
+import java.util.Optional;
 import org.apache.zookeeper.ZooKeeper;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,20 +67,9 @@ public final class SessionFile {
 
     private static void closeSession(String servers, int sessionMillis, long id, byte[] password)
             throws IOException, InterruptedException {
-        CountDownLatch responded = new CountDownLatch(1);
-        ZooKeeper previous = new ZooKeeper(
-                servers,
-                sessionMillis,
-                event -> {
-                    if (event.getState() == KeeperState.SyncConnected || event.getState() == KeeperState.Expired) {
-                        responded.countDown();
-                    }
-                },
-                id,
-                password);
-        if (!responded.await(sessionMillis, TimeUnit.MILLISECONDS)) {
-            LOG.debug("Timed out reconnecting to the previous ZooKeeper session");
+        Optional<ZooKeeper> previous = ZooKeeperConnector.resume(servers, sessionMillis, id, password);
+        if (previous.isPresent()) {
+            previous.get().close();
         }
-        previous.close();
     }
 }

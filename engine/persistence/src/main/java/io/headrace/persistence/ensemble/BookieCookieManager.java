@@ -21,7 +21,6 @@ import org.apache.bookkeeper.stats.NullStatsLogger;
 import org.apache.bookkeeper.util.BookKeeperConstants;
 import org.apache.bookkeeper.versioning.Version;
 import org.apache.bookkeeper.versioning.Versioned;
-import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,9 +56,10 @@ final class BookieCookieManager {
      * @throws EnsembleException if the data belongs to another cluster
      */
     void prepare(ZooKeeper zooKeeper) throws Exception {
+        boolean isNewCluster = zooKeeper.exists(BookieSettings.LEDGERS_PATH, false) == null;
         try (MetadataBookieDriver driver = BookieResources.createMetadataDriver(conf, NullStatsLogger.INSTANCE);
                 RegistrationManager registration = driver.createRegistrationManager()) {
-            if (!exists(zooKeeper, "")) {
+            if (isNewCluster) {
                 initCluster(registration);
             }
             Cookie cookie = Cookie.generateCookie(conf)
@@ -99,10 +99,6 @@ final class BookieCookieManager {
             }
         }
         return allPresent;
-    }
-
-    private static boolean exists(ZooKeeper zooKeeper, String path) throws KeeperException, InterruptedException {
-        return zooKeeper.exists(BookieSettings.LEDGERS_PATH + path, false) != null;
     }
 
     /**

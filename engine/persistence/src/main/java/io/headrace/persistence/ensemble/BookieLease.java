@@ -99,8 +99,9 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
             } catch (KeeperException e) {
                 if (millisSince(lastResponse) > CONNECT_TIMEOUT_MILLIS) {
                     throw new EnsembleException(
-                            "failed to acquire the lease of " + bookie + " in ZooKeeper at " + options.zooKeeper()
-                                    + " (" + e.code() + "); check that ZooKeeper is running",
+                            "failed to connect to ZooKeeper at " + options.zooKeeper() + " within "
+                                    + CONNECT_TIMEOUT_MILLIS + " ms (" + e.code()
+                                    + "); check that it is running and that the address is correct",
                             e);
                 }
             }
@@ -110,6 +111,11 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
         isHeld = true;
         var unused = executor.scheduleWithFixedDelay(
                 this::renewWithRetries, 0, self.leaseMillis() / RENEWALS_PER_LEASE, TimeUnit.MILLISECONDS);
+    }
+
+    /** Returns the client of the current session. */
+    ZooKeeper zooKeeper() {
+        return session.client();
     }
 
     /** Returns an operation that fails its transaction if the lease has been revoked. */

@@ -23,8 +23,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.bookkeeper.bookie.BookieException;
 import org.apache.bookkeeper.bookie.ExitCode;
@@ -34,15 +32,12 @@ import org.apache.bookkeeper.proto.BookieServer;
 import org.apache.bookkeeper.server.EmbeddedServer;
 import org.apache.bookkeeper.server.conf.BookieConfiguration;
 import org.apache.bookkeeper.stats.NullStatsProvider;
-import org.apache.zookeeper.Watcher.Event.KeeperState;
-import org.apache.zookeeper.ZooKeeper;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs a bookie in this process. Starting and closing block. */
 public final class BookieMember implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookieMember.class);
-    private static final int CONNECT_TIMEOUT_MILLIS = 30_000;
     private static final String LOCK_FILE = "lock";
     private static final String NAME_FILE = "bookie-name";
     private static final String CORRUPTION_HINT =
@@ -159,17 +154,11 @@ public final class BookieMember implements AutoCloseable {
         ServerConfiguration conf = BookieSettings.of(options);
         conf.setBookieId("bookie-" + readOrCreateName(options.directory()));
         BookieCookieManager cookies = new BookieCookieManager(conf, options.directory());
-        ZooKeeper zooKeeper = connect(options.zooKeeper());
-        BookieLease lease;
-        try {
-            String lock = LockIdentity.of(options.directory().resolve(LOCK_FILE));
-            lease = new BookieLease(options, conf.getBookieId(), lock, onFailure);
-            shutdownActions.push(lease::close);
-            lease.acquire();
-            cookies.prepare(zooKeeper);
-        } finally {
-            zooKeeper.close();
-        }
+        BookieLease lease = new BookieLease(
+                options, conf.getBookieId(), LockIdentity.of(options.directory().resolve(LOCK_FILE)), onFailure);
+        shutdownActions.push(lease::close);
+        lease.acquire();
+        cookies.prepare(lease.zooKeeper());
         BookKeeperMetadata metadata =
                 BookKeeperMetadata.connect(LogOptions.of(options.zooKeeper()).withCertificate(options.certificate()));
         shutdownActions.push(metadata::close);
@@ -199,22 +188,6 @@ public final class BookieMember implements AutoCloseable {
         }
         integrity.start();
         shutdownActions.push(new AutoRecoverySupervisor(options, conf.getBookieId(), metadata)::close);
-    }
-
-    private static ZooKeeper connect(String servers) throws IOException, InterruptedException {
-        CountDownLatch connected = new CountDownLatch(1);
-        ZooKeeper client = new ZooKeeper(servers, CONNECT_TIMEOUT_MILLIS, event -> {
-            if (event.getState() == KeeperState.SyncConnected) {
-                connected.countDown();
-            }
-        });
-        // A newly started ensemble does not serve clients until it has elected a leader.
-        if (!connected.await(CONNECT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
-            client.close();
-            throw new EnsembleException("failed to connect to ZooKeeper at " + servers + " within "
-                    + CONNECT_TIMEOUT_MILLIS + " ms; check that it is running and that the address is correct");
-        }
-        return client;
     }
 
     private static EmbeddedServer build(ServerConfiguration conf, BookieOptions options) throws Exception {
