@@ -10,7 +10,7 @@
   </parent>
   <artifactId>headrace-benchmarks-micro</artifactId>
   <name>Headrace Microbenchmarks</name>
-  <description>Measures codecs, hashes and partitions in isolation. Run with benchmarks/micro/run.</description>
+  <description>Measures codecs, hashes and partitions in isolation. Run with benchmarks/run micro.</description>
 
   <dependencies>
     <dependency>

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
-/** Measures reader group consumers; see benchmarks/consumers. Prints one result per line, as name, tab and value. */
+/** Measures reader group consumers; see benchmarks/run consumers. Prints one result per line, as name, tab and value. */
 public final class ConsumerBenchmark {
 
     private static final String SCOPE = "consumers";

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** Measures a server's startup; see benchmarks/startup. An instance is one server process with a client. */
+/** Measures a server's startup; see benchmarks/run startup. An instance is one server process with a client. */
 public final class StartupBenchmark implements AutoCloseable {
 
     private static final int FILES = 16_384;

@@ -1,6 +1,6 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// The measurements of benchmarks/websocket. The servers take turns, and each starts with an empty directory.
+// The measurements of benchmarks/run websocket. The servers take turns, and each starts with an empty directory.
 
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'

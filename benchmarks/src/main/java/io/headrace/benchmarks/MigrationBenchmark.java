@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Measures stream migration with {@code headrace mirror}. Launched by {@code benchmarks/mirror}. */
+/** Measures stream migration with {@code headrace mirror}. Launched by {@code benchmarks/run mirror}. */
 final class MigrationBenchmark {
     private static final int SEGMENTS = 4;
     private static final int EVENT_BYTES = 10_000;

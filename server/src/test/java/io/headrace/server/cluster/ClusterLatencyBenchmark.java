@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Measures write latency while nodes crash, drain and join. Run by {@code benchmarks/cluster}; prints Markdown table
+ * Measures write latency while nodes crash, drain and join. Run by {@code benchmarks/run failover}; prints Markdown table
  * rows.
  */
 final class ClusterLatencyBenchmark {

@@ -51,7 +51,7 @@ import javax.management.ObjectName;
 /**
  * Benchmarks a partition with a very large number of segments, table keys and writers on one segment. Measures memory
  * usage, recovery time, lookup latency and the impact of checkpoints on appends. The log is in memory, so only the
- * partition is measured. Run by {@code benchmarks/state}; prints Markdown table rows.
+ * partition is measured. Run by {@code benchmarks/run state}; prints Markdown table rows.
  */
 final class LargeStateBenchmark {
     private static final int BATCH = 250;

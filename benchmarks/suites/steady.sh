@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2034
-# The servers and the report of `STEADY=yes benchmarks/run`, which sources this file. It needs about 40 GB of disk space.
+# The servers and the report of `benchmarks/run steady`, which sources this file. It needs about 40 GB of disk space.
 #
 # The measurements are sustained, fixed-rate, deletion, catch-up, parallel-writers, single-append and late-restart.
 #
@@ -67,7 +67,7 @@ steady_intro() {
 # Steady-state comparison with Kafka
 
 This report compares single servers after $FILL GB of writes, while retention deletes the oldest data. The results come from
-\`STEADY=yes benchmarks/run\`. The servers run one after another on one machine, and all sync data to disk before acknowledging it.
+\`benchmarks/run steady\`. The servers run one after another on one machine, and all sync data to disk before acknowledging it.
 
 Each server is started and filled **once**. The rounds ($rounds) repeat each measurement on that server, and the results are their medians.
 They therefore show the variation within a run, but not between runs. Events are 1 KB, and Headrace uses the Pravega client unless stated.

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# The servers and the report of `CLUSTER=yes benchmarks/run`, which sources this file.
+# The servers and the report of `benchmarks/run replication`, which sources this file.
 
 # Copies the HDFS servers that match the distribution's HDFS client.
 fetch_hdfs() {
@@ -86,7 +86,7 @@ replication_intro() {
 # Cluster comparison with Kafka
 
 This report compares three Headrace nodes with three Kafka brokers. Both sync two replicas of each event to disk before acknowledging it.
-All results come from one run of \`CLUSTER=yes benchmarks/run\` ($of_rounds). The configurations take turns, and each starts with
+All results come from one run of \`benchmarks/run replication\` ($of_rounds). The configurations take turns, and each starts with
 empty directories. All processes, including the client, share the CPUs and the disk of one machine, so the results compare the total cost
 of a write. They do not predict the capacity of three machines.
 
