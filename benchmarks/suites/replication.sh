@@ -79,34 +79,12 @@ replication_round() {
   benchmark "Headrace, HDFS" start_cluster_on_hdfs "${workload[@]}"
 }
 
-replication_intro() {
-  local of_rounds="medians of $rounds rounds"
-  [ "$rounds" -gt 1 ] || of_rounds="one round"
+replication_summary() {
   cat <<END
-# Cluster comparison with Kafka
-
-This report compares three Headrace nodes with three Kafka brokers. Both sync two replicas of each event to disk before acknowledging it.
-All results come from one run of \`benchmarks/run replication\` ($of_rounds). The configurations take turns, and each starts with
-empty directories. All processes, including the client, share the CPUs and the disk of one machine, so the results compare the total cost
-of a write. They do not predict the capacity of three machines.
-
 | Throughput relative to Kafka, 1 KB events | Target | Tiering to files | Tiering to HDFS |
 | --- | --- | ---: | ---: |
 | One segment | At least 1.3 | {Headrace: WRITE_1_KB / Kafka, flush: WRITE_1_KB} | {Headrace, HDFS: WRITE_1_KB / Kafka, flush: WRITE_1_KB} |
 | 16 segments | At least 1.0 | {Headrace: WRITE_16_SEGMENTS / Kafka, flush: WRITE_16_SEGMENTS} | {Headrace, HDFS: WRITE_16_SEGMENTS / Kafka, flush: WRITE_16_SEGMENTS} |
-
-[COSTS.md](COSTS.md#replication) analyzes the difference.
-
-| Configuration | Servers | Client |
-| --- | --- | --- |
-| Headrace | Three nodes with 16 \`segments\` partitions, three bookies (\`2/2/2\`) and one ZooKeeper server. Long-term storage is a directory. | Pravega client 0.13.0 |
-| Kafka, flush | Three Kafka 4.4.0 brokers, one of which is the controller, with two replicas, \`min.insync.replicas=2\`, \`flush.messages=1\` and no tiering | Kafka client with \`acks=all\` and a \`batch.size\` of 1 MiB. \`linger.ms\` is 5 for throughput and 0 for latency. |
-| Headrace, HDFS | As "Headrace", but long-term storage is HDFS with a NameNode, two DataNodes and two replicas | Pravega client 0.13.0 |
-
-After a warm-up of 20 s, four writers write to 16 segments (Kafka partitions) for 25 s, and then one writer to one segment for 13 s. Server
-CPU time, disk writes and memory cover both phases and all server processes, including ZooKeeper and HDFS. Once the disk is idle, the client
-writes and reads 1,000 events/s of 100 B for 15 s. Throughput and latency are from the last 10 s of each phase. JIT compilation is not
-complete by then on a small machine, and the page cache is not filled beforehand. [RESULTS.md](RESULTS.md) defines the workloads.
 
 END
 }

@@ -6,11 +6,7 @@
 #   SERVERS=RE  Selects from "Headrace", "Baseline" and "Kafka, flush" (the default), and "Pravega", "Headrace, HDFS" and "Baseline, HDFS".
 #   FILL=N      Gigabytes to write before measuring (default 20). Retention, deletions and catch-up reads scale with it.
 #   WINDOW=N    Seconds per round of a timed measurement (default 8). Warm-up scales with it.
-#
-# If you set any of these or select measurements, the report is saved only with REPORT=yes.
 
-partial=$named${SERVERS:-}${FILL:-}${WINDOW:-}
-[ -z "${REPORT:-}" ] || partial=
 : "${SERVERS:=^(Headrace|Baseline|Kafka, flush)$}" "${FILL:=20}" "${WINDOW:=8}"
 [[ "$FILL $WINDOW" =~ ^[1-9][0-9]*\ [1-9][0-9]*$ ]] || {
   echo "FILL and WINDOW must be positive integers, but are $FILL and $WINDOW" >&2
@@ -56,22 +52,9 @@ steady_run() {
   [ -z "$baseline" ] || distribution=$baseline benchmark "Baseline, HDFS" start_headrace_on_hdfs "${client[@]}" history catch-up
 }
 
-share_of_fill() { # fraction
-  awk "BEGIN { print $FILL * $1 \" GB\" }"
-}
-
-steady_intro() {
-  local kafka="Kafka, flush" commit
-  commit=$([ -z "$baseline" ] || git -C "$BASELINE" rev-parse --short=8 HEAD 2>/dev/null || true)
+steady_summary() {
+  local kafka="Kafka, flush"
   cat <<END
-# Steady-state comparison with Kafka
-
-This report compares single servers after $FILL GB of writes, while retention deletes the oldest data. The results come from
-\`benchmarks/run steady\`. The servers run one after another on one machine, and all sync data to disk before acknowledging it.
-
-Each server is started and filled **once**. The rounds ($rounds) repeat each measurement on that server, and the results are their medians.
-They therefore show the variation within a run, but not between runs. Events are 1 KB, and Headrace uses the Pravega client unless stated.
-
 | Measurement | Target | Headrace | Baseline |
 | --- | --- | ---: | ---: |
 $(
@@ -87,32 +70,6 @@ $(
     target "The same with the reactive client" "At least 1" "@, reactive: STEADY_CATCH_UP / $kafka: STEADY_CATCH_UP"
     target "Server CPU time for catch-up, relative to the baseline" "At most 0.5" "@: STEADY_CATCH_UP_CPU / Baseline: STEADY_CATCH_UP_CPU"
   )
-
-| Configuration | Server |
-| --- | --- |
-| Headrace | Standalone server with default settings, except that it applies retention every $retention_seconds s |
-| Kafka, flush | One Kafka 4.4.0 node with \`flush.messages=1\`. It applies retention every $retention_seconds s and removes deleted files after 1 s instead of 60 s. |
-| Baseline | An earlier build of Headrace${commit:+ (commit $commit)} with the same settings |
-| Pravega | Pravega 0.13.0 with one bookie. It applies retention every minute, its shortest interval, so some deletions miss the measurements. |
-| Headrace, HDFS | Long-term storage is HDFS with one DataNode, and holds only the catch-up stream. Server CPU time includes HDFS. |
-| Baseline, HDFS | The earlier build with the same HDFS setup |
-
-Columns marked "reactive" use this build's reactive client, on the same server after the Pravega client has finished.
-[RESULTS.md](RESULTS.md) lists the client settings and defines single appends and crash recovery, which is measured once.
-
-* **Fill:** The client writes $(share_of_fill 0.1) for catch-up reads, $(share_of_fill 0.125) for each deletion, and the rest to a stream that retains $(share_of_fill 0.5).
-  The throughput of the empty server is measured once, between $(share_of_fill 0.1) and $(share_of_fill 0.35) of the fill.
-* **One segment:** One writer continues the retained stream at full speed, so the server deletes as much as it writes. After a warm-up of
-  $WINDOW s, the rounds follow without a pause. Each reports its mean over $WINDOW s, including any stalls.
-* **16 segments:** The same with four writers, twice the warm-up and a new stream. Retention starts only if that stream reaches $(share_of_fill 0.5).
-* **Write amplification:** Bytes written to the block device, including file system metadata, per byte of event data.
-* **Deferred work:** Write amplification and the CPU time of writes cover the warm-up, all rounds, and the time until the server has
-  neither written nor freed disk space for 3 s. The throughput that includes deferred writes counts the time until the last disk write.
-* **40 MB/s:** One writer continues the retained stream at this rate, while another stream carries 1,000 events/s of 100 B. Their latency
-  runs from the scheduled send time until they are read. Write amplification includes the disk writes for both streams.
-* **Deletion:** The same latency during the $WINDOW s after the request to delete a stream of $(share_of_fill 0.125), without other load. A server may keep
-  some of the freed files for reuse.
-* **Catch-up reads:** One reader reads the oldest stream, timed from its first event. An unmeasured pass first loads the page cache.
 
 END
 }

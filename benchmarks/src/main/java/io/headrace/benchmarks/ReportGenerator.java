@@ -16,9 +16,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Generates a Markdown report and charts from a {@link ResultRecorder} file. Arguments: the results file, the output file and
- * a machine description. Reads the introduction, which may contain {@linkplain #fillPlaceholders placeholders}, from standard
- * input.
+ * Prints Markdown tables from a {@link ResultRecorder} file. Arguments: the results file and a machine description. Reads
+ * a summary, which may contain {@linkplain #fillPlaceholders placeholders}, from standard input.
  */
 public final class ReportGenerator {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{([^:{}]+): (\\w+)(?: / ([^:{}]+): (\\w+))?}");
@@ -38,14 +37,11 @@ public final class ReportGenerator {
                     .computeIfAbsent(Metric.valueOf(fields[1]), metric -> new ArrayList<>())
                     .add(Double.parseDouble(fields[2]));
         }
-        Path page = Path.of(arguments[1]);
         String text = fillPlaceholders(new String(System.in.readAllBytes(), StandardCharsets.UTF_8), columns)
-                + writeCharts(page, columns)
                 + renderTable(columns, (metric, values) -> metric.format(median(values)))
                 + renderRounds(columns)
                 + renderFailures(failures)
-                + String.format(Locale.ROOT, "%nTest machine: %s.%n", arguments[2]);
-        Files.writeString(page, text);
+                + String.format(Locale.ROOT, "%nTest machine: %s.%n", arguments[1]);
         System.out.print(text);
     }
 
@@ -87,29 +83,6 @@ public final class ReportGenerator {
                                 .map(metric::format)
                                 .collect(Collectors.joining(" · ")))
                 : "";
-    }
-
-    /** Writes the charts if the chart directory exists, and returns the Markdown that embeds them. */
-    private static String writeCharts(Path page, Map<String, Map<Metric, List<Double>>> columns) throws IOException {
-        Path directory = page.resolveSibling("charts");
-        StringBuilder rendered = new StringBuilder();
-        if (Files.isDirectory(directory)) {
-            for (Chart chart : Chart.ALL) {
-                Map<String, Map<Metric, Double>> medians = new LinkedHashMap<>();
-                columns.forEach((name, values) -> {
-                    Map<Metric, Double> columnMedians = new EnumMap<>(Metric.class);
-                    values.forEach((metric, all) -> columnMedians.put(metric, median(all)));
-                    medians.put(name, columnMedians);
-                });
-                Files.writeString(directory.resolve(chart.file()), chart.toSvg(medians));
-                rendered.append("![")
-                        .append(chart.title())
-                        .append("](charts/")
-                        .append(chart.file())
-                        .append(")\n\n");
-            }
-        }
-        return rendered.toString();
     }
 
     private static String renderFailures(List<String> failures) {

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 final class ClusterIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterIT.class);
 
-    /** Prefix of the system properties for {@link #survivesRandomFaultCampaign}, which are listed in benchmarks/FAULTS.md. */
+    /** Prefix of the system properties for {@link #survivesRandomFaultCampaign}, which are listed in docs/reference/fault-testing.md. */
     private static final String PROPERTIES = "headrace.faults.";
 
     private static final Path REPORT = Path.of(property("report", "target/faults.md"));

@@ -10,7 +10,7 @@
  * <p>{@code FaultCampaign} adds storage faults ({@code DiskFaults}, {@code SharedStorageFaults}), overlapping faults,
  * HDFS and additional clients. Faults are injected on the test thread; each workload has its own threads.
  * {@code ClusterIT} runs a selection in the long tier, and full campaigns in the soak tier; see
- * benchmarks/FAULTS.md.
+ * docs/reference/fault-testing.md.
  */
 @NullMarked
 package io.headrace.server.cluster;
