@@ -107,6 +107,7 @@
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.12.10</nullaway.version>
     <palantir-format.version>2.80.0</palantir-format.version>
+    <prettier.version>3.10.3</prettier.version>
   </properties>
 
   <dependencyManagement>

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Shared helpers for the AWS tests: an emulator on the first machine, and machines that boot as its instances. Source this file.
+# shellcheck source=docker/tests/steps.sh
 . /source/docker/tests/steps.sh
 emulator=http://10.77.0.1:5000
 export AWS_ENDPOINT_URL=$emulator AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test AWS_DEFAULT_REGION=us-east-1

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Starts Kubernetes with images of the previous and current versions, to test docs/operations/kubernetes.md. Source this file.
+# shellcheck source=docker/tests/kubernetes.sh
 . /source/docker/tests/kubernetes.sh
 dump_logs() {
   kubectl get pods -o wide

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Runs Kubernetes on three machines in separate zones, with the control plane on the first. Source this file.
+# shellcheck source=docker/tests/steps.sh
 . /source/docker/tests/steps.sh
 PATH=$PATH:/cache/kubernetes/bin
 export KUBECONFIG=/shared/kubeconfig

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Shared test helpers. Sourced on the test machine, which has the source tree in /source, the unpacked archive in /images/headrace, the
 # client in /client, and /out for logs and results.
 set -euo pipefail

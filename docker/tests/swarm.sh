@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # Deploys stack.yaml on three hosts and points the client at it. Source this file.
+# shellcheck source=docker/tests/steps.sh
 . /source/docker/tests/steps.sh
 dump_logs() {
   docker service ls
+  # shellcheck disable=SC2046 # one argument per service
   docker service ps --no-trunc $(docker service ls -q)
   for service in zookeeper-1 bookie node; do docker service logs --tail 200 "headrace_$service"; done
 }
