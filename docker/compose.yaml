@@ -87,7 +87,7 @@ services:
     <<: *headrace
     profiles: [cluster]
     command: zookeeper --data zookeeper
-    environment: {HEADRACE_CLUSTER_CERTIFICATE: security/localhost.pem, HEADRACE_JAVA_OPTS: }
+    environment: {HEADRACE_CLUSTER_CERTIFICATE: security/localhost.pem, HEADRACE_JAVA_OPTS}
     depends_on:
       certificates: {condition: service_completed_successfully}
     healthcheck: {test: "bash -c '</dev/tcp/127.0.0.1/2181'", start_interval: 1s, start_period: 1m}
@@ -139,7 +139,8 @@ services:
     depends_on:
       headrace: {condition: service_healthy}
     configs: [{source: prometheus, target: /etc/prometheus/prometheus.yml}]
-    volumes: ["${CONF:-../server/conf}/prometheus-alerts.yml:/etc/prometheus/alerts.yml:ro", "data:/var/lib/headrace:ro"]
+    volumes:
+      ["${CONF:-../server/conf}/prometheus-alerts.yml:/etc/prometheus/alerts.yml:ro", "data:/var/lib/headrace:ro"]
   grafana:
     image: grafana/grafana:11.3.0
     profiles: [observe]

@@ -46,15 +46,42 @@ x-zookeeper: &zookeeper
 services:
   zookeeper-1:
     <<: *zookeeper
-    command: [zookeeper, --data, zookeeper, --id, "1", --host, "${HOST1}", --servers, "1=${HOST1}:2888:3888,2=${HOST2}:2888:3888,3=${HOST3}:2888:3888"]
+    command:
+      - zookeeper
+      - --data
+      - zookeeper
+      - --id
+      - "1"
+      - --host
+      - "${HOST1}"
+      - --servers
+      - "1=${HOST1}:2888:3888,2=${HOST2}:2888:3888,3=${HOST3}:2888:3888"
     deploy: {placement: {constraints: ["node.hostname==${HOST1}"]}, update_config: {order: stop-first}}
   zookeeper-2:
     <<: *zookeeper
-    command: [zookeeper, --data, zookeeper, --id, "2", --host, "${HOST2}", --servers, "1=${HOST1}:2888:3888,2=${HOST2}:2888:3888,3=${HOST3}:2888:3888"]
+    command:
+      - zookeeper
+      - --data
+      - zookeeper
+      - --id
+      - "2"
+      - --host
+      - "${HOST2}"
+      - --servers
+      - "1=${HOST1}:2888:3888,2=${HOST2}:2888:3888,3=${HOST3}:2888:3888"
     deploy: {placement: {constraints: ["node.hostname==${HOST2}"]}, update_config: {order: stop-first}}
   zookeeper-3:
     <<: *zookeeper
-    command: [zookeeper, --data, zookeeper, --id, "3", --host, "${HOST3}", --servers, "1=${HOST1}:2888:3888,2=${HOST2}:2888:3888,3=${HOST3}:2888:3888"]
+    command:
+      - zookeeper
+      - --data
+      - zookeeper
+      - --id
+      - "3"
+      - --host
+      - "${HOST3}"
+      - --servers
+      - "1=${HOST1}:2888:3888,2=${HOST2}:2888:3888,3=${HOST3}:2888:3888"
     deploy: {placement: {constraints: ["node.hostname==${HOST3}"]}, update_config: {order: stop-first}}
 
   bookie:

@@ -16,7 +16,8 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 micromamba create --yes --quiet --prefix "$work/python" --override-channels --channel conda-forge "moto=$version" >/dev/null
 
-seen=$(AWS_DEFAULT_REGION=us-east-1 "$work/python/bin/python" - <<'END'
+seen=$(
+  AWS_DEFAULT_REGION=us-east-1 "$work/python/bin/python" - <<'END'
 import json
 import boto3
 from moto import mock_aws

@@ -9,9 +9,16 @@ AWSTemplateFormatVersion: "2010-09-09"
 Description: A Headrace cluster in three zones, whose disks, names and administrator outlive its instances
 Parameters:
   Vpc: {Type: "AWS::EC2::VPC::Id"}
-  Subnets: {Type: "List<AWS::EC2::Subnet::Id>", Description: "Three subnets in different zones, with access to the AWS APIs"}
-  Zones: {Type: "List<AWS::EC2::AvailabilityZone::Name>", Description: "The availability zones of the subnets, in the same order"}
-  Release: {Type: String, AllowedPattern: "s3://[^/]+/.+\\.tar\\.gz", Description: S3 URL of the release archive with bundled Java for the instance architecture}
+  Subnets:
+    Type: "List<AWS::EC2::Subnet::Id>"
+    Description: "Three subnets in different zones, with access to the AWS APIs"
+  Zones:
+    Type: "List<AWS::EC2::AvailabilityZone::Name>"
+    Description: "The availability zones of the subnets, in the same order"
+  Release:
+    Type: String
+    AllowedPattern: "s3://[^/]+/.+\\.tar\\.gz"
+    Description: S3 URL of the release archive with bundled Java for the instance architecture
   ReleaseSha256: {Type: String, AllowedPattern: "[0-9a-f]{64}", Description: From SHA256SUMS}
   InstanceType: {Type: String, Default: m7i.large}
   Image:
@@ -20,9 +27,13 @@ Parameters:
     Description: Defaults to the latest AMI, so stack updates may replace instances. Append a version (:42) to pin it
   DiskGiB: {Type: Number, Default: 100, MinValue: 20, MaxValue: 16384}
 Rules:
-  ZonesOfSubnets: # rules cannot check the order; an instance reports a mismatch at boot
+  ZonesOfSubnets:
+    # rules cannot check the order; an instance reports a mismatch at boot
     Assertions:
-      - Assert: {"Fn::EachMemberIn": [{"Fn::ValueOfAll": ["AWS::EC2::Subnet::Id", AvailabilityZone]}, {"Fn::RefAll": "AWS::EC2::AvailabilityZone::Name"}]}
+      - Assert:
+          "Fn::EachMemberIn":
+            - {"Fn::ValueOfAll": ["AWS::EC2::Subnet::Id", AvailabilityZone]}
+            - {"Fn::RefAll": "AWS::EC2::AvailabilityZone::Name"}
         AssertDescription: Zones must match the zones of the subnets
 Resources:
   Storage:
@@ -30,8 +41,13 @@ Resources:
     DeletionPolicy: Retain
     UpdateReplacePolicy: Retain
     Properties:
-      PublicAccessBlockConfiguration: {BlockPublicAcls: true, BlockPublicPolicy: true, IgnorePublicAcls: true, RestrictPublicBuckets: true}
-      LifecycleConfiguration: {Rules: [{Id: unfinished, Status: Enabled, AbortIncompleteMultipartUpload: {DaysAfterInitiation: 7}}]}
+      PublicAccessBlockConfiguration:
+        BlockPublicAcls: true
+        BlockPublicPolicy: true
+        IgnorePublicAcls: true
+        RestrictPublicBuckets: true
+      LifecycleConfiguration:
+        Rules: [{Id: unfinished, Status: Enabled, AbortIncompleteMultipartUpload: {DaysAfterInitiation: 7}}]
   Disk1:
     Type: AWS::EC2::Volume
     DeletionPolicy: Snapshot
@@ -62,11 +78,20 @@ Resources:
         - {IpProtocol: tcp, FromPort: 9090, ToPort: 9090, SourceSecurityGroupId: !Ref Clients}
         - {IpProtocol: tcp, FromPort: 12345, ToPort: 12345, SourceSecurityGroupId: !Ref Clients}
         - {IpProtocol: tcp, FromPort: 10081, ToPort: 10081, SourceSecurityGroupId: !Ref Clients}
-  Members: {Type: "AWS::EC2::SecurityGroupIngress", Properties: {GroupId: !GetAtt Server.GroupId, IpProtocol: tcp, FromPort: 0, ToPort: 65535, SourceSecurityGroupId: !GetAtt Server.GroupId}}
+  Members:
+    Type: "AWS::EC2::SecurityGroupIngress"
+    Properties:
+      GroupId: !GetAtt Server.GroupId
+      IpProtocol: tcp
+      FromPort: 0
+      ToPort: 65535
+      SourceSecurityGroupId: !GetAtt Server.GroupId
   Role:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument: {Version: "2012-10-17", Statement: [{Effect: Allow, Principal: {Service: ec2.amazonaws.com}, Action: "sts:AssumeRole"}]}
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement: [{Effect: Allow, Principal: {Service: ec2.amazonaws.com}, Action: "sts:AssumeRole"}]
   Profile: {Type: "AWS::IAM::InstanceProfile", Properties: {Roles: [!Ref Role]}}
   Rights:
     Type: AWS::IAM::Policy
@@ -76,27 +101,61 @@ Resources:
       PolicyDocument:
         Version: "2012-10-17"
         Statement:
-          - {Effect: Allow, Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"], Resource: !Sub "${Storage.Arn}/*"}
+          - Effect: Allow
+            Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"]
+            Resource: !Sub "${Storage.Arn}/*"
           - {Effect: Allow, Action: ["s3:ListBucket", "s3:ListBucketMultipartUploads"], Resource: !GetAtt Storage.Arn}
-          - {Effect: Allow, Action: "s3:GetObject", Resource: !Sub ["arn:${AWS::Partition}:s3:::${Path}", {Path: !Select [1, !Split ["s3://", !Ref Release]]}]}
+          - Effect: Allow
+            Action: "s3:GetObject"
+            Resource: !Sub ["arn:${AWS::Partition}:s3:::${Path}", {Path: !Select [1, !Split ["s3://", !Ref Release]]}]
           - {Effect: Allow, Action: "ec2:DescribeVolumes", Resource: "*"}
-          - {Effect: Allow, Action: "ec2:AttachVolume", Resource: [!Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/${Disk1}", !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/${Disk2}", !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/${Disk3}"]}
+          - Effect: Allow
+            Action: "ec2:AttachVolume"
+            Resource:
+              - !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/${Disk1}"
+              - !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/${Disk2}"
+              - !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/${Disk3}"
           # Allows attaching a spare volume. Replacing a lost one through a stack update would also replace the machines needed for quorum.
-          - {Effect: Allow, Action: "ec2:AttachVolume", Resource: !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/*", Condition: {StringLike: {"aws:ResourceTag/headrace-spare": !Sub "*.${AWS::StackName}.internal"}}}
-          - {Effect: Allow, Action: "ec2:AttachVolume", Resource: !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*", Condition: {StringEquals: {"aws:ResourceTag/headrace": !Ref AWS::StackName}}}
-          - {Effect: Allow, Action: "route53:ChangeResourceRecordSets", Resource: !Sub "arn:${AWS::Partition}:route53:::hostedzone/${Names}"}
-          - {Effect: Allow, Action: ["ssm:PutParameter", "ssm:GetParameter"], Resource: !Sub "arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/headrace/${AWS::StackName}/*"}
-          - {Effect: Allow, Action: "cloudwatch:PutMetricData", Resource: "*", Condition: {StringEquals: {"cloudwatch:namespace": Headrace}}}
-          - {Effect: Allow, Action: "cloudformation:SignalResource", Resource: [!Ref AWS::StackId, !Sub "arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/${AWS::StackName}-*/*"]}
+          - Effect: Allow
+            Action: "ec2:AttachVolume"
+            Resource: !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/*"
+            Condition: {StringLike: {"aws:ResourceTag/headrace-spare": !Sub "*.${AWS::StackName}.internal"}}
+          - Effect: Allow
+            Action: "ec2:AttachVolume"
+            Resource: !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*"
+            Condition: {StringEquals: {"aws:ResourceTag/headrace": !Ref AWS::StackName}}
+          - Effect: Allow
+            Action: "route53:ChangeResourceRecordSets"
+            Resource: !Sub "arn:${AWS::Partition}:route53:::hostedzone/${Names}"
+          - Effect: Allow
+            Action: ["ssm:PutParameter", "ssm:GetParameter"]
+            Resource: !Sub "arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/headrace/${AWS::StackName}/*"
+          - Effect: Allow
+            Action: "cloudwatch:PutMetricData"
+            Resource: "*"
+            Condition: {StringEquals: {"cloudwatch:namespace": Headrace}}
+          - Effect: Allow
+            Action: "cloudformation:SignalResource"
+            Resource:
+              - !Ref AWS::StackId
+              - !Sub "arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/${AWS::StackName}-*/*"
           # Session Manager access. The AWS managed policy would also expose all parameters, including other stacks' passwords.
-          - {Effect: Allow, Action: ["ssm:UpdateInstanceInformation", "ssmmessages:CreateControlChannel", "ssmmessages:CreateDataChannel", "ssmmessages:OpenControlChannel", "ssmmessages:OpenDataChannel"], Resource: "*"}
+          - Effect: Allow
+            Action:
+              - "ssm:UpdateInstanceInformation"
+              - "ssmmessages:CreateControlChannel"
+              - "ssmmessages:CreateDataChannel"
+              - "ssmmessages:OpenControlChannel"
+              - "ssmmessages:OpenDataChannel"
+            Resource: "*"
   Template:
     Type: AWS::EC2::LaunchTemplate
     Properties:
       LaunchTemplateData:
         ImageId: !Ref Image
         InstanceType: !Ref InstanceType
-        BlockDeviceMappings: [{DeviceName: /dev/xvda, Ebs: {Encrypted: true, VolumeType: gp3, VolumeSize: 10, DeleteOnTermination: true}}] # the root volume in Amazon Linux
+        BlockDeviceMappings: # the root volume in Amazon Linux
+          - {DeviceName: /dev/xvda, Ebs: {Encrypted: true, VolumeType: gp3, VolumeSize: 10, DeleteOnTermination: true}}
         IamInstanceProfile: {Arn: !GetAtt Profile.Arn}
         SecurityGroupIds: [!Ref Server]
         MetadataOptions: {HttpTokens: required, HttpPutResponseHopLimit: 1, InstanceMetadataTags: enabled}
@@ -126,40 +185,65 @@ Resources:
             tar -xzf /tmp/headrace.tar.gz -C /opt/headrace --strip-components=1 --no-same-owner
             /opt/headrace/aws/boot cluster "$disk" '${Names}' '${AWS::StackName}' '${Storage}' "$number"
             signal SUCCESS
-  Machine1: # a single-instance group replaces a lost instance; updates wait until the previous machine is ready
+  Machine1:
+    # a single-instance group replaces a lost instance; updates wait until the previous machine is ready
     Type: AWS::AutoScaling::AutoScalingGroup
     DependsOn: Rights
-    UpdatePolicy: {AutoScalingRollingUpdate: {MinInstancesInService: 0, MaxBatchSize: 1, WaitOnResourceSignals: true, PauseTime: PT15M, SuspendProcesses: [HealthCheck, ReplaceUnhealthy, AZRebalance, AlarmNotification, ScheduledActions]}}
+    UpdatePolicy:
+      AutoScalingRollingUpdate:
+        MinInstancesInService: 0
+        MaxBatchSize: 1
+        WaitOnResourceSignals: true
+        PauseTime: PT15M
+        SuspendProcesses: [HealthCheck, ReplaceUnhealthy, AZRebalance, AlarmNotification, ScheduledActions]
     Properties:
       MinSize: "0"
       MaxSize: "1"
       DesiredCapacity: "1"
       VPCZoneIdentifier: [!Select [0, !Ref Subnets]]
       LaunchTemplate: {LaunchTemplateId: !Ref Template, Version: !GetAtt Template.LatestVersionNumber}
-      Tags: [{Key: headrace, Value: !Ref AWS::StackName, PropagateAtLaunch: true}, {Key: headrace-number, Value: "1", PropagateAtLaunch: true}]
+      Tags:
+        - {Key: headrace, Value: !Ref AWS::StackName, PropagateAtLaunch: true}
+        - {Key: headrace-number, Value: "1", PropagateAtLaunch: true}
   Machine2:
     Type: AWS::AutoScaling::AutoScalingGroup
     DependsOn: Machine1
-    UpdatePolicy: {AutoScalingRollingUpdate: {MinInstancesInService: 0, MaxBatchSize: 1, WaitOnResourceSignals: true, PauseTime: PT15M, SuspendProcesses: [HealthCheck, ReplaceUnhealthy, AZRebalance, AlarmNotification, ScheduledActions]}}
+    UpdatePolicy:
+      AutoScalingRollingUpdate:
+        MinInstancesInService: 0
+        MaxBatchSize: 1
+        WaitOnResourceSignals: true
+        PauseTime: PT15M
+        SuspendProcesses: [HealthCheck, ReplaceUnhealthy, AZRebalance, AlarmNotification, ScheduledActions]
     Properties:
       MinSize: "0"
       MaxSize: "1"
       DesiredCapacity: "1"
       VPCZoneIdentifier: [!Select [1, !Ref Subnets]]
       LaunchTemplate: {LaunchTemplateId: !Ref Template, Version: !GetAtt Template.LatestVersionNumber}
-      Tags: [{Key: headrace, Value: !Ref AWS::StackName, PropagateAtLaunch: true}, {Key: headrace-number, Value: "2", PropagateAtLaunch: true}]
+      Tags:
+        - {Key: headrace, Value: !Ref AWS::StackName, PropagateAtLaunch: true}
+        - {Key: headrace-number, Value: "2", PropagateAtLaunch: true}
   Machine3:
     Type: AWS::AutoScaling::AutoScalingGroup
     DependsOn: Machine2
     CreationPolicy: {ResourceSignal: {Count: 1, Timeout: PT15M}}
-    UpdatePolicy: {AutoScalingRollingUpdate: {MinInstancesInService: 0, MaxBatchSize: 1, WaitOnResourceSignals: true, PauseTime: PT15M, SuspendProcesses: [HealthCheck, ReplaceUnhealthy, AZRebalance, AlarmNotification, ScheduledActions]}}
+    UpdatePolicy:
+      AutoScalingRollingUpdate:
+        MinInstancesInService: 0
+        MaxBatchSize: 1
+        WaitOnResourceSignals: true
+        PauseTime: PT15M
+        SuspendProcesses: [HealthCheck, ReplaceUnhealthy, AZRebalance, AlarmNotification, ScheduledActions]
     Properties:
       MinSize: "0"
       MaxSize: "1"
       DesiredCapacity: "1"
       VPCZoneIdentifier: [!Select [2, !Ref Subnets]]
       LaunchTemplate: {LaunchTemplateId: !Ref Template, Version: !GetAtt Template.LatestVersionNumber}
-      Tags: [{Key: headrace, Value: !Ref AWS::StackName, PropagateAtLaunch: true}, {Key: headrace-number, Value: "3", PropagateAtLaunch: true}]
+      Tags:
+        - {Key: headrace, Value: !Ref AWS::StackName, PropagateAtLaunch: true}
+        - {Key: headrace-number, Value: "3", PropagateAtLaunch: true}
   Alarms: {Type: "AWS::SNS::Topic"}
   NotReady1:
     Type: AWS::CloudWatch::Alarm
@@ -207,14 +291,27 @@ Resources:
       TreatMissingData: breaching
       AlarmActions: [!Ref Alarms]
 Outputs:
-  Controller: {Value: !Sub "tls://one.${AWS::StackName}.internal:9090", Description: "Hosts two and three also work. The Pravega client accepts one address, other clients a list"}
+  Controller:
+    Value: !Sub "tls://one.${AWS::StackName}.internal:9090"
+    Description: "Hosts two and three also work. The Pravega client accepts one address, other clients a list"
   ClientGroup: {Value: !Ref Clients, Description: Add client applications to this security group}
-  Alarms: {Value: !Ref Alarms, Description: SNS topic notified when a machine is not ready, Export: {Name: !Sub "${AWS::StackName}-alarms"}}
-  Bucket: {Value: !Ref Storage, Description: "Long-term storage, certificates and accounts. Retained when the stack is deleted"}
-  Disks: {Value: !Sub "${Disk1},${Disk2},${Disk3}", Description: Data volumes. Snapshots are retained when the stack is deleted}
-  Administrator: {Value: !Sub "/headrace/${AWS::StackName}", Description: Parameter Store path of the admin password and CA certificate}
+  Alarms:
+    Value: !Ref Alarms
+    Description: SNS topic notified when a machine is not ready
+    Export: {Name: !Sub "${AWS::StackName}-alarms"}
+  Bucket:
+    Value: !Ref Storage
+    Description: "Long-term storage, certificates and accounts. Retained when the stack is deleted"
+  Disks:
+    Value: !Sub "${Disk1},${Disk2},${Disk3}"
+    Description: Data volumes. Snapshots are retained when the stack is deleted
+  Administrator:
+    Value: !Sub "/headrace/${AWS::StackName}"
+    Description: Parameter Store path of the admin password and CA certificate
   # For machine.yaml. The version is not exported, because an export cannot change while it is in use.
-  TemplateVersion: {Value: !GetAtt Template.LatestVersionNumber, Description: Launch template version for additional machines}
+  TemplateVersion:
+    Value: !GetAtt Template.LatestVersionNumber
+    Description: Launch template version for additional machines
   Template: {Value: !Ref Template, Export: {Name: !Sub "${AWS::StackName}-template"}}
   Subnet1: {Value: !Select [0, !Ref Subnets], Export: {Name: !Sub "${AWS::StackName}-subnet-one"}}
   Subnet2: {Value: !Select [1, !Ref Subnets], Export: {Name: !Sub "${AWS::StackName}-subnet-two"}}

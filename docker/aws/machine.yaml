@@ -6,10 +6,22 @@
 AWSTemplateFormatVersion: "2010-09-09"
 Description: An additional machine for a Headrace cluster
 Parameters:
-  Cluster: {Type: String, Description: Name of the cluster's stack. The name of this stack must start with it and a hyphen}
-  Beside: {Type: String, AllowedValues: [one, two, three], Description: The original machine whose zone and subnet to use. Must not be changed}
-  Index: {Type: Number, MinValue: 1, MaxValue: 33, Description: A number that no other additional machine in that zone has. Must not be changed}
-  TemplateVersion: {Type: String, AllowedPattern: "[0-9]+", Description: The TemplateVersion output of the cluster's stack}
+  Cluster:
+    Type: String
+    Description: Name of the cluster's stack. The name of this stack must start with it and a hyphen
+  Beside:
+    Type: String
+    AllowedValues: [one, two, three]
+    Description: The original machine whose zone and subnet to use. Must not be changed
+  Index:
+    Type: Number
+    MinValue: 1
+    MaxValue: 33
+    Description: A number that no other additional machine in that zone has. Must not be changed
+  TemplateVersion:
+    Type: String
+    AllowedPattern: "[0-9]+"
+    Description: The TemplateVersion output of the cluster's stack
   DiskGiB: {Type: Number, Default: 100, MinValue: 20, MaxValue: 16384}
 Resources:
   Disk:
@@ -27,7 +39,13 @@ Resources:
     Type: AWS::AutoScaling::AutoScalingGroup
     DependsOn: Disk
     CreationPolicy: {ResourceSignal: {Count: 1, Timeout: PT15M}}
-    UpdatePolicy: {AutoScalingRollingUpdate: {MinInstancesInService: 0, MaxBatchSize: 1, WaitOnResourceSignals: true, PauseTime: PT15M, SuspendProcesses: [HealthCheck, ReplaceUnhealthy, AZRebalance, AlarmNotification, ScheduledActions]}}
+    UpdatePolicy:
+      AutoScalingRollingUpdate:
+        MinInstancesInService: 0
+        MaxBatchSize: 1
+        WaitOnResourceSignals: true
+        PauseTime: PT15M
+        SuspendProcesses: [HealthCheck, ReplaceUnhealthy, AZRebalance, AlarmNotification, ScheduledActions]
     Properties:
       MinSize: "0"
       MaxSize: "1"
@@ -54,4 +72,7 @@ Resources:
       TreatMissingData: breaching
       AlarmActions: [{"Fn::ImportValue": !Sub "${Cluster}-alarms"}]
 Outputs:
-  Name: {Value: !Sub "${Beside}-${Index}.${Cluster}.internal", Description: Host name. The export prevents duplicates, Export: {Name: !Sub "${Cluster}-machine-${Beside}-${Index}"}}
+  Name:
+    Value: !Sub "${Beside}-${Index}.${Cluster}.internal"
+    Description: Host name. The export prevents duplicates
+    Export: {Name: !Sub "${Cluster}-machine-${Beside}-${Index}"}

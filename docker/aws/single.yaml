@@ -10,7 +10,10 @@ Parameters:
   Vpc: {Type: "AWS::EC2::VPC::Id"}
   Subnet: {Type: "AWS::EC2::Subnet::Id", Description: A subnet with access to the AWS APIs}
   Zone: {Type: "AWS::EC2::AvailabilityZone::Name", Description: The availability zone of the subnet}
-  Release: {Type: String, AllowedPattern: "s3://[^/]+/.+\\.tar\\.gz", Description: S3 URL of the release archive with bundled Java for the instance architecture}
+  Release:
+    Type: String
+    AllowedPattern: "s3://[^/]+/.+\\.tar\\.gz"
+    Description: S3 URL of the release archive with bundled Java for the instance architecture
   ReleaseSha256: {Type: String, AllowedPattern: "[0-9a-f]{64}", Description: From SHA256SUMS}
   InstanceType: {Type: String, Default: m7i.large}
   Image:
@@ -31,7 +34,10 @@ Parameters:
 Rules:
   ZoneOfSubnet:
     Assertions:
-      - Assert: {"Fn::EachMemberIn": [{"Fn::ValueOfAll": ["AWS::EC2::Subnet::Id", AvailabilityZone]}, {"Fn::RefAll": "AWS::EC2::AvailabilityZone::Name"}]}
+      - Assert:
+          "Fn::EachMemberIn":
+            - {"Fn::ValueOfAll": ["AWS::EC2::Subnet::Id", AvailabilityZone]}
+            - {"Fn::RefAll": "AWS::EC2::AvailabilityZone::Name"}
         AssertDescription: Zone must match the zone of the subnet
   WholeBackup:
     RuleCondition: !Not [!Equals [!Ref Snapshot, ""]]
@@ -47,8 +53,13 @@ Resources:
     DeletionPolicy: Retain
     UpdateReplacePolicy: Retain
     Properties:
-      PublicAccessBlockConfiguration: {BlockPublicAcls: true, BlockPublicPolicy: true, IgnorePublicAcls: true, RestrictPublicBuckets: true}
-      LifecycleConfiguration: {Rules: [{Id: unfinished, Status: Enabled, AbortIncompleteMultipartUpload: {DaysAfterInitiation: 7}}]}
+      PublicAccessBlockConfiguration:
+        BlockPublicAcls: true
+        BlockPublicPolicy: true
+        IgnorePublicAcls: true
+        RestrictPublicBuckets: true
+      LifecycleConfiguration:
+        Rules: [{Id: unfinished, Status: Enabled, AbortIncompleteMultipartUpload: {DaysAfterInitiation: 7}}]
   Disk:
     Type: AWS::EC2::Volume
     DeletionPolicy: Snapshot
@@ -78,7 +89,9 @@ Resources:
   Role:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument: {Version: "2012-10-17", Statement: [{Effect: Allow, Principal: {Service: ec2.amazonaws.com}, Action: "sts:AssumeRole"}]}
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement: [{Effect: Allow, Principal: {Service: ec2.amazonaws.com}, Action: "sts:AssumeRole"}]
   Profile: {Type: "AWS::IAM::InstanceProfile", Properties: {Roles: [!Ref Role]}}
   Rights:
     Type: AWS::IAM::Policy
@@ -88,25 +101,49 @@ Resources:
       PolicyDocument:
         Version: "2012-10-17"
         Statement:
-          - {Effect: Allow, Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"], Resource: !Sub "${Storage.Arn}/*"}
+          - Effect: Allow
+            Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"]
+            Resource: !Sub "${Storage.Arn}/*"
           - {Effect: Allow, Action: ["s3:ListBucket", "s3:ListBucketMultipartUploads"], Resource: !GetAtt Storage.Arn}
-          - {Effect: Allow, Action: "s3:GetObject", Resource: !Sub ["arn:${AWS::Partition}:s3:::${Path}", {Path: !Select [1, !Split ["s3://", !Ref Release]]}]}
+          - Effect: Allow
+            Action: "s3:GetObject"
+            Resource: !Sub ["arn:${AWS::Partition}:s3:::${Path}", {Path: !Select [1, !Split ["s3://", !Ref Release]]}]
           - {Effect: Allow, Action: "ec2:DescribeVolumes", Resource: "*"}
-          - {Effect: Allow, Action: "ec2:AttachVolume", Resource: !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/${Disk}"}
-          - {Effect: Allow, Action: "ec2:AttachVolume", Resource: !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*", Condition: {StringEquals: {"aws:ResourceTag/headrace": !Ref AWS::StackName}}}
-          - {Effect: Allow, Action: "route53:ChangeResourceRecordSets", Resource: !Sub "arn:${AWS::Partition}:route53:::hostedzone/${Names}"}
-          - {Effect: Allow, Action: "ssm:PutParameter", Resource: !Sub "arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/headrace/${AWS::StackName}/*"}
-          - {Effect: Allow, Action: "cloudwatch:PutMetricData", Resource: "*", Condition: {StringEquals: {"cloudwatch:namespace": Headrace}}}
+          - Effect: Allow
+            Action: "ec2:AttachVolume"
+            Resource: !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:volume/${Disk}"
+          - Effect: Allow
+            Action: "ec2:AttachVolume"
+            Resource: !Sub "arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*"
+            Condition: {StringEquals: {"aws:ResourceTag/headrace": !Ref AWS::StackName}}
+          - Effect: Allow
+            Action: "route53:ChangeResourceRecordSets"
+            Resource: !Sub "arn:${AWS::Partition}:route53:::hostedzone/${Names}"
+          - Effect: Allow
+            Action: "ssm:PutParameter"
+            Resource: !Sub "arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/headrace/${AWS::StackName}/*"
+          - Effect: Allow
+            Action: "cloudwatch:PutMetricData"
+            Resource: "*"
+            Condition: {StringEquals: {"cloudwatch:namespace": Headrace}}
           - {Effect: Allow, Action: "cloudformation:SignalResource", Resource: !Ref AWS::StackId}
           # Session Manager access. The AWS managed policy would also expose all parameters, including other stacks' passwords.
-          - {Effect: Allow, Action: ["ssm:UpdateInstanceInformation", "ssmmessages:CreateControlChannel", "ssmmessages:CreateDataChannel", "ssmmessages:OpenControlChannel", "ssmmessages:OpenDataChannel"], Resource: "*"}
+          - Effect: Allow
+            Action:
+              - "ssm:UpdateInstanceInformation"
+              - "ssmmessages:CreateControlChannel"
+              - "ssmmessages:CreateDataChannel"
+              - "ssmmessages:OpenControlChannel"
+              - "ssmmessages:OpenDataChannel"
+            Resource: "*"
   Template:
     Type: AWS::EC2::LaunchTemplate
     Properties:
       LaunchTemplateData:
         ImageId: !Ref Image
         InstanceType: !Ref InstanceType
-        BlockDeviceMappings: [{DeviceName: /dev/xvda, Ebs: {Encrypted: true, VolumeType: gp3, VolumeSize: 10, DeleteOnTermination: true}}] # the root volume in Amazon Linux
+        BlockDeviceMappings: # the root volume in Amazon Linux
+          - {DeviceName: /dev/xvda, Ebs: {Encrypted: true, VolumeType: gp3, VolumeSize: 10, DeleteOnTermination: true}}
         IamInstanceProfile: {Arn: !GetAtt Profile.Arn}
         SecurityGroupIds: [!Ref Server]
         MetadataOptions: {HttpTokens: required, HttpPutResponseHopLimit: 1}
@@ -129,11 +166,18 @@ Resources:
               signal SUCCESS
             # With the 3,000 IOPS of gp3, reading smaller appends in place would not reach the throughput of the volume.
             - Tier2: !If [OnDisk, "--write-once-kib 64", !Sub "--tier2 's3://${Storage}/data?region=${AWS::Region}'"]
-  Group: # a single-instance group replaces a lost instance; updates stop the old instance first
+  Group:
+    # a single-instance group replaces a lost instance; updates stop the old instance first
     Type: AWS::AutoScaling::AutoScalingGroup
     DependsOn: Rights
     CreationPolicy: {ResourceSignal: {Count: 1, Timeout: PT15M}}
-    UpdatePolicy: {AutoScalingRollingUpdate: {MinInstancesInService: 0, MaxBatchSize: 1, WaitOnResourceSignals: true, PauseTime: PT15M, SuspendProcesses: [HealthCheck, ReplaceUnhealthy, AZRebalance, AlarmNotification, ScheduledActions]}}
+    UpdatePolicy:
+      AutoScalingRollingUpdate:
+        MinInstancesInService: 0
+        MaxBatchSize: 1
+        WaitOnResourceSignals: true
+        PauseTime: PT15M
+        SuspendProcesses: [HealthCheck, ReplaceUnhealthy, AZRebalance, AlarmNotification, ScheduledActions]
     Properties:
       MinSize: "0"
       MaxSize: "1"
@@ -161,7 +205,9 @@ Resources:
     Type: AWS::IAM::Role
     Condition: OnDisk
     Properties:
-      AssumeRolePolicyDocument: {Version: "2012-10-17", Statement: [{Effect: Allow, Principal: {Service: dlm.amazonaws.com}, Action: "sts:AssumeRole"}]}
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement: [{Effect: Allow, Principal: {Service: dlm.amazonaws.com}, Action: "sts:AssumeRole"}]
       ManagedPolicyArns: [!Sub "arn:${AWS::Partition}:iam::aws:policy/service-role/AWSDataLifecycleManagerServiceRole"]
   Snapshots:
     Type: AWS::DLM::LifecyclePolicy
@@ -173,11 +219,17 @@ Resources:
       PolicyDetails:
         ResourceTypes: [VOLUME]
         TargetTags: [{Key: headrace-disk, Value: !Ref AWS::StackName}]
-        Schedules: [{Name: daily, CreateRule: {Interval: 24, IntervalUnit: HOURS, Times: ["03:00"]}, RetainRule: {Count: 7}, CopyTags: true}]
+        Schedules:
+          - Name: daily
+            CreateRule: {Interval: 24, IntervalUnit: HOURS, Times: ["03:00"]}
+            RetainRule: {Count: 7}
+            CopyTags: true
 Outputs:
   Controller: {Value: !Sub "tls://one.${AWS::StackName}.internal:9090"}
   ClientGroup: {Value: !Ref Clients, Description: Add client applications to this security group}
   Alarms: {Value: !Ref Alarms, Description: SNS topic notified when the server is not ready}
   Bucket: {Value: !Ref Storage, Description: "Long-term storage. Retained when the stack is deleted"}
   Disk: {Value: !Ref Disk, Description: Data volume. Snapshots are retained when the stack is deleted}
-  Administrator: {Value: !Sub "/headrace/${AWS::StackName}", Description: Parameter Store path of the admin password and CA certificate}
+  Administrator:
+    Value: !Sub "/headrace/${AWS::StackName}"
+    Description: Parameter Store path of the admin password and CA certificate

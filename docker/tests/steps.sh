@@ -32,7 +32,11 @@ dump_logs() { :; }
 await() {
   local end=$((SECONDS + 600)) tenths=0
   until "$@" >/tmp/await.log 2>&1; do
-    [ $SECONDS -lt $end ] || { echo "timed out waiting for: $*"; cat /tmp/await.log; return 1; }
+    [ $SECONDS -lt $end ] || {
+      echo "timed out waiting for: $*"
+      cat /tmp/await.log
+      return 1
+    }
     sleep 0.$((tenths < 5 ? ++tenths : 5))
   done
 }
@@ -104,7 +108,10 @@ start_writer() {
 }
 stop_writer() {
   touch /tmp/until
-  wait $writer || { tail -n 50 /out/writer.log; return 1; }
+  wait $writer || {
+    tail -n 50 /out/writer.log
+    return 1
+  }
   cat /out/writer.log >>/out/writers.log # the next writer overwrites the log; keep it for diagnosing slow writes
   next=$((first + $(sed -n 's/^wrote \([0-9]*\) .*/\1/p' /out/writer.log)))
   slowest=$(sed -n 's/.*slowest in //p' /out/writer.log)
@@ -143,7 +150,10 @@ with zipfile.ZipFile(sys.argv[1]) as jar, zipfile.ZipFile("/root/jar", "w", zipf
 os.replace("/root/jar", sys.argv[1])
 END
   eval "$(sed -n 's/^# In the unpacked archive without Java: //p' docker/Dockerfile)" >/out/build.log 2>&1 ||
-    { tail -n 40 /out/build.log; return 1; }
+    {
+      tail -n 40 /out/build.log
+      return 1
+    }
 )
 
 # Loads the headrace image, which is built once for all tests.

@@ -28,13 +28,16 @@ export const options = {
 const BUNDLED_PACKAGES = ['preact', 'uplot']
 
 async function licences() {
-  const texts = await Promise.all(BUNDLED_PACKAGES.map(async name => {
-    const { version, homepage } = JSON.parse(await readFile(new URL(`node_modules/${name}/package.json`, home)))
-    const text = await readFile(new URL(`node_modules/${name}/LICENSE`, home), 'utf8')
-    return `${name} ${version}${homepage ? `, ${homepage}` : ''}\n\n${text.trim()}\n`
-  }))
-  return ['The Headrace console is licensed under the Apache License, Version 2.0. It contains:\n', ...texts]
-    .join('\n----------------------------------------\n\n')
+  const texts = await Promise.all(
+    BUNDLED_PACKAGES.map(async name => {
+      const { version, homepage } = JSON.parse(await readFile(new URL(`node_modules/${name}/package.json`, home)))
+      const text = await readFile(new URL(`node_modules/${name}/LICENSE`, home), 'utf8')
+      return `${name} ${version}${homepage ? `, ${homepage}` : ''}\n\n${text.trim()}\n`
+    })
+  )
+  return ['The Headrace console is licensed under the Apache License, Version 2.0. It contains:\n', ...texts].join(
+    '\n----------------------------------------\n\n'
+  )
 }
 
 export async function buildTo(directory) {
@@ -46,6 +49,8 @@ export async function buildTo(directory) {
 }
 
 if (process.argv[1] === new URL(import.meta.url).pathname) {
-  const target = process.argv[2] ? new URL(`file://${process.argv[2]}/`) : new URL('../src/main/resources/io/headrace/verticles/gateway/console/', home)
+  const target = process.argv[2]
+    ? new URL(`file://${process.argv[2]}/`)
+    : new URL('../src/main/resources/io/headrace/verticles/gateway/console/', home)
   await buildTo(target)
 }

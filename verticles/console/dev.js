@@ -38,7 +38,9 @@ async function handle(incoming, response) {
   incoming.pipe(call)
 }
 
-createServer((incoming, response) => handle(incoming, response).catch(error => response.writeHead(500).end(String(error))))
+createServer((incoming, response) =>
+  handle(incoming, response).catch(error => response.writeHead(500).end(String(error)))
+)
   .on('upgrade', (incoming, socket) => {
     const call = forward(incoming)
     call.on('upgrade', (from, other, head) => {

@@ -31,24 +31,38 @@ async function fanOut(server, subscribers, segments) {
   await server.create(stream, segments)
   const sockets = []
   while (sockets.length < subscribers) {
-    sockets.push(...await Promise.all(Array.from({ length: Math.min(100, subscribers) }, () => server.subscribe(stream))))
+    sockets.push(
+      ...(await Promise.all(Array.from({ length: Math.min(100, subscribers) }, () => server.subscribe(stream))))
+    )
   }
   let delivered = 0
-  sockets.forEach(socket => socket.on('message', message => { delivered += countEvents(message) }))
+  sockets.forEach(socket =>
+    socket.on('message', message => {
+      delivered += countEvents(message)
+    })
+  )
   const publisher = await server.publisher(stream, () => {})
-  const sample = () => ({ delivered, cpu: cpuMicros(server), bytes: sockets.reduce((sum, socket) => sum + socket._socket.bytesRead, 0) })
+  const sample = () => ({
+    delivered,
+    cpu: cpuMicros(server),
+    bytes: sockets.reduce((sum, socket) => sum + socket._socket.bytesRead, 0)
+  })
   return {
     async run(rate, millis) {
       const before = sample()
       const start = performance.now()
       let sent = 0
       for (let elapsed = 0; elapsed < millis; elapsed = performance.now() - start) {
-        for (; sent < elapsed * rate / 1000; sent++) publisher.publish(1)
+        for (; sent < (elapsed * rate) / 1000; sent++) publisher.publish(1)
         await sleep(1)
       }
       const after = sample()
       const count = after.delivered - before.delivered
-      return { cpu: (after.cpu - before.cpu) / count, bytes: (after.bytes - before.bytes) / count, percent: 100 * count / (sent * subscribers) }
+      return {
+        cpu: (after.cpu - before.cpu) / count,
+        bytes: (after.bytes - before.bytes) / count,
+        percent: (100 * count) / (sent * subscribers)
+      }
     },
     close: () => [publisher.socket, ...sockets].forEach(socket => socket.terminate())
   }
@@ -93,7 +107,9 @@ async function measureDelivery(server, record) {
 async function measureTenThousand(server, record) {
   const crowd = await fanOut(server, 10_000, 4)
   let result
-  crowd.run(5, 2 * MEASURE_MILLIS).then(finished => { result = finished })
+  crowd.run(5, 2 * MEASURE_MILLIS).then(finished => {
+    result = finished
+  })
   let slowest = 0
   while (!result) {
     const { stdout } = await promisify(execFile)('curl', ['-sfo', '/dev/null', '-w', '%{time_total}', server.health])
@@ -110,7 +126,7 @@ const data = `${work}/data`
 const servers = {
   Headrace: () => startHeadrace(home, data, 2),
   'NATS JetStream': () => startNats(data),
-  ...baseline && { Baseline: () => startHeadrace(baseline, data, 1) }
+  ...(baseline && { Baseline: () => startHeadrace(baseline, data, 1) })
 }
 const results = {}
 process.setMaxListeners(0)
@@ -120,7 +136,7 @@ for (let round = 0; round < rounds; round++) {
     const record = (measurement, value) => {
       console.error(`${name}: ${measurement}: ${value}`)
       results[measurement] ??= {}
-      results[measurement][name] = [...results[measurement][name] ?? [], value].sort((a, b) => a - b)
+      results[measurement][name] = [...(results[measurement][name] ?? []), value].sort((a, b) => a - b)
     }
     const server = await start()
     await measurePublishing(server, record)
@@ -133,7 +149,8 @@ for (let round = 0; round < rounds; round++) {
 }
 
 const format = value => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
-const cell = values => values ? `${format(values[(values.length - 1) >> 1])} (${format(values[0])}–${format(values.at(-1))})` : ''
+const cell = values =>
+  values ? `${format(values[(values.length - 1) >> 1])} (${format(values[0])}–${format(values.at(-1))})` : ''
 const names = Object.keys(servers)
 console.log(`| Measurement | ${names.join(' | ')} |\n|---|${'---:|'.repeat(names.length)}`)
 for (const [measurement, byServer] of Object.entries(results)) {

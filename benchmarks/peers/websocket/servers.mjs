@@ -54,11 +54,17 @@ function request(socket, message, expected) {
 
 /** @param version the subprotocol version; servers without version 2 cannot publish batches either */
 export async function startHeadrace(home, data, version) {
-  const { child, address } = await launch(`${home}/headrace`,
-    ['standalone', '--data', data, '--controller-port', '0', '--store-port', '0', '--http-port', '0'], /READY .*"http":"([^"]+)"/)
+  const { child, address } = await launch(
+    `${home}/headrace`,
+    ['standalone', '--data', data, '--controller-port', '0', '--store-port', '0', '--http-port', '0'],
+    /READY .*"http":"([^"]+)"/
+  )
   async function post(path, body) {
-    const response = await fetch(`http://${address}/v1/${path}`,
-      { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) })
+    const response = await fetch(`http://${address}/v1/${path}`, {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body: JSON.stringify(body)
+    })
     if (!response.ok) throw new Error(await response.text())
   }
   const connect = () => open(`ws://${address}/v1/socket`, `headrace.json.v${version}`)
@@ -66,8 +72,14 @@ export async function startHeadrace(home, data, version) {
   return {
     child,
     health: `http://${address}/health/ready`,
-    create: (streamName, minSegments) => post('scopes/bench/streams', { streamName, scalingPolicy: { type: 'FIXED_NUM_SEGMENTS', minSegments } }),
-    subscribe: async name => request(await connect(), JSON.stringify({ op: 'subscribe', id: 's', stream: `bench/${name}`, permits: 1e9 }), 'subscribed'),
+    create: (streamName, minSegments) =>
+      post('scopes/bench/streams', { streamName, scalingPolicy: { type: 'FIXED_NUM_SEGMENTS', minSegments } }),
+    subscribe: async name =>
+      request(
+        await connect(),
+        JSON.stringify({ op: 'subscribe', id: 's', stream: `bench/${name}`, permits: 1e9 }),
+        'subscribed'
+      ),
     async publisher(name, onAcknowledged) {
       const socket = await connect()
       const start = `{"op":"publish","id":"p","stream":"bench/${name}",`
@@ -90,7 +102,10 @@ export async function startHeadrace(home, data, version) {
 }
 
 export async function startNats(data) {
-  writeFileSync(`${data}.conf`, `listen: "127.0.0.1:-1"\njetstream { store_dir: "${data}" }\nwebsocket { listen: "127.0.0.1:-1", no_tls: true }`)
+  writeFileSync(
+    `${data}.conf`,
+    `listen: "127.0.0.1:-1"\njetstream { store_dir: "${data}" }\nwebsocket { listen: "127.0.0.1:-1", no_tls: true }`
+  )
   const { child, address } = await launch('nats-server', ['-c', `${data}.conf`], /(ws:\/\/\S+)[^]*Server is ready/)
   const pub = (subject, reply, body) => `PUB ${subject} ${reply} ${body.length}\r\n${body}\r\n`
   let inboxes = 0
@@ -108,8 +123,11 @@ export async function startNats(data) {
   return {
     child,
     create: async name => (await call(`STREAM.CREATE.${name}`, () => ({ name, storage: 'file' }))).terminate(),
-    subscribe: name => call(`CONSUMER.CREATE.${name}`,
-      inbox => ({ stream_name: name, config: { deliver_subject: inbox, deliver_policy: 'new', ack_policy: 'none' } })),
+    subscribe: name =>
+      call(`CONSUMER.CREATE.${name}`, inbox => ({
+        stream_name: name,
+        config: { deliver_subject: inbox, deliver_policy: 'new', ack_policy: 'none' }
+      })),
     async publisher(name, onAcknowledged) {
       const { socket, inbox } = await connect()
       socket.on('message', message => onAcknowledged(occurrences(message, '"seq"')))

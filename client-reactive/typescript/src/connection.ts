@@ -55,7 +55,7 @@ function socketUrl(address: string, heartbeatSeconds: number): URL {
 export class Connection {
   readonly #urls: URL[]
   readonly #options: ConstructorParameters<typeof Session>[1]
-  readonly #channels = new Map<Channel, { id: string, backoff: Backoff }>()
+  readonly #channels = new Map<Channel, { id: string; backoff: Backoff }>()
   readonly #routes = new Map<string, Channel>()
   readonly #backoff = new Backoff()
   #session?: Session
@@ -118,8 +118,9 @@ export class Connection {
   /** Moves all channels to the next gateway, or fails them if a new socket would not help. */
   reconnect(error: HeadraceError): void {
     this.#session?.close()
-    const isUnauthenticated = error.status === 401
-      && (typeof this.#options.token !== 'function' || ++this.#rejectedTokens >= MAX_REJECTED_TOKENS)
+    const isUnauthenticated =
+      error.status === 401 &&
+      (typeof this.#options.token !== 'function' || ++this.#rejectedTokens >= MAX_REJECTED_TOKENS)
     if (isUnauthenticated || FATAL_STATUSES.includes(error.status)) {
       this.#channels.forEach((_, channel) => this.#fail(channel, error))
       return

@@ -9,7 +9,7 @@ const RADIX = 36
 /** A position that the client advances itself, because events do not carry one. */
 export class Cursor {
   /** The entries of the text form by segment ID, in ascending order. */
-  readonly #entries = new Map<number, { label: string, offset: string }>()
+  readonly #entries = new Map<number, { label: string; offset: string }>()
   readonly #check: string
 
   constructor(text: string) {
@@ -39,6 +39,8 @@ export class Cursor {
   }
 
   toString(): string {
-    return PREFIX + Array.from(this.#entries.values(), ({ label, offset }) => `${label}${offset}.`).join('') + this.#check
+    return (
+      PREFIX + Array.from(this.#entries.values(), ({ label, offset }) => `${label}${offset}.`).join('') + this.#check
+    )
   }
 }

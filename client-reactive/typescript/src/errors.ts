@@ -5,7 +5,11 @@ export class HeadraceError extends Error {
   override readonly name = 'HeadraceError'
 
   /** @param status the equivalent HTTP status, or 0 if the connection was lost or closed */
-  constructor(readonly status: number, message: string, options?: ErrorOptions) {
+  constructor(
+    readonly status: number,
+    message: string,
+    options?: ErrorOptions
+  ) {
     super(message, options)
   }
 }

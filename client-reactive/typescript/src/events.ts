@@ -45,7 +45,7 @@ export function bytesOf({ text, base64 }: Envelope | Header): Uint8Array | null 
 }
 
 /** Encodes an event at once, so that a resend is unaffected by later changes to the object. */
-export function encode(event: Publishable): { json: string, size: number } {
+export function encode(event: Publishable): { json: string; size: number } {
   const fields: Exclude<Publishable, string> = typeof event === 'string' ? { text: event } : event
   const { text, bytes, tombstone, key, keyBase64, timestamp, headers } = fields
   if ([text, bytes, fields.base64, tombstone || undefined].filter(value => value !== undefined).length !== 1) {

@@ -37,10 +37,14 @@ const MAX_ERROR_CHARACTERS = 1000
 
 /** Yields this reader's share of a group's events, at least once. Rejoins under the same name after a failure. */
 export class GroupReader extends Reader<Delivery> {
-  readonly #request: { op: string, group: string } & JoinOptions
+  readonly #request: { op: string; group: string } & JoinOptions
   #buffer: Delivery[] = []
 
-  constructor(connection: Connection, group: string, { prefetch, signal, reader = randomName(), ...fields }: JoinOptions) {
+  constructor(
+    connection: Connection,
+    group: string,
+    { prefetch, signal, reader = randomName(), ...fields }: JoinOptions
+  ) {
     super(connection, { prefetch, signal })
     this.#request = { ...fields, op: 'join', group, reader }
     this.start()
@@ -69,7 +73,7 @@ export class GroupReader extends Reader<Delivery> {
       }
     }
     return {
-      ...event as Delivery,
+      ...(event as Delivery),
       ack: () => answer('ack'),
       nack: error => answer('nack', String(error || 'processing failed').slice(0, MAX_ERROR_CHARACTERS))
     }

@@ -85,11 +85,20 @@ export class Producer {
       this.#inFlight = 0
     },
     onFailure: error => this.#fail(error),
-    onClose: () => this.#fail(new HeadraceError(0, 'the client was closed; await Producer.close() first to store all events'))
+    onClose: () =>
+      this.#fail(new HeadraceError(0, 'the client was closed; await Producer.close() first to store all events'))
   }
 
-  constructor(private readonly connection: Connection, private readonly stream: string, private readonly options: ProducerOptions) {
-    const { id = randomName(), maxMessageBytes = 1 << 20, maxPendingBytes = Math.max(8 << 20, maxMessageBytes) } = options
+  constructor(
+    private readonly connection: Connection,
+    private readonly stream: string,
+    private readonly options: ProducerOptions
+  ) {
+    const {
+      id = randomName(),
+      maxMessageBytes = 1 << 20,
+      maxPendingBytes = Math.max(8 << 20, maxMessageBytes)
+    } = options
     this.id = id
     this.#maxEventBytes = requireRange('maxMessageBytes', maxMessageBytes, 4096, 2 ** 30) - REQUEST_OVERHEAD
     this.#maxPendingBytes = requireRange('maxPendingBytes', maxPendingBytes, maxMessageBytes, 2 ** 30)
@@ -147,16 +156,21 @@ export class Producer {
     this.connection.detach(this.#channel)
   }
 
-  #add({ json, size }: { json: string, size: number }): Batch {
+  #add({ json, size }: { json: string; size: number }): Batch {
     if (this.#failure || this.#isClosing) {
       throw this.#failure ?? new HeadraceError(0, 'the producer is closed')
     }
     if (size > this.#maxEventBytes) {
-      throw new HeadraceError(413,
-        `the event takes ${size} bytes as JSON, but the limit is ${this.#maxEventBytes}; raise maxMessageBytes and http-message-kib`)
+      throw new HeadraceError(
+        413,
+        `the event takes ${size} bytes as JSON, but the limit is ${this.#maxEventBytes}; raise maxMessageBytes and http-message-kib`
+      )
     }
     if (this.#pendingBytes + size > this.#maxPendingBytes) {
-      throw new HeadraceError(429, `${this.#pendingBytes} bytes are unacknowledged; await earlier events or use publishAll`)
+      throw new HeadraceError(
+        429,
+        `${this.#pendingBytes} bytes are unacknowledged; await earlier events or use publishAll`
+      )
     }
     let batch = this.#batches.at(-1)
     if (!batch || !this.#hasRoom(batch, size)) {
@@ -172,9 +186,11 @@ export class Producer {
 
   #hasRoom(batch: Batch, size: number): boolean {
     const commas = batch.events.length
-    return batch.sequence === undefined
-      && batch.events.length < MAX_BATCH_EVENTS
-      && batch.size + commas + size <= Math.min(MAX_BATCH_BYTES, this.#maxEventBytes)
+    return (
+      batch.sequence === undefined &&
+      batch.events.length < MAX_BATCH_EVENTS &&
+      batch.size + commas + size <= Math.min(MAX_BATCH_BYTES, this.#maxEventBytes)
+    )
   }
 
   #send(): void {
@@ -188,7 +204,13 @@ export class Producer {
         this.#nextSequence += batch.events.length
       }
       batch.response = undefined
-      const fields = JSON.stringify({ op: 'publish', id: this.#idOf(batch), stream: this.stream, producer: this.id, sequence: batch.sequence })
+      const fields = JSON.stringify({
+        op: 'publish',
+        id: this.#idOf(batch),
+        stream: this.stream,
+        producer: this.id,
+        sequence: batch.sequence
+      })
       this.connection.send(`${fields.slice(0, -1)},"events":[${batch.events.join(',')}]}`)
     }
   }
@@ -202,7 +224,10 @@ export class Producer {
     if (batch) {
       batch.response = message
       this.#settle()
-    } else if (message.op === 'producer' || (this.options.replay && this.#nextSequence === undefined && 'last' in message)) {
+    } else if (
+      message.op === 'producer' ||
+      (this.options.replay && this.#nextSequence === undefined && 'last' in message)
+    ) {
       this.#nextSequence = message.last + 1
       this.#initialSequence.resolve(message.last)
     } else if (message.op === 'error') {

@@ -14,4 +14,5 @@ export interface Message {
 export const errorOf = (message: Message) => new HeadraceError(message.status, message.detail)
 
 /** Returns a unique name. `crypto.randomUUID` is not available to pages served over plain HTTP. */
-export const randomName = () => `js-${Array.from(crypto.getRandomValues(new Uint32Array(4)), part => part.toString(36)).join('-')}`
+export const randomName = () =>
+  `js-${Array.from(crypto.getRandomValues(new Uint32Array(4)), part => part.toString(36)).join('-')}`

@@ -40,7 +40,10 @@ export abstract class Reader<T> implements AsyncIterableIterator<T> {
     onClose: () => this.close()
   }
 
-  protected constructor(protected readonly connection: Connection, { prefetch = 256, signal }: ReaderOptions) {
+  protected constructor(
+    protected readonly connection: Connection,
+    { prefetch = 256, signal }: ReaderOptions
+  ) {
     this.#prefetch = requireRange('prefetch', prefetch, 1, 10_000)
     this.#signal = signal
   }

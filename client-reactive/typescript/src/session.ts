@@ -45,7 +45,10 @@ export class Session {
     }, options.heartbeatSeconds * 1000)
     // The token comes first, because the server allows little time to authenticate.
     this.#fetchToken()
-      .then(token => this.#open(token), error => this.#lose(error))
+      .then(
+        token => this.#open(token),
+        error => this.#lose(error)
+      )
       .catch(cause => this.#lose(new HeadraceError(400, `cannot connect to ${url.host}: ${cause}`, { cause })))
   }
 
@@ -68,7 +71,7 @@ export class Session {
     }
     const socket: WebSocket = new this.options.WebSocket(this.url.href, SUBPROTOCOL)
     this.#socket = socket
-    socket.onopen = () => token === undefined ? this.#becomeReady() : this.#authenticate(token)
+    socket.onopen = () => (token === undefined ? this.#becomeReady() : this.#authenticate(token))
     socket.onmessage = ({ data }) => {
       try {
         this.#receive(JSON.parse(data))
@@ -77,10 +80,20 @@ export class Session {
         this.#lose(new HeadraceError(400, `cannot process a message from ${this.url.host}: ${cause}`, { cause }))
       }
     }
-    socket.onerror = () => this.#lose(new HeadraceError(0,
-      `connection to ${this.url.host} failed; check the address, its certificate and the http-origins setting`))
-    socket.onclose = ({ code, reason }) => this.#lose(new HeadraceError(CLOSE_STATUSES[code] ?? 0,
-      `connection to ${this.url.host} closed with code ${code}${reason ? `: ${reason}` : ''}`))
+    socket.onerror = () =>
+      this.#lose(
+        new HeadraceError(
+          0,
+          `connection to ${this.url.host} failed; check the address, its certificate and the http-origins setting`
+        )
+      )
+    socket.onclose = ({ code, reason }) =>
+      this.#lose(
+        new HeadraceError(
+          CLOSE_STATUSES[code] ?? 0,
+          `connection to ${this.url.host} closed with code ${code}${reason ? `: ${reason}` : ''}`
+        )
+      )
   }
 
   #authenticate(token?: string): void {
@@ -121,7 +134,10 @@ export class Session {
   }
 
   #renew(): void {
-    this.#fetchToken().then(token => this.#authenticate(token), error => this.#retryRenewal(error))
+    this.#fetchToken().then(
+      token => this.#authenticate(token),
+      error => this.#retryRenewal(error)
+    )
   }
 
   /** Keeps the socket, because the previous token is still valid. */

@@ -28,7 +28,11 @@ export class Subscription extends Reader<StreamEvent> {
   #cursor?: Cursor
   #onCaughtUp?: () => void
 
-  constructor(connection: Connection, private readonly stream: string, private readonly options: SubscribeOptions) {
+  constructor(
+    connection: Connection,
+    private readonly stream: string,
+    private readonly options: SubscribeOptions
+  ) {
     super(connection, options)
     this.#onCaughtUp = options.onCaughtUp
     this.start()
@@ -41,7 +45,15 @@ export class Subscription extends Reader<StreamEvent> {
 
   protected request() {
     const { key, keyBase64, header } = this.options
-    return { op: 'subscribe', stream: this.stream, from: this.position, key, keyBase64, header, caughtUp: !!this.#onCaughtUp }
+    return {
+      op: 'subscribe',
+      stream: this.stream,
+      from: this.position,
+      key,
+      keyBase64,
+      header,
+      caughtUp: !!this.#onCaughtUp
+    }
   }
 
   protected override receive(message: Message): void {

@@ -17,12 +17,22 @@ test('alternates between gateways and backs off until a heartbeat arrives', asyn
     }
     socket.drop(code)
   }
-  assert.deepEqual(sockets.map(socket => socket.createdAt), [0, 250, 750, 1750, 2000])
+  assert.deepEqual(
+    sockets.map(socket => socket.createdAt),
+    [0, 250, 750, 1750, 2000]
+  )
   assert.equal(sockets[1].url, 'wss://b/base/v1/socket?heartbeat=10')
   assert.equal(sockets[2].url, 'wss://a/v1/socket?heartbeat=10')
 })
 
-for (const [code, status] of [[1002, 400], [1003, 400], [1007, 400], [1008, 403], [1009, 413], [4401, 401]]) {
+for (const [code, status] of [
+  [1002, 400],
+  [1003, 400],
+  [1007, 400],
+  [1008, 403],
+  [1009, 413],
+  [4401, 401]
+]) {
   test(`fails on close code ${code} and leaves no timer`, async t => {
     const { client, accept, timers } = fixture(t, { token: 'fixed' })
     const events = client.subscribe('s/t')
@@ -45,14 +55,22 @@ test('replaces a socket when its heartbeats stop', async t => {
 
 test('authenticates first and renews on the same socket despite a failing token function', async t => {
   let calls = 0
-  const { client, accept, until } = fixture(t, { token: () => ++calls === 2 ? Promise.reject(new Error()) : `t${calls}` })
+  const { client, accept, until } = fixture(t, {
+    token: () => (++calls === 2 ? Promise.reject(new Error()) : `t${calls}`)
+  })
   client.subscribe('s/t')
   const socket = await accept()
-  assert.deepEqual(socket.sent.map(message => message.token), ['t1'])
+  assert.deepEqual(
+    socket.sent.map(message => message.token),
+    ['t1']
+  )
   socket.reply('authenticated', { expires: 8000 })
   assert.equal(await until(() => socket.last.token === 't3'), 4250)
   socket.reply('authenticated')
-  assert.deepEqual(socket.sent.map(message => message.op), ['authenticate', 'subscribe', 'authenticate'])
+  assert.deepEqual(
+    socket.sent.map(message => message.op),
+    ['authenticate', 'subscribe', 'authenticate']
+  )
   socket.drop(4401)
   assert.equal((await accept()).last.token, 't4')
 })
@@ -61,7 +79,7 @@ test('gives up after three rejected tokens', async t => {
   const { client, accept } = fixture(t, { token: () => 'bad' })
   const events = client.subscribe('s/t')
   for (let i = 0; i < 3; i++) {
-    (await accept()).reply('error', { status: 401 })
+    ;(await accept()).reply('error', { status: 401 })
   }
   await assert.rejects(events.next(), { status: 401 })
 })

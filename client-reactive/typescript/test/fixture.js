@@ -76,5 +76,10 @@ export function fixture(t, options) {
     return socket
   }
 
-  return { client: new HeadraceClient(['https://a', 'https://b/base/'], { WebSocket: FakeSocket, ...options }), accept, until, timers }
+  return {
+    client: new HeadraceClient(['https://a', 'https://b/base/'], { WebSocket: FakeSocket, ...options }),
+    accept,
+    until,
+    timers
+  }
 }

@@ -21,7 +21,10 @@ test('batches events and continues the stored sequence', async t => {
     producer.publish({ bytes: Uint8Array.of(255) })
   }
   assert.equal(await producer.initialSequence(), 7)
-  assert.deepEqual(ranges(socket), [[8, 1000], [1008, 1]])
+  assert.deepEqual(ranges(socket), [
+    [8, 1000],
+    [1008, 1]
+  ])
   assert.deepEqual(socket.last.events, [{ base64: '/w==' }])
 })
 
@@ -38,7 +41,13 @@ test('resends only unacknowledged batches, unchanged', async t => {
   producer.publish(event)
   const closed = producer.close()
   const next = await accept()
-  assert.deepEqual(next.sent.map(({ sequence, events }) => [sequence, events]), [[2, [{ text: 'a' }]], [3, [{ text: 'b' }]]])
+  assert.deepEqual(
+    next.sent.map(({ sequence, events }) => [sequence, events]),
+    [
+      [2, [{ text: 'a' }]],
+      [3, [{ text: 'b' }]]
+    ]
+  )
   next.sent.forEach(({ id }) => next.reply('published', { id }))
   await closed
   assert.ok(next.isClosed)
@@ -53,16 +62,22 @@ test('retries when a gap is reported before the transient failure that caused it
   socket.reply('error', { status: 409 })
   socket.reply('error', { status: 503, id: socket.sent[0].id })
   await until(() => socket.sent.length === 4)
-  assert.deepEqual(ranges(socket).slice(2), [[1, 1], [2, 1]])
+  assert.deepEqual(ranges(socket).slice(2), [
+    [1, 1],
+    [2, 1]
+  ])
 })
 
-for (const [id, conflicts] of [['named', 1], [undefined, 2]]) {
+for (const [id, conflicts] of [
+  ['named', 1],
+  [undefined, 2]
+]) {
   test(`${id ?? 'anonymous'} producer fails at conflict ${conflicts} after a reconnect`, async t => {
     const { producer, socket, accept } = await started(t, { id })
     const stored = producer.publish('a')
     socket.drop()
     for (let i = 0; i < conflicts; i++) {
-      (await accept()).reply('error', { status: 409 })
+      ;(await accept()).reply('error', { status: 409 })
     }
     await assert.rejects(stored, { status: 409 })
     await assert.rejects(producer.publish('b'), { status: 409 })
@@ -80,7 +95,11 @@ test('pauses the source at the byte limit and rejects what does not fit', async 
   await assert.rejects(producer.publish({ value: 1 }), TypeError)
   socket.reply('published', { id: socket.sent[0].id })
   await settle()
-  assert.deepEqual(ranges(socket), [[1, 1], [2, 1], [3, 1]])
+  assert.deepEqual(ranges(socket), [
+    [1, 1],
+    [2, 1],
+    [3, 1]
+  ])
 })
 
 test('fails the earlier of two producers with the same ID on one client', async t => {
@@ -88,7 +107,10 @@ test('fails the earlier of two producers with the same ID on one client', async 
   client.producer('s/t', { id: 'p' })
   const stored = producer.publish('a').catch(error => error.status)
   await settle()
-  assert.deepEqual(socket.sent.map(({ op }) => op), ['producer'])
+  assert.deepEqual(
+    socket.sent.map(({ op }) => op),
+    ['producer']
+  )
   assert.equal(await stored, 409)
 })
 

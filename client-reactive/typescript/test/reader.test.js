@@ -48,9 +48,15 @@ test('grants permits only for events that were taken', async t => {
   const { events, socket } = await subscribed(t, { prefetch: 4 })
   socket.reply('events', { events: [0, 10, 20, 30].map(offset => event(0, offset)) })
   await events.next()
-  assert.deepEqual(socket.sent.map(message => message.permits), [4])
+  assert.deepEqual(
+    socket.sent.map(message => message.permits),
+    [4]
+  )
   await events.next()
-  assert.deepEqual(socket.sent.map(message => message.permits), [4, 2])
+  assert.deepEqual(
+    socket.sent.map(message => message.permits),
+    [4, 2]
+  )
 })
 
 test('reports catching up and failure after the earlier events', async t => {
@@ -102,5 +108,8 @@ test('group reader that is closed while joining leaves afterwards', async t => {
   const { client, socket } = await subscribed(t)
   client.join('s/g').close()
   socket.reply('joined')
-  assert.deepEqual(socket.sent.map(message => message.op), ['subscribe', 'join', 'unsubscribe', 'unsubscribe'])
+  assert.deepEqual(
+    socket.sent.map(message => message.op),
+    ['subscribe', 'join', 'unsubscribe', 'unsubscribe']
+  )
 })

@@ -7,7 +7,10 @@ import { useEffect, useState } from 'preact/hooks'
 const read = () => {
   const [path, query = ''] = location.hash.replace(/^#?\/?/, '').split('?')
   return {
-    parts: path.split('/').filter(part => part).map(decodeURIComponent),
+    parts: path
+      .split('/')
+      .filter(part => part)
+      .map(decodeURIComponent),
     query: Object.fromEntries(new URLSearchParams(query))
   }
 }
@@ -17,7 +20,9 @@ export function address(parts, query = {}) {
   return `#/${parts.map(encodeURIComponent).join('/')}${given.length > 0 ? `?${new URLSearchParams(given)}` : ''}`
 }
 
-export const go = (parts, query) => { location.hash = address(parts, query) }
+export const go = (parts, query) => {
+  location.hash = address(parts, query)
+}
 
 /** Updates the current view's query parameters without adding a browser history entry. */
 export function choose(changes) {

@@ -39,14 +39,17 @@ export function avro(schema) {
       return read
     }
     switch (type.type) {
-      case 'record': case 'error': {
+      case 'record':
+      case 'error': {
         const fields = []
         const read = define(input => Object.fromEntries(fields.map(([field, of]) => [field, of(input)])))
         type.fields.forEach(field => fields.push([field.name, compile(field.type, own)]))
         return read
       }
-      case 'enum': return define(input => type.symbols[input.int()])
-      case 'fixed': return define(input => hex(input.take(type.size)))
+      case 'enum':
+        return define(input => type.symbols[input.int()])
+      case 'fixed':
+        return define(input => hex(input.take(type.size)))
       case 'array': {
         const of = compile(type.items, own)
         return input => input.blocks(() => of(input))
@@ -55,7 +58,8 @@ export function avro(schema) {
         const of = compile(type.values, own)
         return input => Object.fromEntries(input.blocks(() => [input.string(), of(input)]))
       }
-      default: return compile(type.type, own)
+      default:
+        return compile(type.type, own)
     }
   }
 
@@ -99,13 +103,29 @@ class Input {
     return Number.isSafeInteger(number) ? number : signed.toString()
   }
 
-  int() { return Number(this.long()) }
-  null() { return null }
-  boolean() { return this.take(1)[0] === 1 }
-  float() { this.take(4); return this.view.getFloat32(this.at - 4, true) }
-  double() { this.take(8); return this.view.getFloat64(this.at - 8, true) }
-  bytes() { return hex(this.take(this.int())) }
-  string() { return new TextDecoder().decode(this.take(this.int())) }
+  int() {
+    return Number(this.long())
+  }
+  null() {
+    return null
+  }
+  boolean() {
+    return this.take(1)[0] === 1
+  }
+  float() {
+    this.take(4)
+    return this.view.getFloat32(this.at - 4, true)
+  }
+  double() {
+    this.take(8)
+    return this.view.getFloat64(this.at - 8, true)
+  }
+  bytes() {
+    return hex(this.take(this.int()))
+  }
+  string() {
+    return new TextDecoder().decode(this.take(this.int()))
+  }
 
   blocks(element) {
     const all = []

@@ -34,11 +34,18 @@ function explainDecision({ reason, because, load, targetRate }, limits) {
   if (window) {
     return `the load was ${count(load[window])} ${load.unit} for ${seconds(limits?.[window].windowSeconds ?? 0)}; the split threshold is ${count(times * targetRate)}`
   }
-  return reason === 'LOW' ? `the load was ${count(load.longest)} ${load.unit} or less per segment; the merge threshold is ${count(targetRate / 2)}` : because
+  return reason === 'LOW'
+    ? `the load was ${count(load.longest)} ${load.unit} or less per segment; the merge threshold is ${count(targetRate / 2)}`
+    : because
 }
 
 function reason(removed, added, at, { limits, decisions }) {
-  const made = decisions.findLast(one => ['split', 'merge'].includes(one.decision) && removed.some(lifetime => lifetime.segment === one.segment) && one.epoch < added[0].epoch)
+  const made = decisions.findLast(
+    one =>
+      ['split', 'merge'].includes(one.decision) &&
+      removed.some(lifetime => lifetime.segment === one.segment) &&
+      one.epoch < added[0].epoch
+  )
   if (made) {
     return explainDecision(made, limits)
   }
@@ -49,7 +56,8 @@ function reason(removed, added, at, { limits, decisions }) {
 export function changes(epochs, state) {
   const found = []
   for (let i = 1; i < epochs.length; i++) {
-    const named = epoch => epoch.segments.map(one => ({ segment: nameOf(one), epoch: one.epoch, low: one.keyStart, high: one.keyEnd }))
+    const named = epoch =>
+      epoch.segments.map(one => ({ segment: nameOf(one), epoch: one.epoch, low: one.keyStart, high: one.keyEnd }))
     const before = named(epochs[i - 1])
     const after = named(epochs[i])
     const isIn = list => one => list.some(other => other.segment === one.segment)
@@ -82,8 +90,13 @@ export function changes(epochs, state) {
   return found.reverse()
 }
 
-const list = names => names.map(short).join(', ').replace(/, (\S+)$/, ' and $1')
+const list = names =>
+  names
+    .map(short)
+    .join(', ')
+    .replace(/, (\S+)$/, ' and $1')
 
-export const describeChange = ({ kind, from, to }) => kind === 'split'
-  ? `${from.length === 1 ? 'Segment' : 'Segments'} ${list(from)} split into ${list(to)}`
-  : `Segments ${list(from)} merged into ${list(to)}`
+export const describeChange = ({ kind, from, to }) =>
+  kind === 'split'
+    ? `${from.length === 1 ? 'Segment' : 'Segments'} ${list(from)} split into ${list(to)}`
+    : `Segments ${list(from)} merged into ${list(to)}`

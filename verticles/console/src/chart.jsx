@@ -15,7 +15,12 @@ const clock = (plot, values) => values.map(value => formatTime(value * 1000, val
 function options(element, lines, format) {
   const style = getComputedStyle(element)
   const colour = name => style.getPropertyValue(name)
-  const axis = { stroke: colour('--quiet'), grid: { stroke: colour('--edge'), width: 1 }, ticks: { show: false }, font: '12px system-ui, sans-serif' }
+  const axis = {
+    stroke: colour('--quiet'),
+    grid: { stroke: colour('--edge'), width: 1 },
+    ticks: { show: false },
+    font: '12px system-ui, sans-serif'
+  }
   return {
     width: element.clientWidth,
     height: HEIGHT,
@@ -26,13 +31,16 @@ function options(element, lines, format) {
       { ...axis, values: clock, grid: { show: false }, space: 70, size: 24 },
       { ...axis, values: (plot, values) => values.map(value => format(value)), size: 62, space: 36 }
     ],
-    series: [{}, ...lines.map((line, i) => ({
-      stroke: colour(i === 0 ? '--accent' : '--second'),
-      fill: i === 0 ? colour('--accent-faint') : undefined,
-      dash: i > 1 ? [4, 4] : undefined,
-      width: 1.5,
-      points: { show: false }
-    }))]
+    series: [
+      {},
+      ...lines.map((line, i) => ({
+        stroke: colour(i === 0 ? '--accent' : '--second'),
+        fill: i === 0 ? colour('--accent-faint') : undefined,
+        dash: i > 1 ? [4, 4] : undefined,
+        width: 1.5,
+        points: { show: false }
+      }))
+    ]
   }
 }
 
@@ -69,10 +77,14 @@ export function Chart({ title, times, lines, format }) {
     const own = element.current
     const createPlot = () => {
       plot.current?.destroy()
-      plot.current = new uPlot({
-        ...options(own, lines, format),
-        hooks: { setCursor: [({ cursor, data: [all] }) => showStatusRef.current(cursor.idx ?? all.length - 1)] }
-      }, latest.current, own)
+      plot.current = new uPlot(
+        {
+          ...options(own, lines, format),
+          hooks: { setCursor: [({ cursor, data: [all] }) => showStatusRef.current(cursor.idx ?? all.length - 1)] }
+        },
+        latest.current,
+        own
+      )
     }
     createPlot()
     const observer = new ResizeObserver(() => plot.current?.setSize({ width: own.clientWidth, height: HEIGHT }))
@@ -99,7 +111,16 @@ export function Chart({ title, times, lines, format }) {
         <h2>{title}</h2>
         <span class="when" ref={clockText} />
         <ul>
-          {lines.map((line, i) => <li key={line.name} class={`line-${Math.min(i, 2)}`}><b ref={output => { values.current[i] = output }} /> {line.name}</li>)}
+          {lines.map((line, i) => (
+            <li key={line.name} class={`line-${Math.min(i, 2)}`}>
+              <b
+                ref={output => {
+                  values.current[i] = output
+                }}
+              />{' '}
+              {line.name}
+            </li>
+          ))}
         </ul>
       </figcaption>
       <div ref={element} aria-hidden="true" />

@@ -5,28 +5,60 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { address } from './address.js'
 
-export const Link = ({ to, query, children, ...others }) => <a href={address(to, query)} {...others}>{children}</a>
+export const Link = ({ to, query, children, ...others }) => (
+  <a href={address(to, query)} {...others}>
+    {children}
+  </a>
+)
 
 /** View heading with an optional status. */
 export function Title({ children, aside }) {
-  return <div class="title"><h1>{children}</h1>{aside && <div class="aside">{aside}</div>}</div>
+  return (
+    <div class="title">
+      <h1>{children}</h1>
+      {aside && <div class="aside">{aside}</div>}
+    </div>
+  )
 }
 
-export const Problem = ({ error }) => error ? <p class="problem" role="alert">{error.message}</p> : null
+export const Problem = ({ error }) =>
+  error ? (
+    <p class="problem" role="alert">
+      {error.message}
+    </p>
+  ) : null
 
 /** Shows a placeholder until a request completes. The placeholder stays hidden during short waits. */
 export function Loader({ result, children }) {
-  return result.value === undefined
-    ? result.error ? <Problem error={result.error} /> : <p class="waiting">Loading…</p>
-    : <>{result.error && <Problem error={result.error} />}{children(result.value)}</>
+  return result.value === undefined ? (
+    result.error ? (
+      <Problem error={result.error} />
+    ) : (
+      <p class="waiting">Loading…</p>
+    )
+  ) : (
+    <>
+      {result.error && <Problem error={result.error} />}
+      {children(result.value)}
+    </>
+  )
 }
 
 /** Renders a list of name-value pairs. */
 export function PropertyList({ of }) {
   return (
     <dl class="facts">
-      {of.filter(fact => fact).map(([name, value, note]) =>
-        <div key={name}><dt>{name}</dt><dd>{value}{note && <small> {note}</small>}</dd></div>)}
+      {of
+        .filter(fact => fact)
+        .map(([name, value, note]) => (
+          <div key={name}>
+            <dt>{name}</dt>
+            <dd>
+              {value}
+              {note && <small> {note}</small>}
+            </dd>
+          </div>
+        ))}
     </dl>
   )
 }
@@ -42,13 +74,28 @@ export function Table({ caption, headings, rows }) {
     <div class="scroll" tabIndex={0} role="region" aria-label={caption}>
       <table>
         <thead>
-          <tr>{headings.map((heading, i) => heading
-            ? <th key={i} scope="col" class={isNumber[i] ? 'number' : ''}>{heading.replace('#', '')}</th>
-            : <td key={i} />)}</tr>
+          <tr>
+            {headings.map((heading, i) =>
+              heading ? (
+                <th key={i} scope="col" class={isNumber[i] ? 'number' : ''}>
+                  {heading.replace('#', '')}
+                </th>
+              ) : (
+                <td key={i} />
+              )
+            )}
+          </tr>
         </thead>
         <tbody>
-          {rows.map(({ key, cells, ...others }) =>
-            <tr key={key} {...others}>{cells.map((cell, i) => <td key={i} class={isNumber[i] ? 'number' : ''}>{cell}</td>)}</tr>)}
+          {rows.map(({ key, cells, ...others }) => (
+            <tr key={key} {...others}>
+              {cells.map((cell, i) => (
+                <td key={i} class={isNumber[i] ? 'number' : ''}>
+                  {cell}
+                </td>
+              ))}
+            </tr>
+          ))}
         </tbody>
       </table>
     </div>
@@ -86,7 +133,12 @@ export function Copy({ text, label = 'Copy', name }) {
 /** Code block with a copy button. */
 export function Code({ children }) {
   const text = [].concat(children).join('')
-  return <div class="code"><pre tabIndex={0}>{text}</pre><Copy text={text} name="Copy code" /></div>
+  return (
+    <div class="code">
+      <pre tabIndex={0}>{text}</pre>
+      <Copy text={text} name="Copy code" />
+    </div>
+  )
 }
 
 /** Shows the CLI equivalent of a view. */
@@ -102,7 +154,12 @@ export function Commands({ of, children }) {
 
 /** Empty state with getting-started instructions. */
 export function Empty({ title, children }) {
-  return <section class="empty"><h2>{title}</h2>{children}</section>
+  return (
+    <section class="empty">
+      <h2>{title}</h2>
+      {children}
+    </section>
+  )
 }
 
 export function Field({ label, hint, children, ...properties }) {
@@ -138,7 +195,9 @@ export function Form({ button, action, confirmation, children, isCritical, onInp
   return (
     <form onSubmit={submit} onInput={onInput}>
       {children}
-      <button disabled={state.isBusy} class={isCritical ? 'bad' : ''}>{button}</button>
+      <button disabled={state.isBusy} class={isCritical ? 'bad' : ''}>
+        {button}
+      </button>
       <output class={state.error ? 'problem' : ''}>{state.error?.message ?? state.statusText}</output>
     </form>
   )
@@ -146,15 +205,23 @@ export function Form({ button, action, confirmation, children, isCritical, onInp
 
 /** Collapsible section. */
 export function Collapsible({ title, children, ...others }) {
-  return <details class="more" {...others}><summary>{title}</summary>{children}</details>
+  return (
+    <details class="more" {...others}>
+      <summary>{title}</summary>
+      {children}
+    </details>
+  )
 }
 
 /** Single-choice button group. */
 export function Choice({ label, options, value, onChoose }) {
   return (
     <div class="choice" role="group" aria-label={label}>
-      {Object.entries(options).map(([key, text]) =>
-        <button type="button" key={key} aria-pressed={key === value} onClick={() => onChoose(key)}>{text}</button>)}
+      {Object.entries(options).map(([key, text]) => (
+        <button type="button" key={key} aria-pressed={key === value} onClick={() => onChoose(key)}>
+          {text}
+        </button>
+      ))}
     </div>
   )
 }

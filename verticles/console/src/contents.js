@@ -18,7 +18,9 @@ const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|[{[]\s*[}\]]|[{}[\],:]|[^\s{}[\],:"]+/g
 const parseJson = text => {
   try {
     const value = JSON.parse(text)
-    return /\d{16}/.test(text) ? JSON.parse(text.replace(TOKENS, token => /^-?\d{16,}$/.test(token) ? `"${token}"` : token)) : value
+    return /\d{16}/.test(text)
+      ? JSON.parse(text.replace(TOKENS, token => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token)))
+      : value
   } catch {
     return undefined
   }
@@ -28,20 +30,28 @@ const parseJson = text => {
 function prettyPrint(json) {
   let depth = 0
   const newLine = () => `\n${'  '.repeat(Math.min(depth, MAX_INDENTS))}`
-  return json.match(TOKENS).map(token => {
-    switch (token) {
-      case '{': case '[':
-        depth++
-        return token + newLine()
-      case '}': case ']':
-        depth--
-        return newLine() + token
-      case ',': return token + newLine()
-      case ':': return ': '
-      // Decode Unicode escapes for readability.
-      default: return token.includes('\\') ? JSON.stringify(JSON.parse(token)) : token
-    }
-  }).join('')
+  return json
+    .match(TOKENS)
+    .map(token => {
+      switch (token) {
+        case '{':
+        case '[':
+          depth++
+          return token + newLine()
+        case '}':
+        case ']':
+          depth--
+          return newLine() + token
+        case ',':
+          return token + newLine()
+        case ':':
+          return ': '
+        // Decode Unicode escapes for readability.
+        default:
+          return token.includes('\\') ? JSON.stringify(JSON.parse(token)) : token
+      }
+    })
+    .join('')
 }
 
 /** Matches a name, a string that may be cut off, a number or literal, or the text between them. */
@@ -49,12 +59,15 @@ const HIGHLIGHTS = /("(?:[^"\\]|\\.)*"(?=\s*:))|("(?:[^"\\]|\\.)*"?)|([^\s{}[\],
 
 /** Splits JSON, which may be truncated, into parts of the kind name, string, literal or undefined. */
 export const highlight = json => [
-  ...Array.from(json.slice(0, MAX_HIGHLIGHTED_CHARACTERS).matchAll(HIGHLIGHTS),
-    ([part, name, string, literal]) => ({ part, kind: name ? 'name' : string ? 'string' : literal && 'literal' })),
+  ...Array.from(json.slice(0, MAX_HIGHLIGHTED_CHARACTERS).matchAll(HIGHLIGHTS), ([part, name, string, literal]) => ({
+    part,
+    kind: name ? 'name' : string ? 'string' : literal && 'literal'
+  })),
   { part: json.slice(MAX_HIGHLIGHTED_CHARACTERS) }
 ]
 
-const truncate = text => text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}… (${text.length} characters)` : text
+const truncate = text =>
+  text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}… (${text.length} characters)` : text
 
 /** Returns a hex dump with 16 bytes per line and an ASCII column. */
 function dump(bytes) {
@@ -62,7 +75,9 @@ function dump(bytes) {
   for (let i = 0; i < Math.min(bytes.length, SHOWN_BYTES); i += 16) {
     const some = [...bytes.subarray(i, i + 16)]
     const pairs = some.map(one => one.toString(16).padStart(2, '0')).join(' ')
-    lines.push(`${i.toString(16).padStart(6, '0')}  ${pairs.padEnd(47)}  ${some.map(one => one > 31 && one < 127 ? String.fromCharCode(one) : '·').join('')}`)
+    lines.push(
+      `${i.toString(16).padStart(6, '0')}  ${pairs.padEnd(47)}  ${some.map(one => (one > 31 && one < 127 ? String.fromCharCode(one) : '·')).join('')}`
+    )
   }
   return lines.join('\n') + (bytes.length > SHOWN_BYTES ? `\n… ${bytes.length} bytes` : '')
 }
@@ -90,7 +105,11 @@ export const reader = (as, decode) => event => {
     return { line: dump(bytes.subarray(0, 16)).slice(8), all: dump(bytes) }
   }
   const value = as === 'auto' ? parseJson(event.text) : undefined
-  return { line: event.text.slice(0, 500), all: truncate(typeof value === 'object' && value ? prettyPrint(event.text) : event.text), value }
+  return {
+    line: event.text.slice(0, 500),
+    all: truncate(typeof value === 'object' && value ? prettyPrint(event.text) : event.text),
+    value
+  }
 }
 
 /** Creates an event filter from a case-insensitive substring of the value or key, or from `field.of.json=value`. */

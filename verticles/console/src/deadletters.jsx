@@ -9,17 +9,26 @@ import { formatTime, plural } from './units.js'
 
 const MAX_CHARACTERS = 200
 
-const shorten = (text = '') => text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}…` : text
+const shorten = (text = '') => (text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}…` : text)
 
 const header = (event, name) => event.headers?.findLast(one => one.name === `headrace.dead-letter.${name}`)?.text
 
 function row(event) {
   const time = Date.parse(header(event, 'time'))
-  const value = event.tombstone ? 'tombstone' : event.text ?? 'binary data'
+  const value = event.tombstone ? 'tombstone' : (event.text ?? 'binary data')
   return {
     key: event.pointer,
-    cells: [Number.isNaN(time) ? '' : formatTime(time), ...[header(event, 'origin'), header(event, 'group'), event.key, value, header(event, 'attempts'),
-      header(event, 'error') ?? 'not a dead letter'].map(shorten)]
+    cells: [
+      Number.isNaN(time) ? '' : formatTime(time),
+      ...[
+        header(event, 'origin'),
+        header(event, 'group'),
+        event.key,
+        value,
+        header(event, 'attempts'),
+        header(event, 'error') ?? 'not a dead letter'
+      ].map(shorten)
+    ]
   }
 }
 
@@ -29,7 +38,10 @@ export function DeadLetters({ scope, name }) {
   const result = usePolling(() => get(path), [full], 10_000)
   const replay = async ({ to, invalid }) => {
     try {
-      const { replayed, skipped, isComplete } = await post(`${path}/replay`, { to: to.trim() || undefined, skipInvalid: invalid === 'skip' })
+      const { replayed, skipped, isComplete } = await post(`${path}/replay`, {
+        to: to.trim() || undefined,
+        skipInvalid: invalid === 'skip'
+      })
       return `Replayed ${plural(replayed, 'event')}${skipped > 0 ? ` and skipped ${skipped}` : ''}.${isComplete ? '' : ' Replay again to continue.'}`
     } finally {
       result.refresh()
@@ -37,23 +49,42 @@ export function DeadLetters({ scope, name }) {
   }
   return (
     <>
-      <Loader result={result}>{({ events }) => (
-        <>
-          {events.length === 0
-            ? <Empty title="No pending dead letters"><p>Consumers with a dead-letter policy for this stream add the events that they cannot process.</p></Empty>
-            : <>
-              <Table caption="Pending dead letters" headings={['failed at', 'origin', 'group', 'key', 'value', '#attempts', 'error']} rows={events.map(row)} />
-              <p class="quiet">Shows up to 100 events that have not been replayed.</p>
-            </>}
-          <Form button="Replay dead letters" confirmation={`Replay the dead letters in ${full}? Every reader group of the target streams will read them.`} action={replay}>
-            <Field label="Write to" name="to" placeholder="SCOPE/STREAM" hint="Leave empty to write each event to its origin." />
-            <Field label="At other events" name="invalid">
-              <option value="stop">stop</option>
-              <option value="skip">skip them</option>
-            </Field>
-          </Form>
-        </>
-      )}</Loader>
+      <Loader result={result}>
+        {({ events }) => (
+          <>
+            {events.length === 0 ? (
+              <Empty title="No pending dead letters">
+                <p>Consumers with a dead-letter policy for this stream add the events that they cannot process.</p>
+              </Empty>
+            ) : (
+              <>
+                <Table
+                  caption="Pending dead letters"
+                  headings={['failed at', 'origin', 'group', 'key', 'value', '#attempts', 'error']}
+                  rows={events.map(row)}
+                />
+                <p class="quiet">Shows up to 100 events that have not been replayed.</p>
+              </>
+            )}
+            <Form
+              button="Replay dead letters"
+              confirmation={`Replay the dead letters in ${full}? Every reader group of the target streams will read them.`}
+              action={replay}
+            >
+              <Field
+                label="Write to"
+                name="to"
+                placeholder="SCOPE/STREAM"
+                hint="Leave empty to write each event to its origin."
+              />
+              <Field label="At other events" name="invalid">
+                <option value="stop">stop</option>
+                <option value="skip">skip them</option>
+              </Field>
+            </Form>
+          </>
+        )}
+      </Loader>
       <Commands of={[`./headrace dead-letter list ${full}`, `./headrace dead-letter replay ${full}`]} />
     </>
   )

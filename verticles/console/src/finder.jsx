@@ -83,21 +83,51 @@ export function Finder() {
   }
   return (
     <>
-      <button type="button" class="find" onClick={open}>Search <kbd>/</kbd></button>
-      <dialog ref={dialog} aria-label="Find a stream, reader group or table" onClick={event => event.target === dialog.current && dialog.current.close()}>
-        <input ref={input} type="search" role="combobox" aria-expanded="true" aria-controls="found" aria-autocomplete="list"
-          aria-activedescendant={found[chosen] ? `found-${chosen}` : undefined} aria-label="Name, or tag:WORD" placeholder="Name, or tag:WORD"
-          value={text} onInput={event => setText(event.currentTarget.value)} onKeyDown={press} autocomplete="off" spellcheck={false} />
+      <button type="button" class="find" onClick={open}>
+        Search <kbd>/</kbd>
+      </button>
+      <dialog
+        ref={dialog}
+        aria-label="Find a stream, reader group or table"
+        onClick={event => event.target === dialog.current && dialog.current.close()}
+      >
+        <input
+          ref={input}
+          type="search"
+          role="combobox"
+          aria-expanded="true"
+          aria-controls="found"
+          aria-autocomplete="list"
+          aria-activedescendant={found[chosen] ? `found-${chosen}` : undefined}
+          aria-label="Name, or tag:WORD"
+          placeholder="Name, or tag:WORD"
+          value={text}
+          onInput={event => setText(event.currentTarget.value)}
+          onKeyDown={press}
+          autocomplete="off"
+          spellcheck={false}
+        />
         <ul id="found" role="listbox" aria-label="Search results">
           {found.map((one, i) => (
-            <li key={`${one.kind} ${one.scope}/${one.name}`} id={`found-${i}`} role="option" aria-selected={i === chosen}
-              onClick={() => go(one)} onPointerMove={() => i !== chosen && choose(i)}>
-              <span><span class="quiet">{one.scope}/</span>{one.name}</span> <small>{KINDS[one.kind]}</small>
+            <li
+              key={`${one.kind} ${one.scope}/${one.name}`}
+              id={`found-${i}`}
+              role="option"
+              aria-selected={i === chosen}
+              onClick={() => go(one)}
+              onPointerMove={() => i !== chosen && choose(i)}
+            >
+              <span>
+                <span class="quiet">{one.scope}/</span>
+                {one.name}
+              </span>{' '}
+              <small>{KINDS[one.kind]}</small>
             </li>
           ))}
         </ul>
         <p class="quiet" role="status">
-          {response.error?.message ?? (response.text !== undefined && found.length === 0 ? 'No results.' : '↑ ↓ to select, Enter to open')}
+          {response.error?.message ??
+            (response.text !== undefined && found.length === 0 ? 'No results.' : '↑ ↓ to select, Enter to open')}
         </p>
       </dialog>
     </>

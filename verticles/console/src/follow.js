@@ -57,14 +57,16 @@ export function follow(stream, page, prefetch, take, onStatus) {
     resume?.()
   }
   const read = async start => {
-    const events = subscription = client.subscribe(stream, { from: start, prefetch, signal })
+    const events = (subscription = client.subscribe(stream, { from: start, prefetch, signal }))
     try {
       for await (const event of events) {
         // At the tail, an event arrives here at about the time that the server received it.
         waiting.push({ ...event, position: events.position, received: isBehind ? undefined : Date.now() })
         timer ??= setTimeout(deliver, REFRESH_MILLIS)
         if (waiting.length >= prefetch) {
-          await new Promise(resolve => { resume = resolve })
+          await new Promise(resolve => {
+            resume = resolve
+          })
         }
       }
       if (events === subscription && !signal.aborted) {

@@ -15,7 +15,9 @@ function appendHistory(before, next) {
   }
   const from = Math.max(0, before.times.length + next.times.length - POINTS)
   const gap = before.times.map(() => null)
-  const series = Object.fromEntries(Object.entries(next.series).map(([name, values]) => [name, join(before.series[name] ?? gap, values, from)]))
+  const series = Object.fromEntries(
+    Object.entries(next.series).map(([name, values]) => [name, join(before.series[name] ?? gap, values, from)])
+  )
   const groups = next.groups.map(group => {
     const known = before.groups.find(one => one.group === group.group)
     return {
@@ -28,9 +30,12 @@ function appendHistory(before, next) {
 }
 
 /** Aggregates durations by maximum and all other metrics by sum. */
-const aggregate = (name, one, other) => one === null || other === null || other === undefined
-  ? one ?? other ?? null
-  : name.includes('seconds') ? Math.max(one, other) : one + other
+const aggregate = (name, one, other) =>
+  one === null || other === null || other === undefined
+    ? (one ?? other ?? null)
+    : name.includes('seconds')
+      ? Math.max(one, other)
+      : one + other
 
 /**
  * Merges the histories of several nodes. All nodes use the same sampling interval, so series are aligned at their latest
@@ -39,11 +44,22 @@ const aggregate = (name, one, other) => one === null || other === null || other 
 function mergeHistories([own, ...others]) {
   const end = own.times.length
   const align = (values, of) => own.times.map((time, i) => values?.[i + of.times.length - end] ?? null)
-  const series = Object.fromEntries(Object.entries(own.series).map(([name, values]) => [
-    name, others.reduce((sum, other) => align(other.series[name], other).map((value, i) => aggregate(name, sum[i], value)), values)]))
-  const groups = others.flatMap(other => other.groups.map(group => ({
-    group: group.group, unreadBytes: align(group.unreadBytes, other), behindSeconds: align(group.behindSeconds, other)
-  })))
+  const series = Object.fromEntries(
+    Object.entries(own.series).map(([name, values]) => [
+      name,
+      others.reduce(
+        (sum, other) => align(other.series[name], other).map((value, i) => aggregate(name, sum[i], value)),
+        values
+      )
+    ])
+  )
+  const groups = others.flatMap(other =>
+    other.groups.map(group => ({
+      group: group.group,
+      unreadBytes: align(group.unreadBytes, other),
+      behindSeconds: align(group.behindSeconds, other)
+    }))
+  )
   return {
     ...own,
     series,
@@ -60,19 +76,25 @@ function mergeHistories([own, ...others]) {
  */
 export function useHistory(nodes = [undefined], group) {
   const known = useRef(new Map())
-  return usePolling(async () => {
-    const all = await Promise.all(nodes.map(async node => {
-      const before = known.current.get(node)
-      try {
-        const next = await get('/metrics/history', { since: before?.times.at(-1), group, node })
-        known.current.set(node, appendHistory(before, next))
-      } catch (error) {
-        if (node === nodes[0]) {
-          throw error
-        }
-      }
-      return known.current.get(node)
-    }))
-    return mergeHistories(all.filter(one => one))
-  }, ['history', nodes, group], 10_000)
+  return usePolling(
+    async () => {
+      const all = await Promise.all(
+        nodes.map(async node => {
+          const before = known.current.get(node)
+          try {
+            const next = await get('/metrics/history', { since: before?.times.at(-1), group, node })
+            known.current.set(node, appendHistory(before, next))
+          } catch (error) {
+            if (node === nodes[0]) {
+              throw error
+            }
+          }
+          return known.current.get(node)
+        })
+      )
+      return mergeHistories(all.filter(one => one))
+    },
+    ['history', nodes, group],
+    10_000
+  )
 }

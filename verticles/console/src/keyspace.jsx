@@ -20,8 +20,20 @@ const MIN_DRAG = 6
 const MINUTE = 60_000
 
 const HEAT = {
-  light: [[236, 242, 243], [176, 216, 222], [92, 170, 183], [24, 116, 133], [8, 58, 70]],
-  dark: [[29, 40, 45], [28, 68, 78], [38, 112, 126], [95, 184, 202], [214, 245, 250]]
+  light: [
+    [236, 242, 243],
+    [176, 216, 222],
+    [92, 170, 183],
+    [24, 116, 133],
+    [8, 58, 70]
+  ],
+  dark: [
+    [29, 40, 45],
+    [28, 68, 78],
+    [38, 112, 126],
+    [95, 184, 202],
+    [214, 245, 250]
+  ]
 }
 
 const dark = matchMedia('(prefers-color-scheme: dark)')
@@ -57,7 +69,12 @@ function rates(lifetime, bytes, { from, step, now }) {
     }
   }
   // Use a minimum duration so that one event block in a new step does not cause a spike.
-  return parts.map(({ i, begin, end, sum }) => ({ i, begin, end, rate: sum.bytes / Math.max(sum.millis, step / 2) * 1000 }))
+  return parts.map(({ i, begin, end, sum }) => ({
+    i,
+    begin,
+    end,
+    rate: (sum.bytes / Math.max(sum.millis, step / 2)) * 1000
+  }))
 }
 
 /** Builds the heat map model in units of time, key and rate. */
@@ -70,7 +87,7 @@ function buildHeatMap({ from, to, epochs, writes }) {
   const segments = segmentLifetimes(epochs, now).map(lifetime => {
     const parts = rates(lifetime, written.get(lifetime.segment) ?? none, { from: writes.from, step, now })
     parts.forEach(({ i, rate, begin, end }) => {
-      columns[i] += rate * (end - begin) / Math.max(step / 2, Math.min(step, now - (writes.from + i * step)))
+      columns[i] += (rate * (end - begin)) / Math.max(step / 2, Math.min(step, now - (writes.from + i * step)))
     })
     return { ...lifetime, parts }
   })
@@ -86,12 +103,12 @@ function draw(canvas, { from, to, step, begin, segments, columns, highest, maxim
   const context = canvas.getContext('2d')
   const style = getComputedStyle(canvas)
   context.scale(scale, scale)
-  const x = time => (time - from) / (to - from) * width
-  const y = key => TOTAL + GAP + (key - low) / (high - low) * HEIGHT
+  const x = time => ((time - from) / (to - from)) * width
+  const y = key => TOTAL + GAP + ((key - low) / (high - low)) * HEIGHT
   context.fillStyle = style.getPropertyValue('--accent')
   columns.forEach((rate, i) => {
     const left = Math.max(0, x(begin + i * step))
-    const tall = rate / maximum * TOTAL
+    const tall = (rate / maximum) * TOTAL
     context.fillRect(left, TOTAL - tall, Math.max(1, Math.min(width, x(begin + (i + 1) * step)) - left - 0.5), tall)
   })
   context.beginPath()
@@ -123,22 +140,35 @@ const percent = part => `${(part * 100).toFixed(3)}%`
 function CurrentSegments({ segments, low, high }) {
   return (
     <ol class="now" aria-label="Current segments">
-      {segments.filter(one => one.high > low && one.low < high).map(one => {
-        const top = Math.max(0, (one.low - low) / (high - low))
-        const tall = Math.min(1, (one.high - low) / (high - low)) - top
-        const pixels = tall * HEIGHT
-        return (
-          <li key={one.segment} style={{ top: percent(top), height: percent(tall) }} title={`${one.segment}, keys ${one.low.toFixed(4)} to ${one.high.toFixed(4)}`}>
-            {pixels >= 15 && <><b>{short(one.segment)}</b> <span>{one.rate === undefined ? '' : perSecond(one.rate)}</span></>}
-          </li>
-        )
-      })}
+      {segments
+        .filter(one => one.high > low && one.low < high)
+        .map(one => {
+          const top = Math.max(0, (one.low - low) / (high - low))
+          const tall = Math.min(1, (one.high - low) / (high - low)) - top
+          const pixels = tall * HEIGHT
+          return (
+            <li
+              key={one.segment}
+              style={{ top: percent(top), height: percent(tall) }}
+              title={`${one.segment}, keys ${one.low.toFixed(4)} to ${one.high.toFixed(4)}`}
+            >
+              {pixels >= 15 && (
+                <>
+                  <b>{short(one.segment)}</b> <span>{one.rate === undefined ? '' : perSecond(one.rate)}</span>
+                </>
+              )}
+            </li>
+          )
+        })}
     </ol>
   )
 }
 
 function ticks(from, to) {
-  return [0, 0.25, 0.5, 0.75, 1].map(part => ({ part, text: formatTime(from + part * (to - from), to - from < 600_000) }))
+  return [0, 0.25, 0.5, 0.75, 1].map(part => ({
+    part,
+    text: formatTime(from + part * (to - from), to - from < 600_000)
+  }))
 }
 
 /**
@@ -155,7 +185,9 @@ export function KeySpace({ data, scaling, present, query }) {
   const low = Number(query.low ?? 0)
   const high = Number(query.high ?? 1)
   const all = buildHeatMap(data)
-  const marks = changes(data.epochs, scaling).filter(one => one.at >= all.from && one.high > low && one.low < high).slice(0, MAX_MARKS)
+  const marks = changes(data.epochs, scaling)
+    .filter(one => one.at >= all.from && one.high > low && one.low < high)
+    .slice(0, MAX_MARKS)
 
   useEffect(() => {
     const own = canvas.current
@@ -174,7 +206,10 @@ export function KeySpace({ data, scaling, present, query }) {
   const place = event => {
     const box = canvas.current.getBoundingClientRect()
     const part = number => Math.min(1, Math.max(0, number))
-    return { x: part((event.clientX - box.left) / box.width), y: part((event.clientY - box.top - TOTAL - GAP) / HEIGHT) }
+    return {
+      x: part((event.clientX - box.left) / box.width),
+      y: part((event.clientY - box.top - TOTAL - GAP) / HEIGHT)
+    }
   }
   const move = event => {
     const at = place(event)
@@ -186,7 +221,11 @@ export function KeySpace({ data, scaling, present, query }) {
     const key = low + at.y * (high - low)
     const segment = all.segments.find(one => one.low <= key && key < one.high && one.begin <= time && time < one.end)
     const part = segment?.parts.find(one => one.begin <= time && time < one.end)
-    showStatus(segment ? `${formatTime(time)} · segment ${short(segment.segment)}, keys ${segment.low.toFixed(3)} to ${segment.high.toFixed(3)} · ${perSecond(part?.rate ?? 0)}` : '')
+    showStatus(
+      segment
+        ? `${formatTime(time)} · segment ${short(segment.segment)}, keys ${segment.low.toFixed(3)} to ${segment.high.toFixed(3)} · ${perSecond(part?.rate ?? 0)}`
+        : ''
+    )
   }
   const end = () => {
     const taken = area
@@ -200,7 +239,9 @@ export function KeySpace({ data, scaling, present, query }) {
     const time = part => Math.round(all.from + part * (all.to - all.from))
     choose({
       ...(isWide ? { from: time(taken.left), to: time(taken.right) } : {}),
-      ...(isTall ? { low: (low + taken.top * (high - low)).toFixed(4), high: (low + taken.bottom * (high - low)).toFixed(4) } : {})
+      ...(isTall
+        ? { low: (low + taken.top * (high - low)).toFixed(4), high: (low + taken.bottom * (high - low)).toFixed(4) }
+        : {})
     })
   }
   const isZoomed = query.to || low > 0 || high < 1
@@ -208,40 +249,92 @@ export function KeySpace({ data, scaling, present, query }) {
   return (
     <section class="keyspace">
       <div class="tools">
-        <Choice label="Time" options={SPANS} value={query.to ? '' : query.span ?? '3600'} onChoose={span => choose({ span, from: '', to: '' })} />
-        {isZoomed && <button type="button" onClick={() => choose({ from: '', to: '', low: '', high: '' })}>Zoom out</button>}
+        <Choice
+          label="Time"
+          options={SPANS}
+          value={query.to ? '' : (query.span ?? '3600')}
+          onChoose={span => choose({ span, from: '', to: '' })}
+        />
+        {isZoomed && (
+          <button type="button" onClick={() => choose({ from: '', to: '', low: '', high: '' })}>
+            Zoom out
+          </button>
+        )}
         <span class="quiet">Drag to zoom</span>
       </div>
       <div class="frame">
-        <div class="axis" aria-hidden="true"><span class="top">{perSecond(all.maximum)}</span><span class="low">{low}</span><span class="keys">routing keys</span><span class="high">{high}</span></div>
+        <div class="axis" aria-hidden="true">
+          <span class="top">{perSecond(all.maximum)}</span>
+          <span class="low">{low}</span>
+          <span class="keys">routing keys</span>
+          <span class="high">{high}</span>
+        </div>
         <div class="plot">
-          <canvas ref={canvas} role="img"
+          <canvas
+            ref={canvas}
+            role="img"
             aria-label={`Writes to each segment from ${formatTime(all.from)} to ${formatTime(all.to)}: ${present.length} current segments, ${marks.length} splits and merges, listed in the table below.`}
             onPointerDown={event => {
               drag.current = place(event)
               event.currentTarget.setPointerCapture(event.pointerId)
-            }} onPointerMove={move} onPointerUp={end} onPointerCancel={end} onPointerLeave={() => showStatus('')} />
-          {area && <div class="area" style={{
-            left: percent(area.left),
-            width: percent(area.right - area.left),
-            top: `${TOTAL + GAP + area.top * HEIGHT}px`,
-            height: `${(area.bottom - area.top) * HEIGHT}px`
-          }} />}
+            }}
+            onPointerMove={move}
+            onPointerUp={end}
+            onPointerCancel={end}
+            onPointerLeave={() => showStatus('')}
+          />
+          {area && (
+            <div
+              class="area"
+              style={{
+                left: percent(area.left),
+                width: percent(area.right - area.left),
+                top: `${TOTAL + GAP + area.top * HEIGHT}px`,
+                height: `${(area.bottom - area.top) * HEIGHT}px`
+              }}
+            />
+          )}
           {marks.map(one => {
             const middle = (Math.max(low, one.low) + Math.min(high, one.high)) / 2
             return (
-              <button type="button" key={`${one.at} ${one.low}`} class={`mark ${one.kind}`} aria-pressed={one === shown}
-                style={{ left: percent((one.at - all.from) / (all.to - all.from)), top: `${TOTAL + GAP + (middle - low) / (high - low) * HEIGHT}px` }}
-                aria-label={`${formatTime(one.at)}: ${describeChange(one)}`} title={`${formatTime(one.at)}: ${describeChange(one)}: ${one.because}`}
-                onClick={() => chooseChange(one === shown ? undefined : one)} />
+              <button
+                type="button"
+                key={`${one.at} ${one.low}`}
+                class={`mark ${one.kind}`}
+                aria-pressed={one === shown}
+                style={{
+                  left: percent((one.at - all.from) / (all.to - all.from)),
+                  top: `${TOTAL + GAP + ((middle - low) / (high - low)) * HEIGHT}px`
+                }}
+                aria-label={`${formatTime(one.at)}: ${describeChange(one)}`}
+                title={`${formatTime(one.at)}: ${describeChange(one)}: ${one.because}`}
+                onClick={() => chooseChange(one === shown ? undefined : one)}
+              />
             )
           })}
         </div>
         <CurrentSegments segments={present} low={low} high={high} />
       </div>
-      <div class="times" aria-hidden="true">{ticks(all.from, all.to).map(({ part, text }) => <span key={part}>{text}</span>)}</div>
+      <div class="times" aria-hidden="true">
+        {ticks(all.from, all.to).map(({ part, text }) => (
+          <span key={part}>{text}</span>
+        ))}
+      </div>
       <p class="said">
-        {shown ? <><strong>{formatTime(shown.at)} {describeChange(shown)}</strong>: {shown.because}.</> : statusText || <span class="scale">0 <i /> {perSecond(all.highest)} written to a segment</span>}
+        {shown ? (
+          <>
+            <strong>
+              {formatTime(shown.at)} {describeChange(shown)}
+            </strong>
+            : {shown.because}.
+          </>
+        ) : (
+          statusText || (
+            <span class="scale">
+              0 <i /> {perSecond(all.highest)} written to a segment
+            </span>
+          )
+        )}
       </p>
     </section>
   )

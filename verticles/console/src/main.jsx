@@ -41,30 +41,51 @@ function Frame({ me }) {
   }, [parts.join('/')])
   return (
     <>
-      <a class="skip" href="#main" onClick={event => {
-        event.preventDefault()
-        document.getElementById('main').focus()
-      }}>Skip to main content</a>
+      <a
+        class="skip"
+        href="#main"
+        onClick={event => {
+          event.preventDefault()
+          document.getElementById('main').focus()
+        }}
+      >
+        Skip to main content
+      </a>
       <header>
-        <Link to={[]} class="name">Headrace</Link>
+        <Link to={[]} class="name">
+          Headrace
+        </Link>
         <nav aria-label="Views">
-          {Object.entries(VIEWS).filter(([, view]) => canAccess(view, me)).map(([key, view]) =>
-            <Link key={key} to={key ? [key] : []} aria-current={key === first ? 'page' : undefined}>{view.name}</Link>)}
+          {Object.entries(VIEWS)
+            .filter(([, view]) => canAccess(view, me))
+            .map(([key, view]) => (
+              <Link key={key} to={key ? [key] : []} aria-current={key === first ? 'page' : undefined}>
+                {view.name}
+              </Link>
+            ))}
         </nav>
         <Finder />
         {me.isAsked && (
           <div class="me">
             <span>{me.principal.replace(/^user:/, '')}</span>
-            <button type="button" class="plain" onClick={() => remove('/v1/login').finally(() => location.reload())}>Log out</button>
+            <button type="button" class="plain" onClick={() => remove('/v1/login').finally(() => location.reload())}>
+              Log out
+            </button>
           </div>
         )}
       </header>
       <main id="main" tabIndex={-1}>
-        {View
-          ? <View key={[first, scope, name].join('/')} scope={scope} name={name} rest={rest} query={query} me={me} />
-          : <p>Page not found. <Link to={[]}>Go to the overview</Link></p>}
+        {View ? (
+          <View key={[first, scope, name].join('/')} scope={scope} name={name} rest={rest} query={query} me={me} />
+        ) : (
+          <p>
+            Page not found. <Link to={[]}>Go to the overview</Link>
+          </p>
+        )}
       </main>
-      <footer><a href="/console/licences.txt">Licences</a> <a href="/v1/openapi.json">OpenAPI</a></footer>
+      <footer>
+        <a href="/console/licences.txt">Licences</a> <a href="/v1/openapi.json">OpenAPI</a>
+      </footer>
     </>
   )
 }
@@ -74,15 +95,25 @@ function Console() {
   const me = usePolling(() => get('/v1/login'), ['me'], 0)
   useEffect(() => onUnauthorized(() => setNeedsLogin(true)), [])
   if (needsLogin || me.value?.principal === 'nobody') {
-    return <Login onDone={() => {
-      setNeedsLogin(false)
-      me.refresh()
-    }} />
+    return (
+      <Login
+        onDone={() => {
+          setNeedsLogin(false)
+          me.refresh()
+        }}
+      />
+    )
   }
   if (me.value) {
     return <Frame me={me.value} />
   }
-  return me.error ? <main><p class="problem" role="alert">{me.error.message}</p></main> : null
+  return me.error ? (
+    <main>
+      <p class="problem" role="alert">
+        {me.error.message}
+      </p>
+    </main>
+  ) : null
 }
 
 render(<Console />, document.body)

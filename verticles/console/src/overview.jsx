@@ -23,7 +23,9 @@ echo hello | ./headrace write tour/letters
     <p>The same in Java, with the reactive client:</p>
     <Code>{`client.writer(StreamName.of("tour/letters"), Serializers.utf8())
     .write("key", "hello")`}</Code>
-    <p><Link to={['streams']}>Or create a stream in the console</Link></p>
+    <p>
+      <Link to={['streams']}>Or create a stream in the console</Link>
+    </p>
   </Empty>
 )
 
@@ -32,7 +34,8 @@ function Findings({ of }) {
     <ul class="findings">
       {of.map(({ isCritical, what, todo, command, to }) => (
         <li key={what} class={isCritical ? 'bad' : ''}>
-          <strong>{what}</strong> {todo} {to && <Link to={to}>View details</Link>}{command && <code>{command}</code>}
+          <strong>{what}</strong> {todo} {to && <Link to={to}>View details</Link>}
+          {command && <code>{command}</code>}
         </li>
       ))}
     </ul>
@@ -41,86 +44,142 @@ function Findings({ of }) {
 
 const verdict = found => {
   const bad = found.filter(one => one.isCritical).length
-  return found.length === 0 ? 'Healthy' : bad > 0 ? `${plural(bad, 'problem needs', 'problems need')} attention` : 'Healthy, with warnings'
+  return found.length === 0
+    ? 'Healthy'
+    : bad > 0
+      ? `${plural(bad, 'problem needs', 'problems need')} attention`
+      : 'Healthy, with warnings'
 }
 
 function LastHour({ history }) {
   const { times, series } = history
   const groups = history.groups.slice(0, GROUPS).filter(group => group.unreadBytes.some(value => value > 0))
-  const chart = (title, format, lines) =>
-    <Chart title={title} times={times} format={format} lines={lines.map(([name, values]) => ({ name, values: values ?? times.map(() => null) }))} />
+  const chart = (title, format, lines) => (
+    <Chart
+      title={title}
+      times={times}
+      format={format}
+      lines={lines.map(([name, values]) => ({ name, values: values ?? times.map(() => null) }))}
+    />
+  )
   return (
     <div class="charts">
-      {chart('Throughput', perSecond, [['written', series.store_appended_bytes], ['read', series.store_read_bytes]])}
-      {chart('Append latency', seconds, [['p99', series.append_seconds_p99], ['median', series.append_seconds_median]])}
-      {groups.length > 0
-        ? chart('Lag of the slowest groups', bytes, groups.map(group => [group.group, group.unreadBytes]))
-        : <section class="chart none"><h2>Reader group lag</h2><p class="quiet">All reader groups are caught up.</p></section>}
+      {chart('Throughput', perSecond, [
+        ['written', series.store_appended_bytes],
+        ['read', series.store_read_bytes]
+      ])}
+      {chart('Append latency', seconds, [
+        ['p99', series.append_seconds_p99],
+        ['median', series.append_seconds_median]
+      ])}
+      {groups.length > 0 ? (
+        chart(
+          'Lag of the slowest groups',
+          bytes,
+          groups.map(group => [group.group, group.unreadBytes])
+        )
+      ) : (
+        <section class="chart none">
+          <h2>Reader group lag</h2>
+          <p class="quiet">All reader groups are caught up.</p>
+        </section>
+      )}
       {chart('Long-term storage backlog', bytes, [['in the log only', series.storage_backlog_bytes]])}
     </div>
   )
 }
 
-const Slowest = ({ lags }) => lags.length === 0 ? null : (
-  <>
-    <h2>Slowest reader groups</h2>
-    <Table caption="Slowest reader groups" headings={['group', '#lag', '#unread']}
-      rows={[...lags].sort((one, other) => other.behindSeconds - one.behindSeconds || other.unreadBytes - one.unreadBytes).slice(0, GROUPS).map(group => ({
-        key: group.group,
-        cells: [<Link to={['groups', ...group.group.split('/')]}>{group.group}</Link>, seconds(group.behindSeconds), bytes(group.unreadBytes)]
-      }))} />
-  </>
-)
+const Slowest = ({ lags }) =>
+  lags.length === 0 ? null : (
+    <>
+      <h2>Slowest reader groups</h2>
+      <Table
+        caption="Slowest reader groups"
+        headings={['group', '#lag', '#unread']}
+        rows={[...lags]
+          .sort((one, other) => other.behindSeconds - one.behindSeconds || other.unreadBytes - one.unreadBytes)
+          .slice(0, GROUPS)
+          .map(group => ({
+            key: group.group,
+            cells: [
+              <Link to={['groups', ...group.group.split('/')]}>{group.group}</Link>,
+              seconds(group.behindSeconds),
+              bytes(group.unreadBytes)
+            ]
+          }))}
+      />
+    </>
+  )
 
-const Mirrored = ({ lags }) => lags.length === 0 ? null : (
-  <>
-    <h2>Mirrored streams</h2>
-    <Table caption="Mirrored streams" headings={['stream', '#lag', '#missing']}
-      rows={[...lags].sort((one, other) => other.behindSeconds - one.behindSeconds || other.missingBytes - one.missingBytes).slice(0, GROUPS).map(one => ({
-        key: one.stream,
-        cells: [<Link to={['streams', ...one.stream.split('/')]}>{one.stream}</Link>, seconds(one.behindSeconds), bytes(one.missingBytes)]
-      }))} />
-  </>
-)
+const Mirrored = ({ lags }) =>
+  lags.length === 0 ? null : (
+    <>
+      <h2>Mirrored streams</h2>
+      <Table
+        caption="Mirrored streams"
+        headings={['stream', '#lag', '#missing']}
+        rows={[...lags]
+          .sort((one, other) => other.behindSeconds - one.behindSeconds || other.missingBytes - one.missingBytes)
+          .slice(0, GROUPS)
+          .map(one => ({
+            key: one.stream,
+            cells: [
+              <Link to={['streams', ...one.stream.split('/')]}>{one.stream}</Link>,
+              seconds(one.behindSeconds),
+              bytes(one.missingBytes)
+            ]
+          }))}
+      />
+    </>
+  )
 
 function Server() {
   const state = usePolling(fetchNodeHealth, ['health'], 2000)
   const history = useHistory(state.value?.map(({ node }) => node))
   const streams = usePolling(() => get('/v1/search', { kind: 'stream', limit: 1000 }), ['streams'], 30_000)
   return (
-    <Loader result={state}>{nodes => {
-      const found = findings(nodes, history.value)
-      const alive = nodes.flatMap(({ health }) => health ?? [])
-      const partitions = alive.flatMap(health => Object.values(health.partitions))
-      const disks = alive.flatMap(({ disk }) => disk?.freeBytes ?? [])
-      const { found: names = [], isComplete } = streams.value ?? {}
-      const series = history.value?.series ?? {}
-      return (
-        <>
-          <Title aside={`Headrace ${alive[0].version}`}>{verdict(found)}</Title>
-          <Findings of={found} />
-          <PropertyList of={[
-            ['streams', streams.value ? `${count(names.length)}${isComplete ? '' : '+'}` : '…'],
-            ['events written', `${count(series.store_events?.at(-1) ?? 0)}/s`],
-            ['connections', count(alive.reduce((sum, { store }) => sum + store.connections, 0))],
-            ['partitions serving', `${partitions.filter(one => one === 'serving').length} of ${partitions.length}`],
-            nodes.length > 1 && ['nodes', `${alive.filter(({ status }) => status === 'ready').length} of ${nodes.length} ready`],
-            disks.length > 0 && ['disk free', bytes(Math.min(...disks))]
-          ]} />
-          {streams.value && names.length === 0 && <GettingStarted />}
-          {history.value && <LastHour history={history.value} />}
-          {history.value && <Slowest lags={history.value.lags} />}
-          {history.value && <Mirrored lags={history.value.mirrored} />}
-          <Commands of={['curl http://127.0.0.1:10081/health', './headrace doctor', './headrace generate grafana-dashboard']} />
-        </>
-      )
-    }}</Loader>
+    <Loader result={state}>
+      {nodes => {
+        const found = findings(nodes, history.value)
+        const alive = nodes.flatMap(({ health }) => health ?? [])
+        const partitions = alive.flatMap(health => Object.values(health.partitions))
+        const disks = alive.flatMap(({ disk }) => disk?.freeBytes ?? [])
+        const { found: names = [], isComplete } = streams.value ?? {}
+        const series = history.value?.series ?? {}
+        return (
+          <>
+            <Title aside={`Headrace ${alive[0].version}`}>{verdict(found)}</Title>
+            <Findings of={found} />
+            <PropertyList
+              of={[
+                ['streams', streams.value ? `${count(names.length)}${isComplete ? '' : '+'}` : '…'],
+                ['events written', `${count(series.store_events?.at(-1) ?? 0)}/s`],
+                ['connections', count(alive.reduce((sum, { store }) => sum + store.connections, 0))],
+                ['partitions serving', `${partitions.filter(one => one === 'serving').length} of ${partitions.length}`],
+                nodes.length > 1 && [
+                  'nodes',
+                  `${alive.filter(({ status }) => status === 'ready').length} of ${nodes.length} ready`
+                ],
+                disks.length > 0 && ['disk free', bytes(Math.min(...disks))]
+              ]}
+            />
+            {streams.value && names.length === 0 && <GettingStarted />}
+            {history.value && <LastHour history={history.value} />}
+            {history.value && <Slowest lags={history.value.lags} />}
+            {history.value && <Mirrored lags={history.value.mirrored} />}
+            <Commands
+              of={['curl http://127.0.0.1:10081/health', './headrace doctor', './headrace generate grafana-dashboard']}
+            />
+          </>
+        )
+      }}
+    </Loader>
   )
 }
 
 /** Users without access to server status see a list of their resources instead. */
 export function Overview({ me }) {
-  const mine = usePolling(() => me.seesServer ? undefined : get('/v1/search', { limit: 50 }), ['mine'], 0)
+  const mine = usePolling(() => (me.seesServer ? undefined : get('/v1/search', { limit: 50 })), ['mine'], 0)
   if (me.seesServer) {
     return <Server />
   }
@@ -128,10 +187,28 @@ export function Overview({ me }) {
   return (
     <>
       <Title>Your resources</Title>
-      <Loader result={mine}>{({ found }) => found.length === 0
-        ? <p>No accessible resources. An administrator can grant access: <code>./headrace user grant {me.principal.replace(/^user:/, '')} prn::/scope:SCOPE/stream:STREAM READ</code></p>
-        : <ul class="plain">{found.map(one => <li key={one.kind + one.scope + one.name}><Link to={[places[one.kind], one.scope, one.name]}>{one.scope}/{one.name}</Link></li>)}</ul>
-      }</Loader>
+      <Loader result={mine}>
+        {({ found }) =>
+          found.length === 0 ? (
+            <p>
+              No accessible resources. An administrator can grant access:{' '}
+              <code>
+                ./headrace user grant {me.principal.replace(/^user:/, '')} prn::/scope:SCOPE/stream:STREAM READ
+              </code>
+            </p>
+          ) : (
+            <ul class="plain">
+              {found.map(one => (
+                <li key={one.kind + one.scope + one.name}>
+                  <Link to={[places[one.kind], one.scope, one.name]}>
+                    {one.scope}/{one.name}
+                  </Link>
+                </li>
+              ))}
+            </ul>
+          )
+        }
+      </Loader>
     </>
   )
 }

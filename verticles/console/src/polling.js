@@ -5,9 +5,10 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 /** Limits requests to 10% of elapsed time, unless responses take longer than a second. */
 const PAUSE_FACTOR = 9
 
-const whenVisible = () => document.hidden
-  ? new Promise(resolve => document.addEventListener('visibilitychange', resolve, { once: true })).then(whenVisible)
-  : Promise.resolve()
+const whenVisible = () =>
+  document.hidden
+    ? new Promise(resolve => document.addEventListener('visibilitychange', resolve, { once: true })).then(whenVisible)
+    : Promise.resolve()
 
 /**
  * Polls the server while the page is visible. Returns `value`, `error` and `refresh`, which polls immediately. The state is
@@ -42,12 +43,15 @@ export function usePolling(fetcher, deps, millis = 5000) {
       set(next)
       const pause = now.current.millis
       if (pause > 0) {
-        timer = setTimeout(async () => {
-          await whenVisible()
-          if (!isCancelled && requestId === number) {
-            poll()
-          }
-        }, Math.max(pause, Math.min(10_000, PAUSE_FACTOR * (performance.now() - began))))
+        timer = setTimeout(
+          async () => {
+            await whenVisible()
+            if (!isCancelled && requestId === number) {
+              poll()
+            }
+          },
+          Math.max(pause, Math.min(10_000, PAUSE_FACTOR * (performance.now() - began)))
+        )
       }
     }
     pollRef.current = poll
@@ -58,7 +62,11 @@ export function usePolling(fetcher, deps, millis = 5000) {
     }
   }, [key])
   const isNow = state.deps === key
-  return { value: isNow ? state.value : undefined, error: isNow ? state.error : undefined, refresh: () => pollRef.current?.() }
+  return {
+    value: isNow ? state.value : undefined,
+    error: isNow ? state.error : undefined,
+    refresh: () => pollRef.current?.()
+  }
 }
 
 /**

@@ -53,7 +53,9 @@ async function call(method, path, body, type = 'application/json') {
 
 /** Appends query parameters to a path, omitting undefined and empty values. */
 export function withQuery(path, parameters) {
-  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value !== undefined && value !== ''))
+  const query = new URLSearchParams(
+    Object.entries(parameters).filter(([, value]) => value !== undefined && value !== '')
+  )
   return query.size > 0 ? `${path}?${query}` : path
 }
 
@@ -83,13 +85,18 @@ async function health(node) {
 export async function fetchNodeHealth() {
   const own = await health()
   const { node, nodes = [] } = own.cluster ?? {}
-  const others = await Promise.all(nodes.filter(other => other !== node).slice(0, MAX_NODES).map(async other => {
-    try {
-      return { node: other, health: await health(other) }
-    } catch (error) {
-      return { node: other, problem: error.message }
-    }
-  }))
+  const others = await Promise.all(
+    nodes
+      .filter(other => other !== node)
+      .slice(0, MAX_NODES)
+      .map(async other => {
+        try {
+          return { node: other, health: await health(other) }
+        } catch (error) {
+          return { node: other, problem: error.message }
+        }
+      })
+  )
   return [{ node, health: own }, ...others]
 }
 
@@ -108,10 +115,14 @@ let running = 0
 /** Like `get`, but limits the number of concurrent requests. */
 export function getQueued(path, parameters) {
   return new Promise((resolve, reject) => {
-    waiting.push(() => get(path, parameters).then(resolve, reject).finally(() => {
-      running--
-      next()
-    }))
+    waiting.push(() =>
+      get(path, parameters)
+        .then(resolve, reject)
+        .finally(() => {
+          running--
+          next()
+        })
+    )
     next()
   })
 }

@@ -23,22 +23,29 @@ const DEBOUNCE_MILLIS = 150
 export function useStreamStats(scope, name, isVisible = true, millis = REFRESH_MILLIS) {
   const before = useRef()
   const sampleCount = useRef(0)
-  const result = usePolling(async () => {
-    if (!isVisible) {
-      return before.current?.stats
-    }
-    const extent = await getQueued(`${streamPath(scope, name)}/segments`)
-    const now = performance.now()
-    const ends = new Map(extent.segments.map(({ segment, to }) => [segment, to]))
-    const last = before.current
-    const passed = last ? (now - last.now) / 1000 : 0
-    // A new segment starts at offset 0.
-    const segments = extent.segments.map(one => ({ ...one, rate: last ? Math.max(0, one.to - (last.ends.get(one.segment) ?? 0)) / passed : undefined }))
-    const stats = { ...extent, segments, rate: last ? segments.reduce((sum, one) => sum + one.rate, 0) : undefined }
-    before.current = { now, ends, stats }
-    sampleCount.current++
-    return stats
-  }, [scope, name], sampleCount.current < 1 ? FIRST_MILLIS : millis)
+  const result = usePolling(
+    async () => {
+      if (!isVisible) {
+        return before.current?.stats
+      }
+      const extent = await getQueued(`${streamPath(scope, name)}/segments`)
+      const now = performance.now()
+      const ends = new Map(extent.segments.map(({ segment, to }) => [segment, to]))
+      const last = before.current
+      const passed = last ? (now - last.now) / 1000 : 0
+      // A new segment starts at offset 0.
+      const segments = extent.segments.map(one => ({
+        ...one,
+        rate: last ? Math.max(0, one.to - (last.ends.get(one.segment) ?? 0)) / passed : undefined
+      }))
+      const stats = { ...extent, segments, rate: last ? segments.reduce((sum, one) => sum + one.rate, 0) : undefined }
+      before.current = { now, ends, stats }
+      sampleCount.current++
+      return stats
+    },
+    [scope, name],
+    sampleCount.current < 1 ? FIRST_MILLIS : millis
+  )
   useEffect(() => {
     if (isVisible) {
       result.refresh()
@@ -52,10 +59,17 @@ function Row({ scope, name, readers }) {
   const { value, error } = useStreamStats(scope, name, isInViewport)
   return (
     <tr ref={element}>
-      <td><Link to={['streams', scope, name]}><span class="quiet">{scope}/</span>{name}</Link></td>
+      <td>
+        <Link to={['streams', scope, name]}>
+          <span class="quiet">{scope}/</span>
+          {name}
+        </Link>
+      </td>
       <td class="number">{value ? bytes(value.bytes) : error ? '?' : ''}</td>
-      <td class="number">{value?.rate === undefined ? '' : value.rate === 0 ? <span class="quiet">–</span> : perSecond(value.rate)}</td>
-      <td class="number">{value ? value.state === 'sealed' ? 'sealed' : value.segments.length : ''}</td>
+      <td class="number">
+        {value?.rate === undefined ? '' : value.rate === 0 ? <span class="quiet">–</span> : perSecond(value.rate)}
+      </td>
+      <td class="number">{value ? (value.state === 'sealed' ? 'sealed' : value.segments.length) : ''}</td>
       <td class="number">{readers ?? ''}</td>
     </tr>
   )
@@ -63,15 +77,25 @@ function Row({ scope, name, readers }) {
 
 /** Returns the reader groups of each stream, keyed by qualified stream name. */
 export function useReaders() {
-  return usePolling(async () => {
-    const { found } = await get('/v1/search', { kind: 'group', limit: 100 })
-    const all = await Promise.all(found.map(({ scope, name }) =>
-      getQueued(`${scopePath(scope)}/readergroups/${encodeURIComponent(name)}`).catch(() => ({ streamList: [] }))))
-    const readers = new Map()
-    all.forEach(({ streamList, scopeName, readerGroupName }) =>
-      streamList.forEach(stream => readers.set(stream, [...readers.get(stream) ?? [], `${scopeName}/${readerGroupName}`])))
-    return readers
-  }, ['readers'], 60_000).value
+  return usePolling(
+    async () => {
+      const { found } = await get('/v1/search', { kind: 'group', limit: 100 })
+      const all = await Promise.all(
+        found.map(({ scope, name }) =>
+          getQueued(`${scopePath(scope)}/readergroups/${encodeURIComponent(name)}`).catch(() => ({ streamList: [] }))
+        )
+      )
+      const readers = new Map()
+      all.forEach(({ streamList, scopeName, readerGroupName }) =>
+        streamList.forEach(stream =>
+          readers.set(stream, [...(readers.get(stream) ?? []), `${scopeName}/${readerGroupName}`])
+        )
+      )
+      return readers
+    },
+    ['readers'],
+    60_000
+  ).value
 }
 
 function Create({ scope }) {
@@ -89,9 +113,26 @@ function Create({ scope }) {
   return (
     <Collapsible title="New stream">
       <Form button="Create stream" action={create}>
-        <Field label="Scope" name="scopeName" list="scopes" defaultValue={scope} required hint="Created if it does not exist." />
-        <datalist id="scopes">{scopes.value?.scopes.map(one => <option key={one.scopeName} value={one.scopeName} />)}</datalist>
-        <Field label="Name" name="streamName" required pattern="[A-Za-z0-9.\-]+" title="Letters, digits, dots and hyphens" />
+        <Field
+          label="Scope"
+          name="scopeName"
+          list="scopes"
+          defaultValue={scope}
+          required
+          hint="Created if it does not exist."
+        />
+        <datalist id="scopes">
+          {scopes.value?.scopes.map(one => (
+            <option key={one.scopeName} value={one.scopeName} />
+          ))}
+        </datalist>
+        <Field
+          label="Name"
+          name="streamName"
+          required
+          pattern="[A-Za-z0-9.\-]+"
+          title="Letters, digits, dots and hyphens"
+        />
         <Field label="Format" name="format" hint="Records also store a key, time and headers. Cannot be changed later.">
           <option value="VALUES">values</option>
           <option value="RECORDS">records</option>
@@ -107,13 +148,34 @@ function Scopes() {
   const result = usePolling(() => get('/v1/scopes'), ['scopes'], 0)
   return (
     <>
-      <Loader result={result}>{({ scopes, continuationToken }) => (
-        <p>{scopes.map(({ scopeName }, i) => <span key={scopeName}>{i > 0 && ', '}<Link to={['streams', scopeName]}>{scopeName}</Link></span>)}{continuationToken && ' and more'}</p>
-      )}</Loader>
-      <Form button="Create scope" action={async ({ newScope }) => {
-        await post('/v1/scopes', { scopeName: newScope })
-        go(['streams', newScope])
-      }}><Field label="New scope" name="newScope" required pattern="[A-Za-z0-9.\-]+" title="Letters, digits, dots and hyphens" /></Form>
+      <Loader result={result}>
+        {({ scopes, continuationToken }) => (
+          <p>
+            {scopes.map(({ scopeName }, i) => (
+              <span key={scopeName}>
+                {i > 0 && ', '}
+                <Link to={['streams', scopeName]}>{scopeName}</Link>
+              </span>
+            ))}
+            {continuationToken && ' and more'}
+          </p>
+        )}
+      </Loader>
+      <Form
+        button="Create scope"
+        action={async ({ newScope }) => {
+          await post('/v1/scopes', { scopeName: newScope })
+          go(['streams', newScope])
+        }}
+      >
+        <Field
+          label="New scope"
+          name="newScope"
+          required
+          pattern="[A-Za-z0-9.\-]+"
+          title="Letters, digits, dots and hyphens"
+        />
+      </Form>
     </>
   )
 }
@@ -121,7 +183,11 @@ function Scopes() {
 /** Loads the scopes only when expanded. */
 function LazyScopes() {
   const [isOpen, open] = useState(false)
-  return <Collapsible title="Scopes" onToggle={event => open(event.currentTarget.open)}>{isOpen && <Scopes />}</Collapsible>
+  return (
+    <Collapsible title="Scopes" onToggle={event => open(event.currentTarget.open)}>
+      {isOpen && <Scopes />}
+    </Collapsible>
+  )
 }
 
 export function Streams({ scope, query }) {
@@ -130,7 +196,12 @@ export function Streams({ scope, query }) {
   const [typed, type] = useState(text)
   const timer = useRef()
   const input = useRef()
-  const result = usePolling(() => get('/v1/search', { kind: 'stream', text: [scope && `${scope}/`, text].filter(part => part).join(' '), limit }), [scope, text, limit], 10_000)
+  const result = usePolling(
+    () =>
+      get('/v1/search', { kind: 'stream', text: [scope && `${scope}/`, text].filter(part => part).join(' '), limit }),
+    [scope, text, limit],
+    10_000
+  )
   const readers = useReaders()
   useEffect(() => () => clearTimeout(timer.current), [])
   const search = event => {
@@ -142,34 +213,90 @@ export function Streams({ scope, query }) {
   return (
     <>
       <Title>{scope ? <>Streams in {scope}</> : 'Streams'}</Title>
-      <input ref={input} class="search" type="search" aria-label="Search by name or tag" placeholder="Part of a name, or tag:WORD" value={typed} onInput={search} />
-      <Loader result={result}>{({ found, isComplete }) => found.length === 0
-        ? text || scope ? <p role="status">No matching streams{scope && <> in {scope}</>}.</p> : <GettingStarted />
-        : (
-          <>
-            <div class="scroll">
-              <table>
-                <thead><tr><th scope="col">stream</th><th scope="col" class="number">size</th><th scope="col" class="number">written</th><th scope="col" class="number">segments</th><th scope="col" class="number">reader groups</th></tr></thead>
-                <tbody>{found.map(one => <Row key={`${one.scope}/${one.name}`} {...one} readers={readers && (readers.get(`${one.scope}/${one.name}`)?.length ?? 0)} />)}</tbody>
-              </table>
-            </div>
-            <p class="quiet" role="status">
-              {isComplete ? plural(found.length, 'stream') : `Showing the first ${found.length}. Search by name to narrow the results. `}
-              {!isComplete && limit < MAX_RESULTS && <button type="button" class="plain" onClick={() => setLimit(MAX_RESULTS)}>Show up to {MAX_RESULTS}</button>}
-            </p>
-          </>
-        )}</Loader>
+      <input
+        ref={input}
+        class="search"
+        type="search"
+        aria-label="Search by name or tag"
+        placeholder="Part of a name, or tag:WORD"
+        value={typed}
+        onInput={search}
+      />
+      <Loader result={result}>
+        {({ found, isComplete }) =>
+          found.length === 0 ? (
+            text || scope ? (
+              <p role="status">No matching streams{scope && <> in {scope}</>}.</p>
+            ) : (
+              <GettingStarted />
+            )
+          ) : (
+            <>
+              <div class="scroll">
+                <table>
+                  <thead>
+                    <tr>
+                      <th scope="col">stream</th>
+                      <th scope="col" class="number">
+                        size
+                      </th>
+                      <th scope="col" class="number">
+                        written
+                      </th>
+                      <th scope="col" class="number">
+                        segments
+                      </th>
+                      <th scope="col" class="number">
+                        reader groups
+                      </th>
+                    </tr>
+                  </thead>
+                  <tbody>
+                    {found.map(one => (
+                      <Row
+                        key={`${one.scope}/${one.name}`}
+                        {...one}
+                        readers={readers && (readers.get(`${one.scope}/${one.name}`)?.length ?? 0)}
+                      />
+                    ))}
+                  </tbody>
+                </table>
+              </div>
+              <p class="quiet" role="status">
+                {isComplete
+                  ? plural(found.length, 'stream')
+                  : `Showing the first ${found.length}. Search by name to narrow the results. `}
+                {!isComplete && limit < MAX_RESULTS && (
+                  <button type="button" class="plain" onClick={() => setLimit(MAX_RESULTS)}>
+                    Show up to {MAX_RESULTS}
+                  </button>
+                )}
+              </p>
+            </>
+          )
+        }
+      </Loader>
       <Create scope={scope} />
       {!scope && <LazyScopes />}
       {scope && (
         <Collapsible title="Delete this scope">
-          <Form button="Delete scope" isCritical confirmation={`Delete the scope ${scope}? It must be empty.`} action={async () => {
-            await remove(scopePath(scope))
-            go(['streams'])
-          }} />
+          <Form
+            button="Delete scope"
+            isCritical
+            confirmation={`Delete the scope ${scope}? It must be empty.`}
+            action={async () => {
+              await remove(scopePath(scope))
+              go(['streams'])
+            }}
+          />
         </Collapsible>
       )}
-      <Commands of={[`./headrace stream list ${scope ?? 'SCOPE'}`, `./headrace stream create ${scope ?? 'SCOPE'}/STREAM ${asOptions({ scalingPolicy: { type: 'FIXED_NUM_SEGMENTS', minSegments: 2 } })}`]} />
+      <Commands
+        of={[
+          `./headrace stream list ${scope ?? 'SCOPE'}`,
+          `./headrace stream create ${scope ?? 'SCOPE'}/STREAM ${asOptions({ scalingPolicy: { type: 'FIXED_NUM_SEGMENTS', minSegments: 2 } })}`
+        ]}
+      />
     </>
   )
 }

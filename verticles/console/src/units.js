@@ -4,7 +4,8 @@
 
 const UNITS = ['B', 'KB', 'MB', 'GB', 'TB', 'PB']
 
-const digits = value => value === 0 || value >= 100 ? Math.round(value) : value >= 10 ? value.toFixed(1) : value.toFixed(value >= 1 ? 1 : 2)
+const digits = value =>
+  value === 0 || value >= 100 ? Math.round(value) : value >= 10 ? value.toFixed(1) : value.toFixed(value >= 1 ? 1 : 2)
 
 export function bytes(number) {
   let unit = 0
@@ -22,10 +23,19 @@ export function count(number) {
   if (number < 1000) {
     return String(number < 10 && number % 1 !== 0 ? number.toFixed(1) : Math.round(number))
   }
-  return number < 1e6 ? `${digits(number / 1e3)}k` : number < 1e9 ? `${digits(number / 1e6)}M` : `${digits(number / 1e9)}G`
+  return number < 1e6
+    ? `${digits(number / 1e3)}k`
+    : number < 1e9
+      ? `${digits(number / 1e6)}M`
+      : `${digits(number / 1e9)}G`
 }
 
-const SPANS = [[86400, 'd'], [3600, 'h'], [60, 'min'], [1, 's']]
+const SPANS = [
+  [86400, 'd'],
+  [3600, 'h'],
+  [60, 'min'],
+  [1, 's']
+]
 
 /** Formats a duration using its two largest units. */
 export function seconds(number) {

@@ -98,7 +98,8 @@ async function plain({ socket, scope }) {
   const stream = scope + '/plain'
   const peer = await Peer.open(socket, 'headrace.json.v1')
   numbers(COUNT).forEach(i =>
-    peer.send({ op: 'publish', id: 'p' + i, stream, key: 'key-' + (i % KEYS), text: String(i) }))
+    peer.send({ op: 'publish', id: 'p' + i, stream, key: 'key-' + (i % KEYS), text: String(i) })
+  )
   const published = (await peer.expectAll('published', COUNT)).map(response => response.id)
   peer.send({ op: 'subscribe', id: 's', stream, from: 'earliest', permits: 5 })
   await peer.expect('subscribed')
@@ -122,7 +123,13 @@ async function numbered({ socket, scope }) {
   const stream = scope + '/numbered'
   const publish = (peer, i) =>
     peer.send({
-      op: 'publish', id: 'p' + i, stream, key: 'key-' + (i % KEYS), text: String(i), producer: 'outside', sequence: i + 1
+      op: 'publish',
+      id: 'p' + i,
+      stream,
+      key: 'key-' + (i % KEYS),
+      text: String(i),
+      producer: 'outside',
+      sequence: i + 1
     })
   const first = await Peer.open(socket, 'headrace.json.v1')
   numbers(COUNT).forEach(i => publish(first, i))
@@ -147,7 +154,8 @@ async function binary({ socket, scope }) {
   const peer = await Peer.open(socket, 'headrace.binary.v1')
   const sent = [new Uint8Array(), Uint8Array.from(numbers(256)), new Uint8Array(70000).fill(255)]
   sent.forEach((bytes, i) =>
-    peer.send({ op: 'publish', id: 'p' + i, stream, key: 'k', producer: 'bytes', sequence: i + 1, bytes }))
+    peer.send({ op: 'publish', id: 'p' + i, stream, key: 'k', producer: 'bytes', sequence: i + 1, bytes })
+  )
   const published = (await peer.expectAll('published', sent.length)).map(response => response.sequence)
   peer.send({ op: 'subscribe', id: 's', stream, from: 'earliest', permits: 1 })
   await peer.expect('subscribed')

@@ -6,7 +6,9 @@ window.got = 0
 window.WebSocket = class extends WebSocket {
   constructor(...values) {
     super(...values)
-    this.addEventListener('message', ({ data }) => { window.got += JSON.parse(data).events?.length ?? 0 })
+    this.addEventListener('message', ({ data }) => {
+      window.got += JSON.parse(data).events?.length ?? 0
+    })
   }
 
   send(text) {

@@ -31,8 +31,14 @@
     return {
       ...json,
       times: next <= Date.now() ? [next] : [],
-      series: Object.fromEntries(Object.entries(series).map(([name, values]) => [name, next <= Date.now() ? last(values) : []])),
-      groups: groups.map(group => ({ ...group, unreadBytes: next <= Date.now() ? last(group.unreadBytes) : [], behindSeconds: next <= Date.now() ? last(group.behindSeconds) : [] }))
+      series: Object.fromEntries(
+        Object.entries(series).map(([name, values]) => [name, next <= Date.now() ? last(values) : []])
+      ),
+      groups: groups.map(group => ({
+        ...group,
+        unreadBytes: next <= Date.now() ? last(group.unreadBytes) : [],
+        behindSeconds: next <= Date.now() ? last(group.behindSeconds) : []
+      }))
     }
   }
   const cachedFetch = async (path, options) => {
@@ -47,7 +53,9 @@
       return new Response(responses.get(key).text, { status: response.status })
     }
     const { text, status } = responses.get(key)
-    return new Response(url.pathname === '/metrics/history' ? JSON.stringify(later(JSON.parse(text), since)) : text, { status })
+    return new Response(url.pathname === '/metrics/history' ? JSON.stringify(later(JSON.parse(text), since)) : text, {
+      status
+    })
   }
   window.fetch = async (path, options) => {
     inFlight++
@@ -62,7 +70,10 @@
   let done
   channel.port1.onmessage = () => {
     if (inFlight === 0) {
-      const [id, next] = [...timers].reduce((first, one) => one[1].at < first[1].at ? one : first, [0, { at: Infinity }])
+      const [id, next] = [...timers].reduce(
+        (first, one) => (one[1].at < first[1].at ? one : first),
+        [0, { at: Infinity }]
+      )
       if (next.at > until) {
         isRunning = false
         done(passed)
@@ -75,9 +86,10 @@
     channel.port2.postMessage(0)
   }
   /** Advances virtual time by the given number of hours. */
-  window.pass = hours => new Promise(resolve => {
-    until = passed + hours * 3_600_000
-    done = resolve
-    channel.port2.postMessage(0)
-  })
+  window.pass = hours =>
+    new Promise(resolve => {
+      until = passed + hours * 3_600_000
+      done = resolve
+      channel.port2.postMessage(0)
+    })
 }

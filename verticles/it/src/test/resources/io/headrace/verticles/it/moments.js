@@ -2,7 +2,7 @@
 
 // Records when the overview first renders, in milliseconds since navigation start.
 {
-  const moments = window.moments = {}
+  const moments = (window.moments = {})
   const poll = () => {
     moments.words ??= document.querySelector('h1') ? Math.round(performance.now()) : undefined
     moments.charts ??= document.querySelector('.chart canvas') ? Math.round(performance.now()) : undefined

@@ -10,7 +10,10 @@ function follow(url, take) {
   let isOver = false
 
   const event = block => {
-    const fields = block.split('\n').filter(line => line && !line.startsWith(':')).map(line => line.split(/: (.*)/s))
+    const fields = block
+      .split('\n')
+      .filter(line => line && !line.startsWith(':'))
+      .map(line => line.split(/: (.*)/s))
     const data = fields.filter(([name]) => name === 'data').map(([name, value]) => value)
     lastId = (fields.find(([name]) => name === 'id') || [])[1] || lastId
     if (data.length > 0) {

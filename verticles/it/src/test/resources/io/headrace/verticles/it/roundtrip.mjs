@@ -29,7 +29,10 @@ await second.publish({ key: 'k', bytes: Uint8Array.of(0, 255) })
 await second.close()
 
 const events = client.subscribe(stream, { from: 'earliest' })
-assert.deepEqual((await take(events, texts.length)).map(event => event.text), texts)
+assert.deepEqual(
+  (await take(events, texts.length)).map(event => event.text),
+  texts
+)
 for (const from of [events.position, 'last:1']) {
   assert.deepEqual((await take(client.subscribe(stream, { from }), 1)).map(bytesOf), [Uint8Array.of(0, 255)])
 }

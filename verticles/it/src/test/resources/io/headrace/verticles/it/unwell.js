@@ -7,8 +7,15 @@
   window.fetch = async (path, options) => {
     const response = await realFetch(path, options)
     if (path.startsWith('/metrics/history')) {
-      const lags = [{ group: new URL(path, location).searchParams.get('group') ?? 'shop/billing', unreadBytes: 100, behindSeconds: 400, stalledSeconds: 360 }]
-      return Response.json({ ...await response.json(), lags })
+      const lags = [
+        {
+          group: new URL(path, location).searchParams.get('group') ?? 'shop/billing',
+          unreadBytes: 100,
+          behindSeconds: 400,
+          stalledSeconds: 360
+        }
+      ]
+      return Response.json({ ...(await response.json()), lags })
     }
     if (path !== '/health') {
       return response
@@ -16,7 +23,14 @@
     const health = await response.json()
     health.longTermStorage.writersWait = true
     health.cluster = { zooKeeper: 'connected', moves: { 'segments-0': 'a -> b', 'segments-1': 'nobody -> a' } }
-    health.problems = [{ kind: 'checkpoint_corrupt', subject: 'segments-2', message: 'both copies are corrupt', remedy: 'check the storage' }]
+    health.problems = [
+      {
+        kind: 'checkpoint_corrupt',
+        subject: 'segments-2',
+        message: 'both copies are corrupt',
+        remedy: 'check the storage'
+      }
+    ]
     return Response.json(health)
   }
 }
