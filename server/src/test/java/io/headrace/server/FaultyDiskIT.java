@@ -3,7 +3,7 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.server.node.HealthReporter;
+import io.headrace.server.health.HealthReporter;
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
 import io.vertx.core.json.JsonObject;

@@ -4,7 +4,7 @@ package io.headrace.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.headrace.server.node.PartitionCounts;
+import io.headrace.server.partition.PartitionCounts;
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
 import io.vertx.core.json.JsonObject;

@@ -4,7 +4,7 @@ package io.headrace.server.doctor;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.server.StartException;
 import io.headrace.server.cli.session.CommandLogin;
-import io.headrace.server.node.ClusterSecurity;
+import io.headrace.server.security.ClusterSecurity;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.net.Endpoint;

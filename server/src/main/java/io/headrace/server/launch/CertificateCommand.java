@@ -2,7 +2,7 @@
 package io.headrace.server.launch;
 
 import io.headrace.server.cli.text.CommandException;
-import io.headrace.server.node.ClusterSecurity;
+import io.headrace.server.security.ClusterSecurity;
 import io.headrace.server.settings.IoErrorMessages;
 import io.headrace.server.settings.Settings;
 import java.io.IOException;

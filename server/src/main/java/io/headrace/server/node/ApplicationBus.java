@@ -4,6 +4,8 @@ package io.headrace.server.node;
 import io.headrace.client.HeadraceClient;
 import io.headrace.server.Await;
 import io.headrace.server.StartedComponents;
+import io.headrace.server.membership.ClusterMembership;
+import io.headrace.server.membership.ClusterState;
 import io.headrace.server.ports.ListenerConfig;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.bus.OwnershipPublisher;

@@ -15,11 +15,16 @@ import io.headrace.server.StartedComponents;
 import io.headrace.server.audit.AuditWriter;
 import io.headrace.server.cli.Version;
 import io.headrace.server.debug.DebugRoutes;
+import io.headrace.server.health.HealthServer;
 import io.headrace.server.metrics.Metric;
 import io.headrace.server.metrics.Metrics;
+import io.headrace.server.monitor.HistoryRoute;
+import io.headrace.server.monitor.HttpCounters;
+import io.headrace.server.monitor.ReaderGroupLagMonitor;
 import io.headrace.server.ports.HostHeaderValidator;
 import io.headrace.server.ports.ListenerConfig;
 import io.headrace.server.ports.PreboundPorts;
+import io.headrace.server.security.ServerSecurity;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.control.ControlOptions;
@@ -199,7 +204,7 @@ public final class Listeners {
     }
 
     /** Additional HTTP routes to serve alongside {@code /health}. Mounted once per gateway instance, on its event loop. */
-    interface Routes {
+    public interface Routes {
         void mount(ApiRouter router);
     }
 
@@ -263,7 +268,7 @@ public final class Listeners {
         security.audit().ifPresent(log -> metrics.add(to -> to.add(Metric.AUDIT_DROPPED, log.dropped())));
         CorsPolicy cors = new CorsPolicy(dataOptions(settings).origins());
         GatewaySecurity gatewaySecurity = new GatewaySecurity(gatewayVertx, security.access(), logouts);
-        Routes history = HistoryRoute.start(gatewayVertx, metrics);
+        Routes history = HistoryRoute.start(gatewayVertx, metrics)::accept;
         DebugRoutes debug = new DebugRoutes(gatewayVertx);
         return deployGateway(cors, () -> {
             Router filters = Router.router(gatewayVertx);

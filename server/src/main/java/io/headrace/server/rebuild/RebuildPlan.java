@@ -18,7 +18,7 @@ import io.headrace.persistence.bookkeeper.LogReplacer;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.Units;
-import io.headrace.server.node.NodePartitions;
+import io.headrace.server.partition.NodePartitions;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.SyncChunkClient;
 import io.headrace.verticles.cluster.ClusterMetadata;

@@ -14,7 +14,7 @@ import io.headrace.server.SmallDisk;
 import io.headrace.server.cluster.ProxyLink.TrafficType;
 import io.headrace.server.cluster.TestMember.Kind;
 import io.headrace.server.cluster.Workload.Work;
-import io.headrace.server.node.PendingMoves;
+import io.headrace.server.health.PendingMoves;
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.testkit.process.ServerProcess;
 import io.headrace.verticles.cluster.ClusterMetadata;

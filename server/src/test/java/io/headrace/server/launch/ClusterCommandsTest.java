@@ -4,7 +4,7 @@ package io.headrace.server.launch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.persistence.ensemble.TestEnsemble;
-import io.headrace.server.node.PendingMoves;
+import io.headrace.server.health.PendingMoves;
 import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;

@@ -4,6 +4,7 @@ package io.headrace.server.node;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.server.partition.NodePartitions;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.zookeeper.ClusterAdmin;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.headrace.server.StartException;
-import io.headrace.server.node.PartitionCounts;
+import io.headrace.server.partition.PartitionCounts;
 import io.headrace.server.settings.Settings;
 import java.io.IOException;
 import java.nio.file.Files;

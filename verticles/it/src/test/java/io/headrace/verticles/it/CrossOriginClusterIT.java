@@ -4,7 +4,7 @@ package io.headrace.verticles.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.headrace.server.node.ClusterSecurity;
+import io.headrace.server.security.ClusterSecurity;
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.testkit.oidc.OpenIdProvider;
 import io.headrace.testkit.process.ServerProcess;

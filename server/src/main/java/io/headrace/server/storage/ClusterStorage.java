@@ -1,0 +1,174 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.storage;
+
+import io.headrace.engine.log.LogException;
+import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
+import io.headrace.persistence.bookkeeper.LogOptions;
+import io.headrace.persistence.bookkeeper.ZooKeeperTokenIssuer;
+import io.headrace.persistence.rocksdb.RocksCheckpointStore;
+import io.headrace.persistence.rocksdb.RocksOptions;
+import io.headrace.persistence.tls.ProcessCertificate;
+import io.headrace.server.StartException;
+import io.headrace.server.StartedComponents;
+import io.headrace.server.settings.Quorums;
+import io.headrace.server.settings.Settings;
+import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.ChunkStorages;
+import io.headrace.tiering.StorageException;
+import io.headrace.tiering.claim.StorageClaim;
+import io.headrace.verticles.cluster.ClusterMetadata;
+import io.headrace.verticles.cluster.Role;
+import io.headrace.verticles.zookeeper.ClusterAdmin;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens the storage shared by all cluster nodes: the logs on the bookies, and long-term storage, which also holds the
+ * checkpoints. Methods block, so use them only during startup.
+ */
+public final class ClusterStorage {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterStorage.class);
+
+    private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(60);
+
+    /** Delay between attempts to write to the bookies. */
+    private static final int BOOKIE_RETRY_MILLIS = 500;
+
+    private final Settings settings;
+    private final StartedComponents started;
+    private final String zooKeeper;
+    private final int sessionMillis;
+    private final Optional<ProcessCertificate> certificate;
+    private final URI tier;
+
+    /**
+     * @param certificate authenticates this node to other cluster processes; empty if security is off
+     * @throws StartException if no long-term storage is configured
+     */
+    public ClusterStorage(
+            Settings settings,
+            StartedComponents started,
+            String zooKeeper,
+            int sessionMillis,
+            Optional<ProcessCertificate> certificate) {
+        this.settings = settings;
+        this.started = started;
+        this.zooKeeper = zooKeeper;
+        this.sessionMillis = sessionMillis;
+        this.certificate = certificate;
+        this.tier = settings.get(Settings.TIER2)
+                .filter(address -> !address.equals(Settings.NO_TIER2))
+                .orElseThrow(() -> new StartException("a cluster node requires --" + Settings.TIER2.name()
+                        + ", the long-term storage shared by all nodes"));
+    }
+
+    /**
+     * Opens the shared long-term storage. Startup fails with the wrong storage, such as an unmounted directory, because
+     * the node would acquire partitions that it cannot open. It also fails if the storage belongs to another cluster,
+     * is newer than the ZooKeeper data, or is an outdated copy.
+     */
+    public LongTermStorage openLongTermStorage(Path data, ClusterMetadata facts)
+            throws IOException, InterruptedException {
+        ZooKeeperTokenIssuer issuer = started.add(
+                "storage tokens", new ZooKeeperTokenIssuer(logOptions(), facts.id()), ZooKeeperTokenIssuer::close);
+        LongTermStorage tier2 = started.add(
+                "long-term storage",
+                LongTermStorage.open(settings, data, Optional.empty(), storage -> issuer),
+                LongTermStorage::close);
+        ClusterLabel label = tier2.clusterLabel();
+        // Bind the cluster and the storage to each other only after verifying that neither is bound elsewhere.
+        StorageClaim claim = tier2.claim().orElseThrow();
+        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, (int) STARTUP_TIMEOUT.toMillis())) {
+            label.verify(facts.id());
+            claim.join(admin::verifyStorage, admin::hasNodes);
+        } catch (StorageException e) {
+            throw new StartException(
+                    claim.conflict().orElse("cannot read the long-term storage " + tier + ": " + e.getMessage()), e);
+        }
+        tier2.identity(STARTUP_TIMEOUT);
+        label.write(facts);
+        return tier2;
+    }
+
+    /**
+     * Connects to the log store. Waits for the bookies, which may start later than this node when the whole cluster
+     * starts.
+     */
+    public BookKeeperLogStore connectLogs() throws InterruptedException {
+        long deadline = System.nanoTime() + STARTUP_TIMEOUT.toNanos();
+        boolean logged = false;
+        while (true) {
+            try {
+                return connectAndVerifyLogs();
+            } catch (LogException e) {
+                if (System.nanoTime() > deadline) {
+                    throw new StartException(
+                            "cannot write to the bookies (" + e.getMessage()
+                                    + "): start them, or check the network; headrace doctor lists unreachable"
+                                    + " bookies",
+                            e);
+                }
+                if (!logged) {
+                    LOG.info("Waiting for the bookies: {}", e.getMessage());
+                    logged = true;
+                }
+            }
+            TimeUnit.MILLISECONDS.sleep(BOOKIE_RETRY_MILLIS);
+        }
+    }
+
+    /**
+     * Connects and verifies that the bookies are writable. Otherwise a node that reaches only ZooKeeper would acquire
+     * partitions that it cannot open. Gateway-only nodes skip the check.
+     */
+    private BookKeeperLogStore connectAndVerifyLogs() throws InterruptedException {
+        BookKeeperLogStore logs = BookKeeperLogStore.connect(logOptions());
+        try {
+            if (settings.get(Settings.ROLES).contains(Role.STORE)
+                    || settings.get(Settings.ROLES).contains(Role.CONTROLLER)) {
+                logs.verifyWritable();
+                logs.monitorBookies();
+            }
+            return logs;
+        } catch (LogException | InterruptedException e) {
+            logs.close();
+            throw e;
+        }
+    }
+
+    /** Returns the location of a cluster's checkpoints within its long-term storage. */
+    public static URI checkpointAddress(URI longTermStorage) {
+        return LongTermStorage.resolve(longTermStorage, "checkpoints");
+    }
+
+    /** Returns the log options for a cluster, with the default session timeout. */
+    public static LogOptions logOptions(Settings settings, String zooKeeper, Optional<ProcessCertificate> certificate) {
+        Quorums bookies = settings.get(Settings.BOOKIES);
+        return LogOptions.of(zooKeeper)
+                .withQuorums(bookies.ensemble(), bookies.write(), bookies.ack())
+                .withRacks(settings.get(Settings.BOOKIE_RACKS))
+                .withCertificate(certificate);
+    }
+
+    private LogOptions logOptions() {
+        return logOptions(settings, zooKeeper, certificate)
+                // Losing this session is harmless, and a short timeout limits how long logs wait for an unresponsive
+                // server.
+                .withSessionTimeout(sessionMillis);
+    }
+
+    /** Opens the checkpoint store in long-term storage, where a partition's next owner can read it. */
+    public RocksCheckpointStore openCheckpoints(Path data, StorageClaim claim) throws IOException {
+        ChunkStorage chunks = started.add("chunks", ChunkStorages.open(checkpointAddress(tier)), ChunkStorage::close);
+        return started.add(
+                "rows",
+                new RocksCheckpointStore(data.resolve("rows"), claim.guard(chunks), RocksOptions.forThisProcess()),
+                RocksCheckpointStore::close);
+    }
+}
