@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.codecs.node.NodeLimits;
+
 /**
  * Options for measuring segment load. All times are in milliseconds.
  *
@@ -22,7 +24,7 @@ public record LoadOptions(
         long idleMillis) {
 
     /** Maximum speed-up factor, at which a tick lasts a few milliseconds. */
-    public static final int MAX_PACE = 600;
+    public static final int MAX_PACE = NodeLimits.MAX_PACE;
 
     public static final LoadOptions DEFAULT = atPace(1);
 

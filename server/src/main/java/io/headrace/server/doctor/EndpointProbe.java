@@ -6,9 +6,9 @@ import io.headrace.codecs.wire.WireCommand.Hello;
 import io.headrace.codecs.wire.WireDecoder;
 import io.headrace.codecs.wire.WireEncoder;
 import io.headrace.codecs.wire.WireFormatException;
+import io.headrace.platform.ConnectErrorMessages;
 import io.headrace.server.cli.session.CommandLogin;
 import io.headrace.verticles.net.Endpoint;
-import io.headrace.verticles.net.TcpProbe;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -42,7 +42,7 @@ final class EndpointProbe {
             open(endpoint).close();
             return Optional.empty();
         } catch (IOException e) {
-            return Optional.of(TcpProbe.describeFailure(e, TIMEOUT_MILLIS));
+            return Optional.of(ConnectErrorMessages.describe(e, TIMEOUT_MILLIS));
         }
     }
 
@@ -66,7 +66,7 @@ final class EndpointProbe {
         } catch (WireFormatException e) {
             return Optional.of("the peer is not a segment store");
         } catch (IOException e) {
-            return Optional.of(TcpProbe.describeFailure(e, TIMEOUT_MILLIS));
+            return Optional.of(ConnectErrorMessages.describe(e, TIMEOUT_MILLIS));
         }
     }
 

@@ -42,6 +42,7 @@ import io.headrace.verticles.gateway.TableLogoutStore;
 import io.headrace.verticles.gateway.data.DataApi;
 import io.headrace.verticles.gateway.data.DataOptions;
 import io.headrace.verticles.gateway.data.GatewayResources;
+import io.headrace.verticles.gateway.data.PeerLimits;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.Endpoint;
@@ -214,7 +215,7 @@ public final class Listeners {
      */
     HeadraceClient createInternalClient(URI controller) {
         ClientOptions options =
-                ClientOptions.of(controller).withLoops(gateway.instances()).withDeadline(ResponseDeadline.CALL_TIMEOUT);
+                ClientOptions.of(controller).withLoops(gateway.instances()).withDeadline(PeerLimits.CALL_TIMEOUT);
         if (security.internalCredentials().isPresent()) {
             options = options.withCredentials(security.internalCredentials().get());
         }

@@ -2,6 +2,7 @@
 package io.headrace.verticles.bus;
 
 import io.headrace.verticles.cluster.ClusterView;
+import io.headrace.verticles.gateway.data.BridgeVerticle;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.json.JsonArray;
@@ -13,9 +14,6 @@ import java.util.function.Supplier;
 
 /** Publishes this node's partitions to applications when they change, and periodically because messages can be lost. */
 public final class OwnershipPublisher extends VerticleBase {
-    /** The event bus address of ownership notifications. */
-    public static final String ADDRESS = "headrace.ownership";
-
     private static final long CHECK_MILLIS = 500;
     private static final int CHECKS_PER_REPEAT = 10;
 
@@ -60,6 +58,6 @@ public final class OwnershipPublisher extends VerticleBase {
         JsonObject state = JsonObject.of("op", "partitions", "node", nodeId, "id", runId)
                 .put("partitions", new JsonArray(partitions))
                 .put("version", version);
-        vertx.eventBus().publish(ADDRESS, state);
+        vertx.eventBus().publish(BridgeVerticle.OWNERSHIP_ADDRESS, state);
     }
 }

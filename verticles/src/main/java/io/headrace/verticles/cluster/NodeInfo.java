@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
+import io.headrace.codecs.node.NodeLimits;
 import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -39,7 +40,7 @@ public record NodeInfo(
     private static final int FORMAT = 1;
 
     public NodeInfo {
-        if (!isValidId(id)) {
+        if (!NodeLimits.isValidId(id)) {
             throw new IllegalArgumentException(
                     "node ID must consist of 1 to 64 letters, digits, '.', '_' or '-', got \"" + id + "\"");
         }
@@ -54,11 +55,6 @@ public record NodeInfo(
     public NodeInfo(
             String id, Endpoint store, Endpoint controller, Endpoint http, Endpoint bus, Set<Role> roles, int weight) {
         this(id, store, controller, http, bus, roles, weight, Set.of(), Optional.empty(), true);
-    }
-
-    /** Returns whether the text is a valid node ID. */
-    public static boolean isValidId(String text) {
-        return text.matches("[A-Za-z0-9._-]{1,64}");
     }
 
     /** Returns a copy with the given weight. */

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
+import io.headrace.codecs.node.NodeLimits;
 import io.vertx.core.json.JsonObject;
 import java.util.HashMap;
 import java.util.Map;
@@ -18,7 +19,7 @@ public record NodeLoad(String node, double utilization, Map<String, Double> part
 
     public NodeLoad {
         partitions = Map.copyOf(partitions);
-        if (!NodeInfo.isValidId(node)
+        if (!NodeLimits.isValidId(node)
                 || !(utilization >= 0 && utilization <= 1)
                 || !partitions.values().stream().allMatch(cores -> cores >= 0 && cores <= MAX_CORES)) {
             throw new IllegalArgumentException("the load report has an invalid node ID or a value out of range");

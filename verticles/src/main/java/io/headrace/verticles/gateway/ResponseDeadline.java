@@ -20,12 +20,6 @@ public final class ResponseDeadline {
     /** Timeout for all other requests. Longer, because a timeout leaves the outcome of a change unknown. */
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(55);
 
-    /**
-     * Deadline for calls made on behalf of a request. Shorter than the write timeout, so that the call's own error is
-     * reported.
-     */
-    public static final Duration CALL_TIMEOUT = Duration.ofSeconds(50);
-
     private final long readTimeoutMillis;
     private final long writeTimeoutMillis;
     private final Supplier<String> problem;

@@ -6,12 +6,6 @@ import org.slf4j.LoggerFactory;
 
 /** Limits the number of connections to one listener. Thread-safe. */
 public final class ConnectionLimiter {
-    /**
-     * The default limit. Allows multiple connections per core while staying well below the operating system's
-     * per-process limit.
-     */
-    public static final int DEFAULT = 4096;
-
     private static final int LOG_LINES_PER_INTERVAL = 5;
 
     private final String listenerName;

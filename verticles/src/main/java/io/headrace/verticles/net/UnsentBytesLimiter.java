@@ -2,7 +2,6 @@
 package io.headrace.verticles.net;
 
 import io.headrace.codecs.flow.ByteBudget;
-import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import io.vertx.core.Future;
@@ -207,7 +206,8 @@ public final class UnsentBytesLimiter {
                     "Closed connection from {} to free memory: the peer is not reading and has {}" + " unsent bytes",
                     peer.remoteAddress(),
                     bytes);
-            Channels.abort(peer);
+            // Vert.x would delay peer.close() until the pending writes complete.
+            peer.unsafe().close(peer.voidPromise());
             budget.release(bytes);
         }
     }

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
-import io.headrace.verticles.net.ConnectionLimiter;
+import io.headrace.codecs.node.NodeLimits;
 
 /**
  * The address and connection limits of the segment store listener.
@@ -31,7 +31,15 @@ public record WireOptions(
 
     /** The default options, which use the loopback address and the standard Pravega ports. */
     public static final WireOptions DEFAULT = new WireOptions(
-            "127.0.0.1", 12345, 9090, ConnectionLimiter.DEFAULT, 16 << 20, 1024, 65_536, 8 << 20, WireLimits.DEFAULT);
+            "127.0.0.1",
+            12345,
+            9090,
+            NodeLimits.DEFAULT_CONNECTIONS,
+            16 << 20,
+            1024,
+            65_536,
+            8 << 20,
+            WireLimits.DEFAULT);
 
     public WireOptions {
         if (port < 0 || port > 65_535) {

@@ -13,6 +13,7 @@ import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
 import io.headrace.server.cli.text.Units;
 import io.headrace.verticles.gateway.data.GroupReset;
+import io.headrace.verticles.gateway.data.format.ResetPosition;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
@@ -113,7 +114,8 @@ final class GroupCommands {
                     boolean dryRun)
             throws InterruptedException {
         connection.run(CommandSubject.group(group), session -> {
-            GroupReset reset = GroupReset.plan(session.client(), group.scope(), group.name(), position)
+            GroupReset reset = GroupReset.plan(
+                            session.client(), group.scope(), group.name(), new ResetPosition(position))
                     .blockingGet();
             session.printer()
                     .list(reset.changes().stream().map(GroupCommands::row).toList(), "");

@@ -1,11 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.settings;
 
-import io.headrace.engine.segments.LoadOptions;
+import io.headrace.codecs.node.NodeLimits;
 import io.headrace.security.Level;
-import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.Role;
-import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.Endpoint;
 import java.net.InetAddress;
 import java.net.URI;
@@ -198,7 +196,7 @@ public final class Settings {
             "N",
             1,
             1_000_000,
-            ConnectionLimiter.DEFAULT,
+            NodeLimits.DEFAULT_CONNECTIONS,
             "Maximum number of concurrent connections to the controller, and to the segment store."
                     + " Further connections are rejected. A"
                     + " busy connection may use a few hundred kilobytes of direct memory.");
@@ -351,7 +349,7 @@ public final class Settings {
             "scaling-speedup",
             "N",
             1,
-            LoadOptions.MAX_PACE,
+            NodeLimits.MAX_PACE,
             1,
             "Speed-up factor for auto-scaling. All auto-scaling durations are divided by this value."
                     + " Intended for tests and demos.");
@@ -643,7 +641,7 @@ public final class Settings {
 
     /** Validates the node name early because it is stored permanently in the data directory. */
     private static Optional<String> parseNodeName(String text) {
-        if (!text.isEmpty() && !NodeInfo.isValidId(text)) {
+        if (!text.isEmpty() && !NodeLimits.isValidId(text)) {
             throw new IllegalArgumentException();
         }
         return text.isEmpty() ? Optional.empty() : Optional.of(text);

@@ -61,7 +61,6 @@ final class BridgeApi {
 
     private final HeadraceClient client;
     private final Context context;
-    private final DataOptions options;
     private final ByteBudget budget;
     private final GatewayPublisher publisher;
     private final ProducerRegistry producers;
@@ -70,21 +69,20 @@ final class BridgeApi {
     private final Set<BridgeMember> members = new HashSet<>();
     private boolean isClosed;
 
-    BridgeApi(HeadraceClient client, Context context, DataOptions options) {
+    BridgeApi(HeadraceClient client, Context context) {
         this.client = client;
         this.context = context;
-        this.options = options;
-        this.budget = new ByteBudget(options.maxBytesInFlight());
-        this.publisher = new GatewayPublisher(client, context, options.maxBytesInFlight());
-        this.producers = new ProducerRegistry(client, context, options.maxBytesInFlight());
-        UnsentBytesLimiter unsent = new UnsentBytesLimiter(new ByteBudget(options.maxBytesInFlight()));
+        this.budget = new ByteBudget(PeerLimits.BYTES_IN_FLIGHT);
+        this.publisher = new GatewayPublisher(client, context, PeerLimits.BYTES_IN_FLIGHT);
+        this.producers = new ProducerRegistry(client, context, PeerLimits.BYTES_IN_FLIGHT);
+        UnsentBytesLimiter unsent = new UnsentBytesLimiter(new ByteBudget(PeerLimits.BYTES_IN_FLIGHT));
         this.memberships = new SocketMembershipManager(client, context, new LargeEventFetcher(client, context, unsent));
         this.notifier = new BridgeNotifier(client, context);
     }
 
     /** Registers the consumers and timers, which Vert.x removes when the verticle is undeployed. */
     Future<?> listen() {
-        context.owner().setPeriodic(options.pingMillis(), timer -> producers.tick());
+        context.owner().setPeriodic(PeerLimits.TICK_MILLIS, timer -> producers.tick());
         context.owner().setPeriodic(BridgeNotifier.POLL_MILLIS, timer -> notifier.poll());
         return Future.all(
                 register("headrace.append", this::append),
@@ -118,7 +116,7 @@ final class BridgeApi {
 
     private Future<JsonObject> handle(Message<Object> message, Function<JsonBody, Future<JsonObject>> handler) {
         // Decoding is lazy, so an overloaded bridge rejects requests faster than they can arrive.
-        if (budget.available() < options.maxMessageBytes()) {
+        if (budget.available() < PeerLimits.MESSAGE_BYTES) {
             throw overloadedError();
         }
         if (!(message.body() instanceof JsonObject json)) {
@@ -126,12 +124,12 @@ final class BridgeApi {
         }
         // Encoding also gives local messages the same value types as remote ones.
         Buffer encoded = json.toBuffer();
-        if (encoded.length() > options.maxMessageBytes()) {
+        if (encoded.length() > PeerLimits.MESSAGE_BYTES) {
             throw new ProblemException(
-                    413, "message must be at most " + options.maxMessageBytes() + " bytes, got " + encoded.length());
+                    413, "message must be at most " + PeerLimits.MESSAGE_BYTES + " bytes, got " + encoded.length());
         }
         long events = json.getValue("events") instanceof JsonArray array ? array.size() : 0;
-        long bytes = Math.max(SocketPeer.CALL_BYTES, encoded.length() + events * GatewayPublisher.EVENT_OVERHEAD);
+        long bytes = Math.max(PeerLimits.CALL_BYTES, encoded.length() + events * GatewayPublisher.EVENT_OVERHEAD);
         if (!budget.tryReserve(bytes)) {
             throw overloadedError();
         }

@@ -196,6 +196,11 @@ final class BridgeMember implements MemberPeer {
     }
 
     @Override
+    public Future<Void> awaitQuota() {
+        return Future.succeededFuture();
+    }
+
+    @Override
     public int batchBytes() {
         return EventFlow.BATCH_BYTES;
     }

@@ -9,7 +9,6 @@ import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.codecs.name.SegmentName;
-import io.headrace.verticles.bus.OwnershipPublisher;
 import io.headrace.verticles.gateway.JsonBody;
 import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
@@ -128,7 +127,7 @@ final class BridgeNotifier {
                     .forEach((reader, segments) -> readers.put(reader, new JsonArray(List.copyOf(segments))));
             return List.of(
                     new Notification(
-                            OwnershipPublisher.ADDRESS,
+                            BridgeVerticle.OWNERSHIP_ADDRESS,
                             groupState("assignments", name, group).put("readers", readers),
                             group.revision()),
                     new Notification(

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * bridges for the same Headrace server or cluster can share an event bus.
  */
 public final class BridgeVerticle extends VerticleBase {
+    /** The event bus address of ownership notifications. */
+    public static final String OWNERSHIP_ADDRESS = "headrace.ownership";
+
     private final HeadraceClient client;
     private @Nullable BridgeApi api;
 
@@ -29,7 +32,7 @@ public final class BridgeVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        api = new BridgeApi(client, context, DataOptions.DEFAULT);
+        api = new BridgeApi(client, context);
         return api.listen();
     }
 

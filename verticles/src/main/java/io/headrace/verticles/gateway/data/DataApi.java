@@ -28,7 +28,7 @@ import java.util.function.BooleanSupplier;
  * WebSockets on {@code /v1/socket}. Also serves stream segments, reader groups, key-value tables and the API
  * specifications. Each gateway instance has its own, confined to its event loop.
  */
-public final class DataApi {
+public final class DataApi implements SocketEnvironment {
     /** The supported WebSocket subprotocols. */
     public static final List<String> SUB_PROTOCOLS = SocketFormat.subProtocols();
 
@@ -161,30 +161,34 @@ public final class DataApi {
         }
     }
 
-    Vertx vertx() {
+    @Override
+    public Vertx vertx() {
         return context.owner();
     }
 
-    DataOptions options() {
+    @Override
+    public DataOptions options() {
         return options;
     }
 
-    ByteBudget receiveBudget() {
+    @Override
+    public ByteBudget receiveBudget() {
         return receiveBudget;
     }
 
-    HttpAuthHandler auth() {
+    @Override
+    public HttpAuthHandler auth() {
         return auth;
     }
 
-    /** Creates the subscription handler for a connection. */
-    SocketSubscriptionHandler newSubscriptionHandler(SocketPeer peer, SocketAccessFilter access) {
+    @Override
+    public SocketSubscriptionHandler newSubscriptionHandler(SocketPeer peer, SocketAccessFilter access) {
         return new SocketSubscriptionHandler(
                 peer, access, context, client, reader, memberships, options.maxSubscriptions());
     }
 
-    /** Creates the publish handler for a connection. */
-    SocketPublishHandler newPublishHandler(SocketPeer peer) {
+    @Override
+    public SocketPublishHandler newPublishHandler(SocketPeer peer) {
         return new SocketPublishHandler(peer, context, publisher, producers, budget);
     }
 }

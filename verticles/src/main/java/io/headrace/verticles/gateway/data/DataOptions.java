@@ -31,7 +31,8 @@ public record DataOptions(
      * Defaults: 1 MiB messages, 64 MiB in flight, 1 MiB per connection, 64 subscriptions, a 20 s ping interval and no
      * cross-origin access.
      */
-    public static final DataOptions DEFAULT = new DataOptions(1 << 20, 64L << 20, 1L << 20, 64, 20_000, Set.of());
+    public static final DataOptions DEFAULT = new DataOptions(
+            PeerLimits.MESSAGE_BYTES, PeerLimits.BYTES_IN_FLIGHT, 1L << 20, 64, PeerLimits.TICK_MILLIS, Set.of());
 
     /**
      * Validates the limits.

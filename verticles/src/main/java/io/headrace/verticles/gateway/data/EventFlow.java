@@ -5,7 +5,6 @@ import io.headrace.client.DamagedDataException;
 import io.headrace.client.Event;
 import io.headrace.client.ReaderOptions;
 import io.headrace.verticles.net.UnsentBytesLimiter;
-import io.headrace.verticles.quota.QuotaManager;
 import io.netty.channel.Channel;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.FlowableSubscriber;
@@ -44,9 +43,12 @@ final class EventFlow<M> implements FlowableSubscriber<EventFlow.Item<M>> {
 
     /** Receives the events of a flow. */
     interface Sink<M> {
-        /** Returns the peer's connection, or null for an event bus peer, which has no quota. */
+        /** Returns the peer's connection, or null for an event bus peer. */
         @Nullable
         Channel channel();
+
+        /** Returns a future that completes when the peer's quota allows another batch. */
+        Future<Void> awaitQuota();
 
         /** Returns the size of a message, in bytes or characters. Called on the client's event loop. */
         int lengthOf(M message);
@@ -221,9 +223,7 @@ final class EventFlow<M> implements FlowableSubscriber<EventFlow.Item<M>> {
 
     /** Requests the next batch as soon as the peer's quota allows. */
     private void onBatchSent() {
-        Channel channel = sink.channel();
-        Future<Void> permit = channel == null ? Future.succeededFuture() : QuotaManager.awaitOutbound(channel);
-        permit.onComplete(granted -> {
+        sink.awaitQuota().onComplete(granted -> {
             isBatchInFlight = false;
             addPermits(remaining);
             pump();

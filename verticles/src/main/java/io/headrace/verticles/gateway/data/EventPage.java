@@ -9,6 +9,7 @@ import io.headrace.verticles.gateway.data.format.EventFilter;
 import io.headrace.verticles.gateway.data.format.EventJson;
 import io.headrace.verticles.gateway.data.format.ReadRequest;
 import io.headrace.verticles.gateway.data.format.StreamCursor;
+import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.reactivex.rxjava3.core.Flowable;
@@ -117,6 +118,11 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     @Override
     public Channel channel() {
         return Channels.of(request.request().connection());
+    }
+
+    @Override
+    public Future<Void> awaitQuota() {
+        return QuotaManager.awaitOutbound(channel());
     }
 
     @Override

@@ -13,7 +13,6 @@ import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriterOptions;
-import io.headrace.verticles.gateway.ResponseDeadline;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -57,7 +56,7 @@ final class GatewayPublisher {
         // Leave headroom, because the writer also counts event headers.
         this.options = WriterOptions.defaults()
                 .withMaxBytesInFlight(2 * maxBytesInFlight)
-                .withDeadline(ResponseDeadline.CALL_TIMEOUT)
+                .withDeadline(PeerLimits.CALL_TIMEOUT)
                 .withStopOnFailure(true);
     }
 

@@ -14,7 +14,6 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamLag.Deleted;
 import io.headrace.client.StreamName;
-import io.headrace.verticles.gateway.data.format.ReadPositionFormat;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
@@ -32,10 +31,14 @@ import java.util.TreeSet;
  * removed from the group.
  */
 public final class GroupReset {
-    /** The target that keeps each stream at its current position. */
-    public static final String CURRENT = "current";
+    /** Where a reset moves the group. Both methods may throw {@link IllegalArgumentException}, which fails the plan. */
+    public interface Target {
+        /** Returns the only stream to move, as {@code scope/stream}, or empty if the target applies to all streams. */
+        Optional<String> onlyStream();
 
-    private static final String CUT = "cut:";
+        /** Returns the new position of a stream, or empty to keep its current position. */
+        Optional<ReadFrom> position(StreamName stream);
+    }
 
     /**
      * The effect of the reset on one stream.
@@ -63,12 +66,14 @@ public final class GroupReset {
             SortedMap<String, StreamLag> lags,
             SortedMap<String, StreamCut> confirmed) {
 
-        Single<Change> change(String stream, boolean moves, String position) {
+        Single<Change> change(String stream, boolean isSelected, Target target) {
             StreamLag lag = lags.getOrDefault(stream, new StreamLag(List.of(), Deleted.STREAM, Optional.empty()));
             if (lag.deleted() == Deleted.STREAM) {
                 return Single.just(new Change(stream, lag.bytes(), Optional.empty(), 0));
             }
-            return (moves ? cut(stream, position) : currentCut(stream, lag))
+            Optional<ReadFrom> position = isSelected ? target.position(StreamName.of(stream)) : Optional.empty();
+            return position.map(from -> cut(stream, from))
+                    .orElseGet(() -> currentCut(stream, lag))
                     .flatMap(cut -> unread(cut, settings.streams().getOrDefault(stream, Bounds.NONE))
                             .map(after -> new Change(stream, lag.bytes(), Optional.of(cut), after)));
         }
@@ -76,19 +81,17 @@ public final class GroupReset {
         /** Returns the start position for a stream that the reset does not move. */
         private Single<StreamCut> currentCut(String stream, StreamLag lag) {
             if (lag.deleted() == Deleted.FORMER_STREAM) {
-                return cut(stream, "earliest");
+                return cut(stream, ReadFrom.earliest());
             }
             StreamCut confirmedCut = confirmed.get(stream);
             return confirmedCut == null
-                    ? cut(stream, "latest")
+                    ? cut(stream, ReadFrom.latest())
                     : Single.just(confirmedCut); // null: sealed and fully read
         }
 
-        private Single<StreamCut> cut(String stream, String position) {
+        private Single<StreamCut> cut(String stream, ReadFrom position) {
             StreamName streamName = StreamName.of(stream);
-            return client.reader(streamName, Serializers.bytes())
-                    .from(ReadPositionFormat.parse(streamName, position))
-                    .start();
+            return client.reader(streamName, Serializers.bytes()).from(position).start();
         }
 
         private Single<Long> unread(StreamCut cut, Bounds bounds) {
@@ -106,36 +109,32 @@ public final class GroupReset {
     /**
      * Plans a reset.
      *
-     * @param position a position in {@link ReadPositionFormat} syntax, or {@link #CURRENT}; a stream cut moves only its own stream
      * @return the plan, or a failure with {@link IllegalArgumentException} if the position is not valid for the group's
      *     streams
      */
-    public static Single<GroupReset> plan(HeadraceClient client, String scope, String name, String position) {
+    public static Single<GroupReset> plan(HeadraceClient client, String scope, String name, Target target) {
         ReaderGroup group = client.readerGroups(scope).group(name);
         return Single.defer(() -> {
-            Optional<String> targetStream = position.startsWith(CUT)
-                    ? Optional.of(StreamCut.parse(position.substring(CUT.length())).stream()
-                            .toString())
-                    : Optional.empty();
+            Optional<String> targetStream = target.onlyStream();
             return Single.zip(
                             group.configuration(),
                             group.lag(),
                             group.confirmedCuts(),
                             (settings, lags, cuts) -> new GroupSnapshot(client, settings, lags, cuts))
-                    .flatMap(snapshot -> plan(group, snapshot, targetStream, position));
+                    .flatMap(snapshot -> plan(group, snapshot, targetStream, target));
         });
     }
 
     private static Single<GroupReset> plan(
-            ReaderGroup group, GroupSnapshot snapshot, Optional<String> targetStream, String position) {
+            ReaderGroup group, GroupSnapshot snapshot, Optional<String> targetStream, Target target) {
         if (targetStream.isPresent() && !snapshot.settings.streams().containsKey(targetStream.get())) {
             return Single.error(new IllegalArgumentException(
                     "reader group does not read stream " + targetStream.get() + "; its streams are "
                             + String.join(", ", snapshot.settings.streams().keySet())));
         }
         return Flowable.fromIterable(snapshot.lags.keySet())
-                .concatMapSingle(stream -> snapshot.change(
-                        stream, targetStream.map(stream::equals).orElse(!position.equals(CURRENT)), position))
+                .concatMapSingle(stream ->
+                        snapshot.change(stream, targetStream.map(stream::equals).orElse(true), target))
                 .toList()
                 .map(changes -> new GroupReset(group, snapshot.settings, changes));
     }

@@ -13,6 +13,7 @@ import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.JsonBody;
 import io.headrace.verticles.gateway.ProblemException;
+import io.headrace.verticles.gateway.data.format.ResetPosition;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
@@ -114,7 +115,7 @@ final class GroupRoutes {
         String scope = context.pathParam("scope");
         String name = context.pathParam("group");
         boolean isPreview = body.flag("preview");
-        return RxFutureAdapter.toFuture(loop, GroupReset.plan(client, scope, name, body.text("to")))
+        return RxFutureAdapter.toFuture(loop, GroupReset.plan(client, scope, name, new ResetPosition(body.text("to"))))
                 .compose(plan -> {
                     plan.streams().forEach(stream -> authorizeStream(context, stream));
                     if (isPreview) {

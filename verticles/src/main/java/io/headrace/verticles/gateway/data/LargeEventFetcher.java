@@ -7,7 +7,6 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.name.SegmentName;
-import io.headrace.verticles.gateway.feed.FeedSink;
 import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.netty.channel.Channel;
 import io.vertx.core.Context;
@@ -40,7 +39,7 @@ final class LargeEventFetcher {
         return unsent.send(peer, event.pointer().length(), delivery);
     }
 
-    /** Implements {@link FeedSink#fetch} for a connection. */
+    /** Fetches an event once capacity is reserved, and delivers it if it is still wanted. */
     Future<Void> deliver(
             @Nullable Channel peer,
             Event<byte[]> event,

@@ -17,6 +17,9 @@ interface MemberPeer {
     @Nullable
     Channel channel();
 
+    /** See {@link EventFlow.Sink#awaitQuota}. */
+    Future<Void> awaitQuota();
+
     /** Returns the batch size per subscription, which shrinks as the peer adds subscriptions. */
     int batchBytes();
 

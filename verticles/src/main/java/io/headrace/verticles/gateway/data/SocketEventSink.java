@@ -12,7 +12,6 @@ import io.headrace.verticles.gateway.data.format.SocketMessage;
 import io.headrace.verticles.gateway.data.format.StreamCursor;
 import io.headrace.verticles.gateway.feed.FeedEvent;
 import io.headrace.verticles.gateway.feed.FeedSink;
-import io.headrace.verticles.quota.QuotaManager;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
@@ -21,7 +20,6 @@ import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -128,7 +126,7 @@ final class SocketEventSink implements FeedSink {
 
     @Override
     public Future<Void> awaitQuota() {
-        return QuotaManager.awaitOutbound(Objects.requireNonNull(peer.channel()));
+        return peer.awaitQuota();
     }
 
     @Override

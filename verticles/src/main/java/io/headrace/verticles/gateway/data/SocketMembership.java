@@ -237,6 +237,11 @@ final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedE
     }
 
     @Override
+    public Future<Void> awaitQuota() {
+        return peer.awaitQuota();
+    }
+
+    @Override
     public int lengthOf(EncodedEvent event) {
         return event.frame.length();
     }

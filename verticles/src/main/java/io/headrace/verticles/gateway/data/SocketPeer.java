@@ -5,9 +5,6 @@ import io.vertx.core.Future;
 
 /** The view of a WebSocket connection used by its request handlers. */
 interface SocketPeer extends MemberPeer {
-    /** In-flight bytes charged per controller call, which limits a connection to a few dozen concurrent calls. */
-    long CALL_BYTES = 16 << 10;
-
     /** Adjusts the number of published bytes in flight. A negative value releases bytes. */
     void addInFlight(long bytes);
 
@@ -16,7 +13,7 @@ interface SocketPeer extends MemberPeer {
 
     /** Counts a controller call as in-flight bytes until it completes. */
     default <T> Future<T> trackCall(Future<T> call) {
-        addInFlight(CALL_BYTES);
-        return call.onComplete(done -> addInFlight(-CALL_BYTES));
+        addInFlight(PeerLimits.CALL_BYTES);
+        return call.onComplete(done -> addInFlight(-PeerLimits.CALL_BYTES));
     }
 }

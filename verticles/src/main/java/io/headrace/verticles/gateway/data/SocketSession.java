@@ -13,6 +13,7 @@ import io.headrace.verticles.gateway.data.format.SocketOp;
 import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
+import io.headrace.verticles.vertx.VertxInternals;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -145,19 +146,19 @@ final class SocketSession implements SocketPeer {
      * @param channel the socket's channel
      * @param principal the peer as identified by the upgrade request; may be anonymous
      */
-    SocketSession(ServerWebSocket socket, Channel channel, DataApi api, Principal principal) {
+    SocketSession(ServerWebSocket socket, Channel channel, SocketEnvironment environment, Principal principal) {
         this.socket = socket;
         this.channel = channel;
-        this.vertx = api.vertx();
+        this.vertx = environment.vertx();
         this.format = SocketFormat.of(socket.subProtocol());
-        this.options = api.options();
+        this.options = environment.options();
         this.access = new SocketAccessFilter(
-                api.auth(),
+                environment.auth(),
                 principal,
                 new Origin(Origin.HTTP, String.valueOf(socket.remoteAddress().hostAddress())));
-        this.subscriptionHandler = api.newSubscriptionHandler(this, access);
-        this.publishHandler = api.newPublishHandler(this);
-        this.receiveBudget = api.receiveBudget();
+        this.subscriptionHandler = environment.newSubscriptionHandler(this, access);
+        this.publishHandler = environment.newPublishHandler(this);
+        this.receiveBudget = environment.receiveBudget();
     }
 
     /** @param heartbeatMillis the interval between heartbeat messages, or 0 for none */
@@ -435,9 +436,24 @@ final class SocketSession implements SocketPeer {
         return format;
     }
 
+    private Future<Void> writeFrame(SocketFrame frame) {
+        if (frame instanceof SocketFrame.Utf8 utf8) {
+            return socket.writeFrame(VertxInternals.textFrame(utf8.bytes()));
+        }
+        if (frame instanceof SocketFrame.Text text) {
+            return socket.writeTextMessage(text.text());
+        }
+        return socket.writeBinaryMessage(((SocketFrame.Binary) frame).bytes());
+    }
+
     @Override
     public Channel channel() {
         return channel;
+    }
+
+    @Override
+    public Future<Void> awaitQuota() {
+        return QuotaManager.awaitOutbound(channel);
     }
 
     @Override
@@ -459,7 +475,7 @@ final class SocketSession implements SocketPeer {
     public Future<Void> send(SocketFrame frame) {
         return isClosed()
                 ? Future.succeededFuture()
-                : UnsentBytesLimiter.trackWrite(channel, frame.length(), frame.sendTo(socket))
+                : UnsentBytesLimiter.trackWrite(channel, frame.length(), writeFrame(frame))
                         .onSuccess(written -> completedWrites++);
     }
 

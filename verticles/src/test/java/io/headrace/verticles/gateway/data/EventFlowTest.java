@@ -75,6 +75,11 @@ final class EventFlowTest {
         }
 
         @Override
+        public Future<Void> awaitQuota() {
+            return Future.succeededFuture();
+        }
+
+        @Override
         public int lengthOf(Integer number) {
             return number;
         }

@@ -85,6 +85,11 @@ final class SocketMembershipTest {
         }
 
         @Override
+        public Future<Void> awaitQuota() {
+            return Future.succeededFuture();
+        }
+
+        @Override
         public int batchBytes() {
             return EventFlow.BATCH_BYTES;
         }

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli.session;
 
+import io.headrace.platform.ConnectErrorMessages;
 import io.headrace.server.cli.text.CommandException;
-import io.headrace.verticles.net.TcpProbe;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -71,7 +71,7 @@ public record ServerContext(String name, String controllers, String http, Identi
                 socket.connect(new InetSocketAddress(controller.getHost(), controller.getPort()), PROBE_TIMEOUT_MILLIS);
                 return;
             } catch (IOException e) {
-                problems.add(TcpProbe.describeFailure(e, PROBE_TIMEOUT_MILLIS));
+                problems.add(ConnectErrorMessages.describe(e, PROBE_TIMEOUT_MILLIS));
             }
         }
         throw CommandException.failed("cannot connect to " + controllers

@@ -16,7 +16,7 @@ import java.util.Base64;
  */
 public final class ReadPositionFormat {
     private static final String POSITION = "position:";
-    private static final String CUT = "cut:";
+    static final String CUT = "cut:";
     private static final String TIME = "time:";
 
     private ReadPositionFormat() {}
