@@ -27,12 +27,14 @@
     <module>codecs/platform</module>
     <module>verticles/security</module>
     <module>client-reactive</module>
+    <module>client-reactive/formats</module>
     <module>client-reactive/mirror</module>
     <module>tiering</module>
     <module>engine</module>
     <module>tiering/remote</module>
     <module>engine/testkit</module>
     <module>engine/persistence</module>
+    <module>verticles/bridge</module>
     <module>verticles</module>
     <module>server/cli</module>
     <module>server</module>
@@ -190,6 +192,16 @@
       <dependency>
         <groupId>io.headrace</groupId>
         <artifactId>headrace-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.headrace</groupId>
+        <artifactId>headrace-formats</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.headrace</groupId>
+        <artifactId>headrace-bridge</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -25,6 +25,10 @@
     </dependency>
     <dependency>
       <groupId>io.headrace</groupId>
+      <artifactId>headrace-bridge</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.headrace</groupId>
       <artifactId>headrace-security</artifactId>
     </dependency>
     <dependency>
@@ -43,7 +47,7 @@
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
     </dependency>
-    <!-- Optional, because an application that embeds the bridge chooses its own cluster manager. -->
+    <!-- Optional, so that it does not become the cluster manager of applications that embed a server. -->
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-hazelcast</artifactId>

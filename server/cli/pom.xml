@@ -31,22 +31,7 @@
     </dependency>
     <dependency>
       <groupId>io.headrace</groupId>
-      <artifactId>headrace-verticles</artifactId>
-      <!-- The commands share text formats with the gateway, but do not use the clustering code. -->
-      <exclusions>
-        <exclusion>
-          <groupId>org.apache.bookkeeper</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.apache.zookeeper</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>com.fasterxml.jackson.dataformat</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
+      <artifactId>headrace-formats</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>

@@ -9,6 +9,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noCodeUnits;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -71,6 +72,10 @@ final class ArchitectureTest {
             .definedBy("io.headrace.verticles..")
             .layer("client")
             .definedBy("io.headrace.client..")
+            .layer("formats")
+            .definedBy("io.headrace.formats..")
+            .layer("bridge")
+            .definedBy("io.headrace.bridge..")
             .layer("mirror")
             .definedBy("io.headrace.mirror..")
             .layer("server")
@@ -78,7 +83,11 @@ final class ArchitectureTest {
             .whereLayer("server")
             .mayNotBeAccessedByAnyLayer()
             .whereLayer("client")
-            .mayOnlyBeAccessedByLayers("mirror", "verticles", "server")
+            .mayOnlyBeAccessedByLayers("formats", "bridge", "mirror", "verticles", "server")
+            .whereLayer("formats")
+            .mayOnlyBeAccessedByLayers("bridge", "verticles", "server")
+            .whereLayer("bridge")
+            .mayOnlyBeAccessedByLayers("verticles", "server")
             .whereLayer("mirror")
             .mayOnlyBeAccessedByLayers("server")
             .whereLayer("persistence")
@@ -101,6 +110,31 @@ final class ArchitectureTest {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("io.vertx..", "org.apache..", "io.netty.channel..", "java.net..");
+
+    @ArchTest
+    static final ArchRule CLI_USES_NO_SERVER_COMPONENTS = noClasses()
+            .that()
+            .resideInAnyPackage("io.headrace.server.cli..", "io.headrace.server.settings..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage(
+                    "io.headrace.verticles..",
+                    "io.headrace.bridge..",
+                    "io.headrace.engine..",
+                    "io.headrace.persistence..");
+
+    @ArchTest
+    static final ArchRule COMPONENTS_DO_NOT_USE_THEIR_WIRING = noClasses()
+            .that()
+            .resideOutsideOfPackages(
+                    "io.headrace.server.launch", "io.headrace.server.node", "io.headrace.verticles.gateway.data")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("io.headrace.server.node", "io.headrace.verticles.gateway.data");
+
+    @ArchTest
+    static final ArchRule GATEWAY_PACKAGES_HAVE_NO_CYCLES =
+            slices().matching("io.headrace.verticles.gateway.(*)").should().beFreeOfCycles();
 
     /** The security module contains only rules and tokens; the listeners apply them to connections. */
     @ArchTest
@@ -187,9 +221,9 @@ final class ArchitectureTest {
 
     /** The connectors are not on this class path; their own {@code ConnectorArchitectureTest} has the same rule. */
     @ArchTest
-    static final ArchRule MIRROR_USES_ONLY_THE_CLIENT_API_AND_SPI = noClasses()
+    static final ArchRule TOOLS_USE_ONLY_THE_CLIENT_API_AND_SPI = noClasses()
             .that()
-            .resideInAPackage("io.headrace.mirror..")
+            .resideInAnyPackage("io.headrace.mirror..", "io.headrace.formats..", "io.headrace.bridge..")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("io.headrace.client.internal..");

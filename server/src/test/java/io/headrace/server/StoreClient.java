@@ -3,12 +3,12 @@ package io.headrace.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.codecs.wire.AppendBlockEncoder;
 import io.headrace.codecs.wire.FrameHeader;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.codecs.wire.WireDecoder;
 import io.headrace.codecs.wire.WireEncoder;
-import io.headrace.verticles.net.Endpoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;

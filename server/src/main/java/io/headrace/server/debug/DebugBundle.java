@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.debug;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.cli.session.CommandLogin;
 import io.headrace.server.doctor.Doctor;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
-import io.headrace.verticles.net.Endpoint;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.doctor;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.pem.Pem;
 import io.headrace.security.CertificateNames;
 import io.headrace.server.StartException;
@@ -8,7 +9,6 @@ import io.headrace.server.ports.ListenerConfig;
 import io.headrace.server.settings.IoErrorMessages;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
-import io.headrace.verticles.net.Endpoint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

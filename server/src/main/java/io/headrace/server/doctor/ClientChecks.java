@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.doctor;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.cli.session.CommandLogin;
 import io.headrace.server.settings.Settings;
-import io.headrace.verticles.net.Endpoint;
 import io.vertx.grpc.client.InvalidStatusException;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.List;

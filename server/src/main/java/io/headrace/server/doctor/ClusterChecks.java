@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.doctor;
 
+import io.headrace.codecs.node.Endpoint;
+import io.headrace.codecs.node.Role;
 import io.headrace.engine.log.LogException;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.QuorumDetector;
@@ -15,8 +17,6 @@ import io.headrace.server.settings.Settings;
 import io.headrace.verticles.cluster.ClockSkew;
 import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.NodeInfo;
-import io.headrace.verticles.cluster.Role;
-import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.ClusterException;
 import java.net.URI;

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.doctor;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.server.StartException;
 import io.headrace.server.cli.session.CommandLogin;
 import io.headrace.server.security.ClusterSecurity;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.cluster.ReportedProblem;
-import io.headrace.verticles.net.Endpoint;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.doctor;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.codecs.wire.FrameHeader;
 import io.headrace.codecs.wire.WireCommand.Hello;
 import io.headrace.codecs.wire.WireDecoder;
@@ -8,7 +9,6 @@ import io.headrace.codecs.wire.WireEncoder;
 import io.headrace.codecs.wire.WireFormatException;
 import io.headrace.platform.ConnectErrorMessages;
 import io.headrace.server.cli.session.CommandLogin;
-import io.headrace.verticles.net.Endpoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.doctor;
 
+import io.headrace.codecs.node.Endpoint;
+import io.headrace.codecs.node.Role;
 import io.headrace.server.StartException;
 import io.headrace.server.ports.ListenerConfig;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
-import io.headrace.verticles.cluster.Role;
-import io.headrace.verticles.net.Endpoint;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

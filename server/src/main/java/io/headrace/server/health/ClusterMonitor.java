@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.health;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.partition.PartitionCounts;
 import io.headrace.verticles.cluster.ClockSkew;
 import io.headrace.verticles.cluster.ClusterView;
@@ -8,7 +9,6 @@ import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
 import io.headrace.verticles.cluster.PartitionMove;
 import io.headrace.verticles.cluster.ReportedProblem;
-import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

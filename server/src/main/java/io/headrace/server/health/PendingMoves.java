@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.health;
 
+import io.headrace.codecs.node.Role;
 import io.headrace.server.partition.NodePartitions;
 import io.headrace.verticles.cluster.AssignmentPlanner;
 import io.headrace.verticles.cluster.ClusterView;
-import io.headrace.verticles.cluster.Role;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;

@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.integrity;
 
+import io.headrace.formats.ProblemException;
 import io.headrace.persistence.rocksdb.CheckpointVerification;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.verticles.cluster.ClusteredVertx;
-import io.headrace.verticles.gateway.ProblemException;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;

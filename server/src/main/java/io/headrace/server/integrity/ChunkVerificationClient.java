@@ -4,7 +4,7 @@ package io.headrace.server.integrity;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
-import io.headrace.verticles.gateway.ProblemException;
+import io.headrace.formats.ProblemException;
 import io.headrace.verticles.host.PartitionRouter;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

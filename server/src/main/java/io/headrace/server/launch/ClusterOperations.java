@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.launch;
 
+import io.headrace.codecs.node.Role;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.LostBookieRecovery;
 import io.headrace.persistence.bookkeeper.ReplicationReport;
@@ -16,7 +17,6 @@ import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.PartitionMove;
 import io.headrace.verticles.cluster.PartitionNames;
 import io.headrace.verticles.cluster.ReportedProblem;
-import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.io.PrintStream;
 import java.time.Instant;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.launch;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.cli.Version;
 import io.headrace.server.cli.session.BaseCommand;
 import io.headrace.server.cli.session.LoginOptions;
@@ -9,7 +10,6 @@ import io.headrace.server.debug.DebugBundle;
 import io.headrace.server.settings.IoErrorMessages;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
-import io.headrace.verticles.net.Endpoint;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;

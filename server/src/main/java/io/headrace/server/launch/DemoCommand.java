@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.launch;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.demo.Demo;
 import io.headrace.server.settings.Settings;
-import io.headrace.verticles.net.Endpoint;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;

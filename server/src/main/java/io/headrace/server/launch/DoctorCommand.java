@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.launch;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.cli.session.LoginOptions;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.doctor.Doctor;
 import io.headrace.server.doctor.Findings;
 import io.headrace.server.settings.EnvVariables;
 import io.headrace.server.settings.Settings;
-import io.headrace.verticles.net.Endpoint;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;

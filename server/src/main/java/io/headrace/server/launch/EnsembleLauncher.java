@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.launch;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.persistence.ensemble.BookieMember;
 import io.headrace.persistence.ensemble.BookieOptions;
 import io.headrace.persistence.ensemble.ZooKeeperMember;
@@ -14,7 +15,6 @@ import io.headrace.server.security.ClusterSecurity;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.settings.SettingsException;
 import io.headrace.server.storage.DataDirectory;
-import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.json.JsonObject;
 import java.net.InetAddress;
 import java.util.Map;

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.launch;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.server.StartException;
 import io.headrace.server.demo.Demo;
 import io.headrace.server.doctor.Doctor;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
-import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.json.JsonObject;
 import java.io.File;
 import java.io.IOException;

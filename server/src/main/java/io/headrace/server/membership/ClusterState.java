@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.membership;
 
+import io.headrace.codecs.node.Endpoint;
+import io.headrace.codecs.node.Role;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.server.partition.NodePartitions;
@@ -8,10 +10,8 @@ import io.headrace.verticles.cluster.AssignmentPlanner;
 import io.headrace.verticles.cluster.ClusterRegistry;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
-import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.control.EndpointDirectory;
 import io.headrace.verticles.host.PartitionRouter;
-import io.headrace.verticles.net.Endpoint;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

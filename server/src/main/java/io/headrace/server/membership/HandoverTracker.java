@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.membership;
 
+import io.headrace.codecs.node.Role;
 import io.headrace.verticles.cluster.ClusterView;
-import io.headrace.verticles.cluster.Role;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -2,11 +2,11 @@
 package io.headrace.server.membership;
 
 import io.headrace.client.Credentials;
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.security.Operation;
 import io.headrace.server.security.ServerSecurity;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpResponses;
-import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;

@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.membership;
 
+import io.headrace.formats.JsonBody;
+import io.headrace.formats.ProblemException;
 import io.headrace.security.Operation;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
-import io.headrace.verticles.gateway.JsonBody;
-import io.headrace.verticles.gateway.ProblemException;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -1,7 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import io.headrace.bridge.BridgeVerticle;
 import io.headrace.client.HeadraceClient;
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.Await;
 import io.headrace.server.StartedComponents;
 import io.headrace.server.membership.ClusterMembership;
@@ -12,10 +14,8 @@ import io.headrace.verticles.bus.OwnershipPublisher;
 import io.headrace.verticles.cluster.ApplicationDirectory;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
-import io.headrace.verticles.gateway.data.BridgeVerticle;
 import io.headrace.verticles.hazelcast.HazelcastDirectory;
 import io.headrace.verticles.hazelcast.HazelcastOptions;
-import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

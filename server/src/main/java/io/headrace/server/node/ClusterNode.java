@@ -2,6 +2,8 @@
 package io.headrace.server.node;
 
 import io.headrace.client.HeadraceClient;
+import io.headrace.codecs.node.Endpoint;
+import io.headrace.codecs.node.Role;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
@@ -53,14 +55,12 @@ import io.headrace.verticles.cluster.AssignmentCoordinator;
 import io.headrace.verticles.cluster.ClusteredVertx;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.PartitionOwnershipManager;
-import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.control.ControlVerticle;
 import io.headrace.verticles.host.HostOptions;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.host.PartitionHost;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.host.VertxLoop;
-import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.net.TcpProbe;
 import io.headrace.verticles.wire.TransitPolicy;
 import io.headrace.verticles.wire.WireNode;

@@ -1,8 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
@@ -34,18 +36,16 @@ import io.headrace.verticles.gateway.AdminApi;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.ConsoleRoutes;
 import io.headrace.verticles.gateway.CorsPolicy;
+import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.GatewaySecurity;
 import io.headrace.verticles.gateway.GatewayVerticle;
 import io.headrace.verticles.gateway.LogoutStore;
 import io.headrace.verticles.gateway.ResponseDeadline;
 import io.headrace.verticles.gateway.TableLogoutStore;
 import io.headrace.verticles.gateway.data.DataApi;
-import io.headrace.verticles.gateway.data.DataOptions;
 import io.headrace.verticles.gateway.data.GatewayResources;
-import io.headrace.verticles.gateway.data.PeerLimits;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.ConnectionLimiter;
-import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.wire.WireNode;
 import io.headrace.verticles.wire.WireOptions;
 import io.headrace.verticles.wire.WireVerticle;

@@ -2,6 +2,7 @@
 package io.headrace.server.node;
 
 import io.headrace.client.HeadraceClient;
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.tier.TierStatus;
@@ -44,7 +45,6 @@ import io.headrace.verticles.control.EndpointDirectory;
 import io.headrace.verticles.host.HostOptions;
 import io.headrace.verticles.host.PartitionHost;
 import io.headrace.verticles.host.PartitionRouter;
-import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.wire.WireNode;
 import io.vertx.core.Vertx;
 import java.io.IOException;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.partition;
 
+import io.headrace.codecs.node.Role;
 import io.headrace.engine.partition.Loop;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.LoadOptions;
@@ -19,7 +20,6 @@ import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.LongTermStorage;
 import io.headrace.verticles.cluster.ClusterMetadata;
-import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.host.PartitionRouter;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.vertx.core.Future;

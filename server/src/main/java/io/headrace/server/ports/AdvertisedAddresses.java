@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.ports;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
-import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.net.TcpProbe;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;

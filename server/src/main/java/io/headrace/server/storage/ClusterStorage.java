@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
+import io.headrace.codecs.node.Role;
 import io.headrace.engine.log.LogException;
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.bookkeeper.LogOptions;
@@ -17,7 +18,6 @@ import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.claim.StorageClaim;
 import io.headrace.verticles.cluster.ClusterMetadata;
-import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.io.IOException;
 import java.net.URI;

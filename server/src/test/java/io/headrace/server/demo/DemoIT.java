@@ -3,9 +3,9 @@ package io.headrace.server.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.demo.WikipediaEdits.Edit;
 import io.headrace.testkit.process.ServerProcess;
-import io.headrace.verticles.net.Endpoint;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

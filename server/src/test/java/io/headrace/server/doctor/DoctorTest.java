@@ -4,6 +4,8 @@ package io.headrace.server.doctor;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.node.Endpoint;
+import io.headrace.codecs.node.Role;
 import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.security.GeneratedCertificates;
 import io.headrace.server.TestServer;
@@ -12,8 +14,6 @@ import io.headrace.server.settings.Quorums;
 import io.headrace.server.settings.Settings;
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.verticles.cluster.NodeInfo;
-import io.headrace.verticles.cluster.Role;
-import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.io.IOException;
 import java.net.InetAddress;

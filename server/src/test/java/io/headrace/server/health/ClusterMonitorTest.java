@@ -3,12 +3,12 @@ package io.headrace.server.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.node.Endpoint;
+import io.headrace.codecs.node.Role;
 import io.headrace.server.partition.PartitionCounts;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
-import io.headrace.verticles.cluster.Role;
-import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

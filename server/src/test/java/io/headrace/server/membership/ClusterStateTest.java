@@ -3,12 +3,12 @@ package io.headrace.server.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.node.Endpoint;
+import io.headrace.codecs.node.Role;
 import io.headrace.server.partition.NodePartitions;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
-import io.headrace.verticles.cluster.Role;
 import io.headrace.verticles.host.PartitionRouter;
-import io.headrace.verticles.net.Endpoint;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -3,10 +3,10 @@ package io.headrace.server.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.node.Endpoint;
+import io.headrace.codecs.node.Role;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
-import io.headrace.verticles.cluster.Role;
-import io.headrace.verticles.net.Endpoint;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

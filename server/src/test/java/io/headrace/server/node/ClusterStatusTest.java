@@ -3,13 +3,13 @@ package io.headrace.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.TestServer;
 import io.headrace.server.doctor.Doctor;
 import io.headrace.server.doctor.Findings;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import io.headrace.testkit.net.TestPorts;
-import io.headrace.verticles.net.Endpoint;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

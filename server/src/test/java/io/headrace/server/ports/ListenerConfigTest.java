@@ -4,11 +4,11 @@ package io.headrace.server.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.StartException;
 import io.headrace.server.launch.EnsembleLauncher;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.settings.SettingsException;
-import io.headrace.verticles.net.Endpoint;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.bus;
 
+import io.headrace.bridge.BridgeVerticle;
 import io.headrace.verticles.cluster.ClusterView;
-import io.headrace.verticles.gateway.data.BridgeVerticle;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.json.JsonArray;

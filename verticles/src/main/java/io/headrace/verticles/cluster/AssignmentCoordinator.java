@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
+import io.headrace.codecs.node.Role;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
+import io.headrace.codecs.node.Role;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
-import io.headrace.verticles.net.Endpoint;
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.verticles.vertx.VertxInternals;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
+import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.platform.LogLimiter;
 import io.headrace.verticles.net.ConnectionLimiter;
-import io.headrace.verticles.net.LogLimiter;
-import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;

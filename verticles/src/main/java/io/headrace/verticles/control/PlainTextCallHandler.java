@@ -2,8 +2,8 @@
 package io.headrace.verticles.control;
 
 import io.headrace.codecs.control.ServerResponse;
+import io.headrace.platform.LogLimiter;
 import io.headrace.verticles.net.ConnectionLimiter;
-import io.headrace.verticles.net.LogLimiter;
 import io.headrace.verticles.net.PlainTextHandler;
 import io.headrace.verticles.net.RejectingPlainTextHandler;
 import io.headrace.verticles.vertx.Channels;

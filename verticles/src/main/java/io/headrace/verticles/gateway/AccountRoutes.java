@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.headrace.formats.JsonBody;
+import io.headrace.formats.ProblemException;
 import io.headrace.security.AccessService;
 import io.headrace.security.AccountFile;
 import io.headrace.security.Action;

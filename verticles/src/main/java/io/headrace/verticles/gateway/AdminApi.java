@@ -4,6 +4,8 @@ package io.headrace.verticles.gateway;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.formats.JsonBody;
+import io.headrace.formats.ProblemException;
 import io.headrace.security.Operation;
 import io.headrace.verticles.host.PartitionRouter;
 import io.vertx.core.Future;

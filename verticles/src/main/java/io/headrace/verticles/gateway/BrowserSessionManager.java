@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.headrace.formats.ProblemException;
 import io.headrace.security.AccessService;
 import io.headrace.security.Level;
 import io.headrace.security.Principal;

@@ -5,6 +5,7 @@ import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.formats.ProblemException;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.quota.StreamQuota;
 import io.vertx.core.Future;

@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.headrace.platform.LogLimiter;
 import io.headrace.security.AccessService;
 import io.headrace.security.Authorizer;
-import io.headrace.verticles.net.LogLimiter;
 import io.headrace.verticles.quota.QuotaManager;
 import io.vertx.core.Vertx;
 import org.slf4j.LoggerFactory;

@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.headrace.bridge.flow.UnsentBytesLimiter;
+import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.codecs.flow.ByteBudget;
-import io.headrace.verticles.gateway.data.DataApi;
 import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.ListenerTls;
-import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.headrace.verticles.vertx.Channels;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
@@ -101,7 +101,7 @@ public final class GatewayVerticle extends VerticleBase {
                 .setIdleTimeout(IDLE_TIMEOUT_SECONDS)
                 .setMaxHeaderSize(MAX_HEADER_BYTES)
                 .setMaxInitialLineLength(MAX_HEADER_BYTES)
-                .setWebSocketSubProtocols(DataApi.SUB_PROTOCOLS)
+                .setWebSocketSubProtocols(SocketFormat.subProtocols())
                 // Compression would keep zlib state per connection outside all budgets, compress a shared event once
                 // per subscriber, and let a small message expand beyond the limit.
                 .setPerMessageWebSocketCompressionSupported(false)

@@ -3,6 +3,8 @@ package io.headrace.verticles.gateway;
 
 import io.headrace.client.ClosedException;
 import io.headrace.client.UnavailableException;
+import io.headrace.formats.ProblemException;
+import io.headrace.platform.LogLimiter;
 import io.headrace.security.AccessService;
 import io.headrace.security.Action;
 import io.headrace.security.AuditEvent;
@@ -13,7 +15,6 @@ import io.headrace.security.Operation;
 import io.headrace.security.Principal;
 import io.headrace.security.ReadTicket;
 import io.headrace.verticles.net.ClientCertificateUser;
-import io.headrace.verticles.net.LogLimiter;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;

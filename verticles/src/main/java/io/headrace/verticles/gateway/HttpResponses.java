@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
-import io.headrace.verticles.net.UnsentBytesLimiter;
+import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;

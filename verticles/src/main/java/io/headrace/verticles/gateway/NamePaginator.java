@@ -4,6 +4,7 @@ package io.headrace.verticles.gateway;
 import io.headrace.codecs.name.Names;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.formats.ProblemException;
 import io.headrace.security.AccessService;
 import io.headrace.security.Authorizer;
 import io.headrace.security.Principal;

@@ -6,6 +6,8 @@ import io.headrace.engine.streams.api.ScalingPolicy;
 import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.formats.JsonBody;
+import io.headrace.formats.ProblemException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;

@@ -7,6 +7,8 @@ import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.UpdateStreamStatus;
+import io.headrace.formats.JsonBody;
+import io.headrace.formats.ProblemException;
 import io.headrace.security.Action;
 import io.headrace.security.Operation;
 import io.headrace.verticles.gateway.AdminApi.ApiResponse;

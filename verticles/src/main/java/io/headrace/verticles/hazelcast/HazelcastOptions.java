@@ -6,7 +6,7 @@ import com.hazelcast.config.Config;
 import com.hazelcast.config.DiscoveryStrategyConfig;
 import com.hazelcast.config.JavaSerializationFilterConfig;
 import com.hazelcast.config.JoinConfig;
-import io.headrace.verticles.net.Endpoint;
+import io.headrace.codecs.node.Endpoint;
 import java.util.List;
 import java.util.function.Supplier;
 

@@ -9,7 +9,7 @@ import com.hazelcast.spi.discovery.DiscoveryNode;
 import com.hazelcast.spi.discovery.DiscoveryStrategy;
 import com.hazelcast.spi.discovery.DiscoveryStrategyFactory;
 import com.hazelcast.spi.discovery.SimpleDiscoveryNode;
-import io.headrace.verticles.net.Endpoint;
+import io.headrace.codecs.node.Endpoint;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Collection;

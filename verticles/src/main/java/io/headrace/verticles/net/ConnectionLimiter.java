@@ -2,6 +2,7 @@
 package io.headrace.verticles.net;
 
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.platform.LogLimiter;
 import org.slf4j.LoggerFactory;
 
 /** Limits the number of connections to one listener. Thread-safe. */

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.net;
 
+import io.headrace.platform.LogLimiter;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.net;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.platform.ConnectErrorMessages;
 import io.netty.channel.ConnectTimeoutException;
 import io.vertx.core.Future;

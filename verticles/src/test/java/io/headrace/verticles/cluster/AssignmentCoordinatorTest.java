@@ -6,6 +6,7 @@ import static io.headrace.verticles.cluster.NodeInfoFixtures.olderNode;
 import static io.headrace.verticles.cluster.NodeInfoFixtures.partitions;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.node.Role;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,7 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
-import io.headrace.verticles.net.Endpoint;
+import io.headrace.codecs.node.Endpoint;
+import io.headrace.codecs.node.Role;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.EnumSet;

@@ -5,6 +5,7 @@ import static io.headrace.verticles.cluster.NodeInfoFixtures.node;
 import static io.headrace.verticles.cluster.NodeInfoFixtures.partitions;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.node.Role;
 import io.headrace.engine.partition.Loop;
 import java.util.ArrayList;
 import java.util.HashMap;

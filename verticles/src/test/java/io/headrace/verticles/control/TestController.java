@@ -4,6 +4,7 @@ package io.headrace.verticles.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.engine.log.LogStore;
 import io.headrace.engine.partition.Loop;
 import io.headrace.engine.partition.Partition;
@@ -23,7 +24,6 @@ import io.headrace.testkit.log.InMemoryLogStore;
 import io.headrace.verticles.host.HostOptions;
 import io.headrace.verticles.host.PartitionHost;
 import io.headrace.verticles.host.PartitionRouter;
-import io.headrace.verticles.net.Endpoint;
 import io.headrace.verticles.net.ListenerTls;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.vertx.core.Context;

@@ -3,6 +3,7 @@ package io.headrace.verticles.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.formats.ProblemException;
 import io.headrace.security.Operation;
 import io.headrace.verticles.access.TestAccess;
 import io.vertx.core.Promise;

@@ -4,6 +4,7 @@ package io.headrace.verticles.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.name.Slots;
+import io.headrace.formats.ProblemException;
 import io.headrace.security.AccessService;
 import io.headrace.security.Level;
 import io.headrace.security.Principal;

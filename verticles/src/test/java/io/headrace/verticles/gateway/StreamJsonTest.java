@@ -8,6 +8,7 @@ import io.headrace.engine.streams.api.RetentionPolicy;
 import io.headrace.engine.streams.api.ScalingPolicy;
 import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
+import io.headrace.formats.JsonBody;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.settings;
 
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.codecs.node.NodeLimits;
+import io.headrace.codecs.node.Role;
 import io.headrace.security.Level;
-import io.headrace.verticles.cluster.Role;
-import io.headrace.verticles.net.Endpoint;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;

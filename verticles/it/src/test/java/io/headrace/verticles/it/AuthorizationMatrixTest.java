@@ -3,6 +3,7 @@ package io.headrace.verticles.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.bridge.BridgeVerticle;
 import io.headrace.client.Administration;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.ConflictException;
@@ -19,6 +20,7 @@ import io.headrace.client.StreamName;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableKeySerializer;
 import io.headrace.client.TableName;
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.security.AccountFile;
 import io.headrace.security.Level;
 import io.headrace.security.Operation;
@@ -26,8 +28,6 @@ import io.headrace.server.Server;
 import io.headrace.server.node.StandaloneServer;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
-import io.headrace.verticles.gateway.data.BridgeVerticle;
-import io.headrace.verticles.net.Endpoint;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -5,15 +5,15 @@ import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.bridge.protocol.SocketOp;
 import io.headrace.client.Credentials;
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.security.AccountFile;
 import io.headrace.security.Level;
 import io.headrace.server.Server;
 import io.headrace.server.node.StandaloneServer;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
-import io.headrace.verticles.gateway.data.format.SocketOp;
-import io.headrace.verticles.net.Endpoint;
 import io.vertx.core.json.JsonObject;
 import java.io.UncheckedIOException;
 import java.net.Socket;

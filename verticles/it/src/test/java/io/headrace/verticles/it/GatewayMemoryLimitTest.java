@@ -5,16 +5,17 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.bridge.flow.UnsentBytesLimiter;
+import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.codecs.node.Endpoint;
 import io.headrace.security.AccessService;
 import io.headrace.verticles.gateway.ApiRouter;
+import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.data.DataApi;
-import io.headrace.verticles.gateway.data.DataOptions;
-import io.headrace.verticles.net.Endpoint;
-import io.headrace.verticles.net.UnsentBytesLimiter;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.reactivex.rxjava3.core.Flowable;
@@ -74,7 +75,7 @@ final class GatewayMemoryLimitTest extends GatewayTest {
             vertx.createHttpServer(new HttpServerOptions()
                             .setHttp2ClearTextEnabled(false)
                             .setSendBufferSize(BUFFER_BYTES)
-                            .setWebSocketSubProtocols(DataApi.SUB_PROTOCOLS))
+                            .setWebSocketSubProtocols(SocketFormat.subProtocols()))
                     .connectionHandler(connection -> {
                         unsent.register(Channels.of(connection));
                         connections.add(Channels.of(connection));

@@ -5,7 +5,7 @@ import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.StreamName;
-import io.headrace.verticles.gateway.data.format.StreamCursor;
+import io.headrace.formats.StreamCursor;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;

@@ -1,15 +1,36 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.flow.UnsentBytesLimiter;
+import io.headrace.bridge.member.SocketMembershipManager;
+import io.headrace.bridge.publish.GatewayPublisher;
+import io.headrace.bridge.publish.ProducerDispatcher;
 import io.headrace.client.HeadraceClient;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.formats.ProblemException;
 import io.headrace.security.Operation;
 import io.headrace.security.Principal;
 import io.headrace.verticles.gateway.ApiRouter;
+import io.headrace.verticles.gateway.DataOptions;
+import io.headrace.verticles.gateway.HeartbeatParameter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
-import io.headrace.verticles.gateway.ProblemException;
-import io.headrace.verticles.gateway.data.format.SocketFormat;
-import io.headrace.verticles.net.UnsentBytesLimiter;
+import io.headrace.verticles.gateway.http.ApiSpecRoutes;
+import io.headrace.verticles.gateway.http.DeadLetterRoutes;
+import io.headrace.verticles.gateway.http.EventRoutes;
+import io.headrace.verticles.gateway.http.GroupRoutes;
+import io.headrace.verticles.gateway.http.RequestBodyReader;
+import io.headrace.verticles.gateway.http.RequestPathValidator;
+import io.headrace.verticles.gateway.http.SegmentRoutes;
+import io.headrace.verticles.gateway.http.StreamMaintenanceRoutes;
+import io.headrace.verticles.gateway.http.TableRoutes;
+import io.headrace.verticles.gateway.read.GatewayReader;
+import io.headrace.verticles.gateway.socket.SocketAccessFilter;
+import io.headrace.verticles.gateway.socket.SocketEnvironment;
+import io.headrace.verticles.gateway.socket.SocketPeer;
+import io.headrace.verticles.gateway.socket.SocketPublishHandler;
+import io.headrace.verticles.gateway.socket.SocketSession;
+import io.headrace.verticles.gateway.socket.SocketSubscriptionHandler;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.vertx.core.Context;
@@ -29,9 +50,6 @@ import java.util.function.BooleanSupplier;
  * specifications. Each gateway instance has its own, confined to its event loop.
  */
 public final class DataApi implements SocketEnvironment {
-    /** The supported WebSocket subprotocols. */
-    public static final List<String> SUB_PROTOCOLS = SocketFormat.subProtocols();
-
     private static final String SOCKET = "/v1/socket";
     private static final long SHUTDOWN_GRACE_MILLIS = 1_000;
 

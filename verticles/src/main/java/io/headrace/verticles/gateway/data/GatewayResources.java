@@ -1,7 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.bridge.publish.ProducerDispatcher;
+import io.headrace.bridge.publish.ProducerRegistry;
 import io.headrace.client.HeadraceClient;
+import io.headrace.verticles.gateway.DataOptions;
+import io.headrace.verticles.gateway.http.DeadLetterRoutes;
 import io.vertx.core.Context;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;

@@ -2,9 +2,9 @@
 package io.headrace.verticles.gateway.feed;
 
 import io.headrace.client.Event;
-import io.headrace.verticles.gateway.data.format.EventEncoding;
-import io.headrace.verticles.gateway.data.format.EventJson;
-import io.headrace.verticles.gateway.data.format.StreamCursor;
+import io.headrace.formats.EventEncoding;
+import io.headrace.formats.EventJson;
+import io.headrace.formats.StreamCursor;
 import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@
 package io.headrace.verticles.gateway.feed;
 
 import io.headrace.client.Event;
-import io.headrace.verticles.gateway.data.format.StreamCursor;
+import io.headrace.formats.StreamCursor;
 import io.vertx.core.Future;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;

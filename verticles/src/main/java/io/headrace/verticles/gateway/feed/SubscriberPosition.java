@@ -2,7 +2,7 @@
 package io.headrace.verticles.gateway.feed;
 
 import io.headrace.client.ReadFrom;
-import io.headrace.verticles.gateway.data.format.StreamCursor;
+import io.headrace.formats.StreamCursor;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -4,7 +4,7 @@ package io.headrace.verticles.gateway.feed;
 import io.headrace.client.Event;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.flow.ByteBudget;
-import io.headrace.verticles.gateway.data.format.StreamCursor;
+import io.headrace.formats.StreamCursor;
 import io.vertx.core.AsyncResult;
 import java.util.ArrayList;
 import java.util.HashMap;

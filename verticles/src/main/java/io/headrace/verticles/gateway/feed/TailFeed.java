@@ -4,7 +4,7 @@ package io.headrace.verticles.gateway.feed;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.flow.ByteBudget;
-import io.headrace.verticles.gateway.data.format.StreamCursor;
+import io.headrace.formats.StreamCursor;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashSet;

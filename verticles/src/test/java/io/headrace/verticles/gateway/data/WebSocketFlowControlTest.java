@@ -3,10 +3,11 @@ package io.headrace.verticles.gateway.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.client.HeadraceClient;
 import io.headrace.security.AccessService;
 import io.headrace.verticles.gateway.ApiRouter;
-import io.headrace.verticles.gateway.data.format.SocketMessage;
+import io.headrace.verticles.gateway.DataOptions;
 import io.vertx.core.Context;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

@@ -7,7 +7,7 @@ import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.name.SegmentName;
-import io.headrace.verticles.gateway.data.format.StreamCursor;
+import io.headrace.formats.StreamCursor;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -2,8 +2,8 @@
 package io.headrace.server.cli.text;
 
 import io.headrace.client.StreamRecord;
+import io.headrace.formats.EventLineReader;
 import io.headrace.server.settings.IoErrorMessages;
-import io.headrace.verticles.gateway.data.format.EventLineReader;
 import io.reactivex.rxjava3.core.Emitter;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.schedulers.Schedulers;

@@ -2,7 +2,7 @@
 package io.headrace.server.cli.text;
 
 import io.headrace.client.Event;
-import io.headrace.verticles.gateway.data.format.EventJson;
+import io.headrace.formats.EventJson;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;

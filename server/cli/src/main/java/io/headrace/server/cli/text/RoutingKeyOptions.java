@@ -2,8 +2,8 @@
 package io.headrace.server.cli.text;
 
 import io.headrace.client.StreamRecord;
-import io.headrace.verticles.gateway.data.JsonKeyExtractor;
-import io.headrace.verticles.gateway.data.format.EventJson;
+import io.headrace.formats.EventJson;
+import io.headrace.formats.JsonKeyExtractor;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.Function;

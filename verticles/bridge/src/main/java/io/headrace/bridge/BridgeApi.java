@@ -1,0 +1,254 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.bridge;
+
+import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.flow.PeerLimits;
+import io.headrace.bridge.flow.RxFutureAdapter;
+import io.headrace.bridge.flow.UnsentBytesLimiter;
+import io.headrace.bridge.member.SocketMembershipManager;
+import io.headrace.bridge.member.SocketMembershipManager.Reader;
+import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.publish.GatewayPublisher;
+import io.headrace.bridge.publish.ProducerRegistry;
+import io.headrace.client.Checkpoint;
+import io.headrace.client.ConsumerOptions;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
+import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.codecs.name.Names;
+import io.headrace.formats.EventJson;
+import io.headrace.formats.HttpErrorMapper;
+import io.headrace.formats.JsonBody;
+import io.headrace.formats.ProblemException;
+import io.reactivex.rxjava3.core.Single;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.eventbus.Message;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles the requests of a {@link BridgeVerticle}. The event bus has no backpressure, so requests that exceed the memory
+ * budget are rejected. Confined to the bridge's event loop.
+ */
+final class BridgeApi {
+    private static final Logger LOG = LoggerFactory.getLogger(BridgeApi.class);
+
+    /** Each member buffers up to {@code SocketMembership.MAX_PENDING_BYTES}. */
+    private static final int MAX_MEMBERS = 128;
+
+    private static final int MAX_ADDRESS_LENGTH = 255;
+
+    /** Shorter than the default reply timeout of Vert.x, so that the sender learns the reason. */
+    private static final int CHECKPOINT_TIMEOUT_SECONDS = 25;
+
+    private static final Set<String> APPEND_FIELDS = Set.of("stream", "events", "producer", "sequence");
+    private static final Set<String> JOIN_FIELDS = Set.of(
+            "address",
+            "group",
+            "reader",
+            "streams",
+            "from",
+            "sessionTimeout",
+            "maxAttempts",
+            "onFailure",
+            "deadLetterStream");
+
+    private final HeadraceClient client;
+    private final Context context;
+    private final ByteBudget budget;
+    private final GatewayPublisher publisher;
+    private final ProducerRegistry producers;
+    private final SocketMembershipManager memberships;
+    private final BridgeNotifier notifier;
+    private final Set<BridgeMember> members = new HashSet<>();
+    private boolean isClosed;
+
+    BridgeApi(HeadraceClient client, Context context) {
+        this.client = client;
+        this.context = context;
+        this.budget = new ByteBudget(PeerLimits.BYTES_IN_FLIGHT);
+        this.publisher = new GatewayPublisher(client, context, PeerLimits.BYTES_IN_FLIGHT);
+        this.producers = new ProducerRegistry(client, context, PeerLimits.BYTES_IN_FLIGHT);
+        UnsentBytesLimiter unsent = new UnsentBytesLimiter(new ByteBudget(PeerLimits.BYTES_IN_FLIGHT));
+        this.memberships = new SocketMembershipManager(client, context, new LargeEventFetcher(client, context, unsent));
+        this.notifier = new BridgeNotifier(client, context);
+    }
+
+    /** Registers the consumers and timers, which Vert.x removes when the verticle is undeployed. */
+    Future<?> listen() {
+        context.owner().setPeriodic(PeerLimits.TICK_MILLIS, timer -> producers.tick());
+        context.owner().setPeriodic(BridgeNotifier.POLL_MILLIS, timer -> notifier.poll());
+        return Future.all(
+                register("headrace.append", this::append),
+                register("headrace.join", this::join),
+                register("headrace.checkpoint", this::checkpoint),
+                register("headrace.watch", notifier::watch));
+    }
+
+    void close() {
+        isClosed = true;
+        List.copyOf(members).forEach(member -> member.remove(stoppedError()));
+        publisher.close();
+        producers.close();
+    }
+
+    private static ProblemException stoppedError() {
+        return new ProblemException(503, "the bridge has stopped; join again");
+    }
+
+    private Future<Void> register(String address, Function<JsonBody, Future<JsonObject>> handler) {
+        return context.owner()
+                .eventBus()
+                .consumer(address, message -> Future.succeededFuture(message)
+                        .compose(request -> handle(request, handler))
+                        .onComplete(message::reply, cause -> {
+                            ProblemException problem = toProblem(cause);
+                            message.fail(problem.status(), problem.getMessage());
+                        }))
+                .completion();
+    }
+
+    private Future<JsonObject> handle(Message<Object> message, Function<JsonBody, Future<JsonObject>> handler) {
+        // Decoding is lazy, so an overloaded bridge rejects requests faster than they can arrive.
+        if (budget.available() < PeerLimits.MESSAGE_BYTES) {
+            throw overloadedError();
+        }
+        if (!(message.body() instanceof JsonObject json)) {
+            throw ProblemException.badRequest("message body must be a JsonObject");
+        }
+        // Encoding also gives local messages the same value types as remote ones.
+        Buffer encoded = json.toBuffer();
+        if (encoded.length() > PeerLimits.MESSAGE_BYTES) {
+            throw new ProblemException(
+                    413, "message must be at most " + PeerLimits.MESSAGE_BYTES + " bytes, got " + encoded.length());
+        }
+        long events = json.getValue("events") instanceof JsonArray array ? array.size() : 0;
+        long bytes = Math.max(PeerLimits.CALL_BYTES, encoded.length() + events * GatewayPublisher.EVENT_OVERHEAD);
+        if (!budget.tryReserve(bytes)) {
+            throw overloadedError();
+        }
+        return Future.succeededFuture(encoded.toString())
+                .map(JsonBody::parse)
+                .compose(handler)
+                .andThen(done -> budget.release(bytes));
+    }
+
+    private ProblemException overloadedError() {
+        return new ProblemException(
+                429,
+                "the bridge has reached its limit of " + budget.limit() + " bytes in flight; wait for earlier replies");
+    }
+
+    /** Converts a failure for the application, and logs it if it is unexpected. */
+    static ProblemException toProblem(Throwable cause) {
+        if (HttpErrorMapper.map(cause) instanceof ProblemException problem) {
+            return problem;
+        }
+        LOG.error("Unexpected error in the event bus bridge", cause);
+        return new ProblemException(500, "internal error");
+    }
+
+    private Future<JsonObject> append(JsonBody body) {
+        SocketMessage request = SocketMessage.of(body.allowOnly(APPEND_FIELDS));
+        StreamName stream = request.stream();
+        List<StreamRecord<byte[]>> events =
+                body.objects("events").stream().map(EventJson::parseEnvelope).toList();
+        if (events.isEmpty()) {
+            throw body.badField("events", "must contain at least one event");
+        }
+        if (request.hasProducer()) {
+            return appendNumbered(new ProducerRegistry.Name(stream, request.producer()), request.sequence(), events);
+        }
+        return publisher
+                .publishBatch(stream, events)
+                .map(pointers -> published(pointers.stream()
+                        .map(pointer -> EventJson.putPointer(new JsonObject(), pointer))
+                        .toList()));
+    }
+
+    private Future<JsonObject> appendNumbered(
+            ProducerRegistry.Name producer, long first, List<StreamRecord<byte[]>> events) {
+        return producers.publishRequest(producer, first, events).map(areNew -> {
+            List<JsonObject> results = new ArrayList<>();
+            for (boolean isNew : areNew) {
+                JsonObject result = JsonObject.of("sequence", first + results.size());
+                results.add(isNew ? result : result.put("duplicate", true));
+            }
+            return published(results);
+        });
+    }
+
+    private static JsonObject published(List<JsonObject> results) {
+        return JsonObject.of("op", "published", "events", new JsonArray(new ArrayList<>(results)));
+    }
+
+    private Future<JsonObject> join(JsonBody body) {
+        SocketMessage request = SocketMessage.of(body.allowOnly(JOIN_FIELDS));
+        String address = body.text("address");
+        if (address.isEmpty() || address.length() > MAX_ADDRESS_LENGTH || address.startsWith("headrace.")) {
+            throw body.badField(
+                    "address",
+                    "must have 1 to " + MAX_ADDRESS_LENGTH + " characters and must not start with \"headrace.\"");
+        }
+        ConsumerOptions consumerOptions = request.consumerOptions();
+        Reader reader =
+                new Reader(request.group(), Objects.requireNonNullElse(request.reader(), "bus-" + UUID.randomUUID()));
+        return memberships
+                .prepare(reader, request.streams(), request.startsAtTail())
+                .map(prepared -> {
+                    if (isClosed) {
+                        throw stoppedError();
+                    }
+                    if (members.size() >= MAX_MEMBERS) {
+                        throw new ProblemException(
+                                429, "the bridge has reached its limit of " + MAX_MEMBERS + " members");
+                    }
+                    BridgeMember member =
+                            new BridgeMember(context, address, reader.name(), consumerOptions.sessionTimeout());
+                    member.attach(memberships.join(
+                            reader,
+                            consumerOptions,
+                            reader.name(),
+                            member,
+                            stream -> {},
+                            Long.MAX_VALUE,
+                            () -> members.remove(member)));
+                    members.add(member);
+                    return JsonObject.of("op", "joined", "reader", reader.name());
+                });
+    }
+
+    private Future<JsonObject> checkpoint(JsonBody body) {
+        StreamName group =
+                SocketMessage.of(body.allowOnly(Set.of("group", "name"))).group();
+        String name = body.textOr("name", UUID.randomUUID().toString());
+        if (!Names.isUserName(name)) {
+            throw body.badField("name", "must consist of up to 255 letters, digits, dots and hyphens");
+        }
+        Single<Checkpoint> timedOut = Single.error(() -> new ProblemException(
+                504,
+                "not all readers of " + group + " passed checkpoint " + name + " within " + CHECKPOINT_TIMEOUT_SECONDS
+                        + " seconds; check the group with headrace reader-group describe"));
+        return RxFutureAdapter.toFuture(
+                context,
+                client.readerGroups(group.scope())
+                        .group(group.name())
+                        .checkpoint(name)
+                        .timeout(CHECKPOINT_TIMEOUT_SECONDS, TimeUnit.SECONDS, timedOut)
+                        .map(done -> JsonObject.of(
+                                "op", "checkpoint", "name", name, "cuts", BridgeNotifier.toJson(done.cuts()))));
+    }
+}

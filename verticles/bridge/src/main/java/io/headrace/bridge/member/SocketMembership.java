@@ -1,0 +1,322 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.bridge.member;
+
+import io.headrace.bridge.flow.EventFlow;
+import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.protocol.SocketFormat;
+import io.headrace.bridge.protocol.SocketFrame;
+import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.client.ClosedException;
+import io.headrace.client.Delivery;
+import io.headrace.client.Event;
+import io.headrace.client.ProcessingException;
+import io.headrace.client.StreamName;
+import io.headrace.client.TruncatedException;
+import io.headrace.codecs.name.SegmentName;
+import io.headrace.formats.EventJson;
+import io.headrace.formats.ProblemException;
+import io.headrace.formats.ReadPositionFormat;
+import io.netty.channel.Channel;
+import io.reactivex.rxjava3.core.Flowable;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Acts as a regular reader group member on behalf of a {@link MemberPeer}, and forwards the peer's acknowledgements to the
+ * client. The client's heartbeats show that this node is alive, so the member leaves when the peer goes silent. It
+ * briefly outlives a lost connection, so no segments are reassigned if the peer reconnects in time under the same name.
+ */
+public final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedEvent> {
+    /** Delivery pauses at this number of unacknowledged events. */
+    static final int MAX_PENDING_EVENTS = 1_000;
+
+    /** Delivery pauses when the unacknowledged events and their positions reach this size. */
+    static final int MAX_PENDING_BYTES = 1 << 20;
+
+    /** How long a membership outlives its connection, unless its session timeout is shorter. */
+    private static final long GRACE_MILLIS = 3_000;
+
+    /** A delivery that the peer must answer. Its position lists all of the member's segments, or is its ID in version 2. */
+    private record SentEvent(Delivery<byte[]> delivery, String position) {
+        /** Includes large events, which are fetched again if they become dead letters. */
+        long bytes() {
+            return (long) position.length() + delivery.event().pointer().length();
+        }
+    }
+
+    /** An encoded event with its stream name and delivery ID. */
+    record EncodedEvent(
+            SocketFrame frame, String stream, String position, String deliveryId, Delivery<byte[]> delivery) {}
+
+    /** The failure that a peer reported with {@code nack}. */
+    private static final class PeerFailure extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        /** Replaces control characters, because the text is logged. */
+        PeerFailure(String error) {
+            super(error.replaceAll("\\p{Cc}", " "), null, false, false);
+        }
+
+        @Override
+        @SuppressWarnings("OverrideThrowableToString") // Dead letters record the peer's text, not a server class name.
+        public String toString() {
+            return String.valueOf(getMessage());
+        }
+    }
+
+    private final String id;
+    private final MemberPeer peer;
+    private final Consumer<StreamName> checkStream;
+    private final Context context;
+    private final Duration sessionTimeout;
+    private final Runnable endHandler;
+    private final EventFlow<EncodedEvent> flow;
+
+    /** Makes delivery IDs unique, so that a late response cannot match another event after the peer has rejoined. */
+    private final String deliveryPrefix =
+            Long.toUnsignedString(ThreadLocalRandom.current().nextLong(), Character.MAX_RADIX) + "-";
+
+    private final AtomicLong deliveryCount = new AtomicLong();
+
+    /** Keyed by delivery ID, in delivery order. */
+    private final Map<String, SentEvent> unacknowledged = new LinkedHashMap<>();
+
+    /** Streams that have passed {@link #checkStream}. */
+    private final Set<String> checked = new HashSet<>();
+
+    private long unacknowledgedBytes;
+    private Runnable stopWatching = () -> {};
+    private boolean isDisconnected;
+    private boolean hasLeft;
+
+    /**
+     * @param checkStream throws {@link ProblemException} if the peer may not read a stream
+     * @param endHandler called once when the membership ends
+     */
+    SocketMembership(
+            String id,
+            MemberPeer peer,
+            Consumer<StreamName> checkStream,
+            Context context,
+            LargeEventFetcher largeEvents,
+            Duration sessionTimeout,
+            Runnable endHandler) {
+        this.id = id;
+        this.peer = peer;
+        this.checkStream = checkStream;
+        this.context = context;
+        this.sessionTimeout = sessionTimeout;
+        this.endHandler = endHandler;
+        this.flow = new EventFlow<>(context, largeEvents, this);
+    }
+
+    /** Joins the group by subscribing to its deliveries. */
+    void join(Flowable<Delivery<byte[]>> deliveries, long permits) {
+        stopWatching = peer.watchSilence(
+                sessionTimeout,
+                () -> onFailure(new ProblemException(
+                        408,
+                        "reader was removed from its group because its connection was silent for "
+                                + sessionTimeout.toSeconds() + " seconds; join again")));
+        flow.permit(permits);
+        flow.start(deliveries.map(
+                delivery -> new EventFlow.Item<>(delivery.event(), event -> encode(delivery, event), delivery::ack)));
+    }
+
+    private EncodedEvent encode(Delivery<byte[]> delivery, Event<byte[]> event) {
+        String segment = event.pointer().segment();
+        String stream =
+                SegmentName.parse(segment).map(SegmentName::scopedStream).orElse(segment);
+        String deliveryId = deliveryPrefix + deliveryCount.incrementAndGet();
+        JsonObject message = SocketMessage.response("event", id)
+                .put("stream", stream)
+                .put(SocketMessage.DELIVERY, deliveryId)
+                .put("attempt", delivery.attempt());
+        if (peer.format() == SocketFormat.JSON_V2) {
+            SocketFrame frame = peer.format().encode(message.mergeIn(EventJson.compact(event)));
+            return new EncodedEvent(frame, stream, deliveryId, deliveryId, delivery);
+        }
+        String position = ReadPositionFormat.format(event.position());
+        message.put(EventJson.POSITION, position);
+        return new EncodedEvent(peer.format().encodeEvent(message, event), stream, position, deliveryId, delivery);
+    }
+
+    public void permit(long count) {
+        flow.permit(count);
+    }
+
+    public void pump() {
+        flow.pump();
+    }
+
+    /** Acknowledges all unanswered deliveries up to and including the one with the given position. */
+    public void acknowledgeUpTo(String position) {
+        if (unacknowledged.values().stream().noneMatch(sent -> sent.position.equals(position))) {
+            throw ProblemException.badField(EventJson.POSITION, "must identify a delivered, unacknowledged event");
+        }
+        SentEvent last;
+        boolean isAccepted;
+        do {
+            last = remove(unacknowledged.keySet().iterator().next());
+            isAccepted = last.delivery.ack();
+        } while (!last.position.equals(position));
+        flow.pump();
+        requireAccepted(isAccepted);
+    }
+
+    public void ack(String deliveryId) {
+        requireAccepted(answer(deliveryId, null));
+    }
+
+    public void nack(String deliveryId, String error) {
+        requireAccepted(answer(deliveryId, error));
+    }
+
+    /**
+     * Acknowledges a delivery, or counts a failed attempt if {@code error} is not null.
+     *
+     * @return false if the delivery is stale, in which case the event will be delivered again
+     */
+    public boolean answer(String deliveryId, @Nullable String error) {
+        Delivery<byte[]> delivery = remove(deliveryId).delivery;
+        boolean isAccepted = error == null ? delivery.ack() : delivery.nack(new PeerFailure(error));
+        flow.pump();
+        return isAccepted;
+    }
+
+    private SentEvent remove(String deliveryId) {
+        SentEvent sent = unacknowledged.remove(deliveryId);
+        if (sent == null) {
+            throw ProblemException.badField(
+                    SocketMessage.DELIVERY,
+                    deliveryId.startsWith(deliveryPrefix)
+                            ? "has already been answered; send ack or nack only once for each delivery"
+                            : "does not belong to this membership; unacknowledged events are delivered again, with a"
+                                    + " new ID, after each join");
+        }
+        unacknowledgedBytes -= sent.bytes();
+        return sent;
+    }
+
+    private static void requireAccepted(boolean isAccepted) {
+        if (!isAccepted) {
+            throw ProblemException.badField(
+                    SocketMessage.DELIVERY,
+                    "is stale because the reader's session was interrupted; the event will be delivered again");
+        }
+    }
+
+    /** Starts the grace period after the connection has been lost. */
+    public void onConnectionLost() {
+        isDisconnected = true;
+        stopWatching.run();
+        context.owner().setTimer(Math.min(GRACE_MILLIS, sessionTimeout.toMillis()), timer -> leave());
+    }
+
+    /** Leaves the group. Other members resume at the first unacknowledged event of each segment. */
+    public void leave() {
+        if (!hasLeft) {
+            hasLeft = true;
+            stopWatching.run();
+            flow.cancel();
+            endHandler.run();
+        }
+    }
+
+    @Override
+    public @Nullable Channel channel() {
+        return peer.channel();
+    }
+
+    @Override
+    public Future<Void> awaitQuota() {
+        return peer.awaitQuota();
+    }
+
+    @Override
+    public int lengthOf(EncodedEvent event) {
+        return event.frame.length();
+    }
+
+    @Override
+    public int batchBytes() {
+        return peer.batchBytes();
+    }
+
+    @Override
+    public boolean isFull() {
+        return isDisconnected
+                || peer.isFull()
+                || unacknowledged.size() >= MAX_PENDING_EVENTS
+                || unacknowledgedBytes >= MAX_PENDING_BYTES;
+    }
+
+    @Override
+    public Future<Void> onEvent(EncodedEvent event) {
+        if (isDisconnected) {
+            return Future.succeededFuture();
+        }
+        // Authorize each stream: the gateway reads with its own credentials, and any member can modify the group state.
+        if (checked.add(event.stream)) {
+            try {
+                checkStream.accept(StreamName.of(event.stream));
+            } catch (ProblemException | IllegalArgumentException e) {
+                onFailure(e);
+                return Future.succeededFuture();
+            }
+        }
+        if (event.frame.length() > peer.maxFrameLength()) {
+            event.delivery.nack(
+                    new PeerFailure("the event takes " + event.frame.length() + " characters as JSON, but the limit is "
+                            + peer.maxFrameLength() + "; read it with a Java client"));
+            return Future.succeededFuture();
+        }
+        SentEvent sent = new SentEvent(event.delivery, event.position);
+        unacknowledged.put(event.deliveryId, sent);
+        unacknowledgedBytes += sent.bytes();
+        return peer.send(event.frame);
+    }
+
+    @Override
+    public void onEnd() {
+        leave();
+        peer.respond(SocketMessage.response("ended", id));
+    }
+
+    @Override
+    public void onFailure(Throwable cause) {
+        leave();
+        peer.sendError(id, toProblem(cause));
+    }
+
+    /** Restates the client's remedies in terms of the WebSocket protocol. */
+    private static Throwable toProblem(Throwable cause) {
+        if (cause instanceof TruncatedException) {
+            return new ProblemException(
+                    410, cause.getMessage() + "; join again to resume at the oldest available event");
+        } else if (cause instanceof ClosedException closed && closed.isReplaced()) {
+            return new ProblemException(409, String.valueOf(cause.getMessage()));
+        } else if (cause instanceof ProcessingException timeout && timeout.getCause() == null) {
+            return new ProblemException(
+                    408,
+                    "reader was removed from its group because it did not acknowledge event " + timeout.pointer()
+                            + " in time; join again");
+        } else if (cause instanceof ProcessingException failed && failed.getCause() instanceof PeerFailure failure) {
+            return new ProblemException(
+                    422,
+                    "the last attempt to process event " + failed.pointer() + " failed: " + failure
+                            + "; fix the cause and join again, or set onFailure to skip or deadLetter");
+        }
+        return cause;
+    }
+}

@@ -1,0 +1,103 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.bridge.member;
+
+import io.headrace.bridge.flow.EventFlow;
+import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.flow.RxFutureAdapter;
+import io.headrace.client.ConflictException;
+import io.headrace.client.ConsumerOptions;
+import io.headrace.client.GroupReader;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.ReaderGroup;
+import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.ReaderGroupConfiguration.Retention;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamCut;
+import io.headrace.client.StreamName;
+import io.reactivex.rxjava3.core.Completable;
+import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.core.Single;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Creates the reader group members of a gateway or bridge. Confined to its event loop. */
+public final class SocketMembershipManager {
+    /** Identifies a reader in a group. Groups have scoped names, like streams. */
+    public record Reader(StreamName group, String name) {}
+
+    private final HeadraceClient client;
+    private final Context context;
+    private final LargeEventFetcher largeEvents;
+
+    public SocketMembershipManager(HeadraceClient client, Context context, LargeEventFetcher largeEvents) {
+        this.client = client;
+        this.context = context;
+        this.largeEvents = largeEvents;
+    }
+
+    /**
+     * Prepares a group for joining. Always makes a controller round trip, which limits how fast a peer can join and
+     * leave repeatedly.
+     *
+     * @param streams the streams to create the group with if it does not exist
+     * @param startsAtTail whether a new group skips the existing events
+     */
+    public Future<Void> prepare(Reader reader, List<StreamName> streams, boolean startsAtTail) {
+        Completable created = streams.isEmpty()
+                ? group(reader).configuration().ignoreElement()
+                : configure(streams, startsAtTail).flatMapCompletable(desired -> createGroup(reader, desired));
+        return RxFutureAdapter.toFuture(context, created.toSingleDefault(true)).mapEmpty();
+    }
+
+    private Single<ReaderGroupConfiguration> configure(List<StreamName> streams, boolean startsAtTail) {
+        ReaderGroupConfiguration fromHead =
+                ReaderGroupConfiguration.of(streams.toArray(StreamName[]::new)).withRetention(Retention.BY_CHECKPOINT);
+        return startsAtTail
+                ? Flowable.fromIterable(streams)
+                        .concatMapSingle(client.administration()::tail)
+                        .toMap(StreamCut::stream)
+                        .map(fromHead::from)
+                : Single.just(fromHead);
+    }
+
+    /** Creates the group. Accepts an existing group with the same streams, regardless of its other settings. */
+    private Completable createGroup(Reader reader, ReaderGroupConfiguration desired) {
+        return client.readerGroups(reader.group.scope())
+                .create(reader.group.name(), desired)
+                .ignoreElement()
+                .onErrorResumeNext(cause -> cause instanceof ConflictException
+                        ? group(reader)
+                                .configuration()
+                                .flatMapCompletable(existing -> existing.streams()
+                                                .keySet()
+                                                .equals(desired.streams().keySet())
+                                        ? Completable.complete()
+                                        : Completable.error(cause))
+                        : Completable.error(cause));
+    }
+
+    /** Joins the group. The client replaces any member with the same name, on this or another node. */
+    public SocketMembership join(
+            Reader reader,
+            ConsumerOptions options,
+            String id,
+            MemberPeer peer,
+            Consumer<StreamName> checkStream,
+            long permits,
+            Runnable endHandler) {
+        GroupReader<byte[]> groupReader = group(reader)
+                .reader(reader.name, Serializers.bytes())
+                .with(EventFlow.readerOptions(peer.batchBytes()))
+                .with(options.withMaxPending(SocketMembership.MAX_PENDING_EVENTS, SocketMembership.MAX_PENDING_BYTES));
+        SocketMembership member =
+                new SocketMembership(id, peer, checkStream, context, largeEvents, options.sessionTimeout(), endHandler);
+        member.join(groupReader.deliveries(), permits);
+        return member;
+    }
+
+    private ReaderGroup group(Reader reader) {
+        return client.readerGroups(reader.group.scope()).group(reader.group.name());
+    }
+}

@@ -1,0 +1,182 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.bridge.publish;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.headrace.client.Administration;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.NotFoundException;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
+import io.headrace.formats.ProblemException;
+import io.headrace.server.TestServer;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests producer ownership, including after an idle writer has been closed. The test is in this module because it needs
+ * a full server, and in this package because {@link ProducerRegistry} is not public.
+ */
+@Timeout(300)
+final class ProducerRegistryTest {
+    private static final int IDLE_TICKS = 10;
+    private static final ProducerRegistry.Name NAME = new ProducerRegistry.Name(new StreamName("s", "a"), "p");
+
+    @TempDir
+    Path data;
+
+    private final Vertx vertx = Vertx.vertx();
+    private final Context context = vertx.getOrCreateContext();
+    private TestServer server;
+    private HeadraceClient client;
+    private ProducerRegistry producers;
+
+    @BeforeEach
+    void start() {
+        server = TestServer.in(data);
+        client = HeadraceClient.connect(server.controller());
+        assertThat(client.administration().createScope("s").blockingGet()).isTrue();
+        assertThat(client.administration()
+                        .createStream(NAME.stream(), StreamConfiguration.fixed(1))
+                        .blockingGet())
+                .isTrue();
+        producers = new ProducerRegistry(client, context, 1 << 20);
+    }
+
+    @AfterEach
+    void tearDown() throws Exception {
+        client.close();
+        server.close();
+        var unused = vertx.close().await(60, TimeUnit.SECONDS);
+    }
+
+    private <T> T callOnContext(Supplier<Future<T>> call) throws Exception {
+        Promise<T> done = Promise.promise();
+        context.runOnContext(nothing -> call.get().onComplete(done));
+        return done.future().await(60, TimeUnit.SECONDS);
+    }
+
+    private boolean publish(ProducerRegistry registry, ProducerRegistry.Owner owner, int sequence) throws Exception {
+        return callOnContext(() -> registry.publish(NAME, owner, sequence, StreamRecord.of(new byte[] {1})));
+    }
+
+    private void expireIdleWriters() throws Exception {
+        callOnContext(() -> {
+            for (int i = 0; i < IDLE_TICKS; i++) {
+                producers.tick();
+            }
+            return Future.succeededFuture();
+        });
+    }
+
+    private void recreateStream() {
+        Administration admin = client.administration();
+        admin.sealStream(NAME.stream())
+                .andThen(admin.deleteStream(NAME.stream()))
+                .flatMap(deleted -> admin.createStream(NAME.stream(), StreamConfiguration.fixed(1)))
+                .ignoreElement()
+                .blockingAwait();
+    }
+
+    private List<Boolean> request(ProducerRegistry registry, int first, int count) throws Exception {
+        return callOnContext(() ->
+                registry.publishRequest(NAME, first, Collections.nCopies(count, StreamRecord.of(new byte[] {1}))));
+    }
+
+    @Test
+    void acceptsRequestsThatAlternateBetweenEventLoops() throws Exception {
+        ProducerRegistry other = new ProducerRegistry(client, context, 1 << 20);
+        assertThat(request(producers, 1, 2)).containsExactly(true, true);
+        assertThat(request(other, 2, 2)).containsExactly(false, true);
+        assertThat(request(producers, 4, 1)).containsExactly(true);
+        assertThat(request(other, 4, 2)).containsExactly(false, true);
+        assertThatThrownBy(() -> request(producers, 7, 1)).hasMessageContaining("expected sequence number 6");
+        recreateStream();
+        assertThat(request(producers, 1, 1)).containsExactly(true);
+    }
+
+    @Test
+    void reloadsSequenceForNewConnectionAfterStreamIsRecreated() throws Exception {
+        assertThat(publish(producers, new ArrayList<ProducerRegistry.Name>()::add, 1))
+                .isTrue();
+        recreateStream();
+        assertThat(publish(producers, new ArrayList<ProducerRegistry.Name>()::add, 1))
+                .as("event is not a duplicate")
+                .isTrue();
+    }
+
+    @Test
+    void doesNotReportDuplicatesFromDeletedStream() throws Exception {
+        ProducerRegistry.Owner owner = name -> {};
+        assertThat(publish(producers, owner, 1)).isTrue();
+        assertThat(publish(producers, owner, 1)).isFalse();
+        recreateStream();
+        assertThatThrownBy(() -> publish(producers, owner, 1))
+                .isInstanceOf(NotFoundException.class)
+                .hasMessageContaining("s/a was deleted");
+        assertThat(publish(producers, owner, 1)).isTrue();
+    }
+
+    @Test
+    void doesNotReportLastSequenceOfDeletedStream() throws Exception {
+        ProducerRegistry.Owner owner = name -> {};
+        assertThat(publish(producers, owner, 1)).isTrue();
+        recreateStream();
+        assertThatThrownBy(() -> callOnContext(() -> producers.lastSequence(NAME, owner)))
+                .isInstanceOf(NotFoundException.class);
+        assertThat(callOnContext(() -> producers.lastSequence(NAME, owner))).isZero();
+    }
+
+    @Test
+    void resetsSequenceWhenStreamIsRecreated() throws Exception {
+        ProducerRegistry.Owner owner = name -> {};
+        assertThat(publish(producers, owner, 1)).isTrue();
+        recreateStream();
+        assertThatThrownBy(() -> publish(producers, owner, 5)).isInstanceOf(NotFoundException.class);
+        assertThat(publish(producers, owner, 1)).isTrue();
+        expireIdleWriters();
+        assertThat(publish(new ProducerRegistry(client, context, 1 << 20), name -> {}, 2))
+                .isTrue();
+        assertThatThrownBy(() -> publish(producers, owner, 2)).hasStackTraceContaining("taken over");
+    }
+
+    @Test
+    void notifiesIdleOwnerOfTakeover() throws Exception {
+        List<ProducerRegistry.Name> lost = new ArrayList<>();
+        assertThat(publish(producers, lost::add, 1)).isTrue();
+        expireIdleWriters();
+        assertThat(callOnContext(() -> producers.lastSequence(NAME, name -> {})))
+                .isEqualTo(1);
+        assertThat(lost).containsExactly(NAME);
+    }
+
+    @Test
+    void treatsSequenceStoredByAnotherNodeAsTakeover() throws Exception {
+        List<ProducerRegistry.Name> lost = new ArrayList<>();
+        ProducerRegistry.Owner owner = lost::add;
+        assertThat(publish(producers, owner, 1)).isTrue();
+        assertThat(publish(producers, owner, 1)).isFalse();
+        expireIdleWriters();
+        assertThat(publish(new ProducerRegistry(client, context, 1 << 20), name -> {}, 2))
+                .isTrue();
+        assertThatThrownBy(() -> publish(producers, owner, 2))
+                .hasStackTraceContaining("taken over")
+                .hasStackTraceContaining(ProblemException.class.getSimpleName());
+        assertThat(lost).containsExactly(NAME);
+    }
+}

@@ -1,0 +1,119 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.http;
+
+import io.headrace.bridge.flow.EventFlow;
+import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.flow.RxFutureAdapter;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.ReplayOptions;
+import io.headrace.client.StreamName;
+import io.headrace.formats.HttpErrorMapper;
+import io.headrace.formats.JsonBody;
+import io.headrace.formats.ProblemException;
+import io.headrace.security.Operation;
+import io.headrace.verticles.gateway.ApiRouter;
+import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.HttpResponses;
+import io.reactivex.rxjava3.core.Completable;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.RoutingContext;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+
+/** HTTP routes that list and replay dead letters. Confined to the gateway's event loop. */
+public final class DeadLetterRoutes {
+    private static final String DEAD_LETTERS = "/v1/scopes/:scope/streams/:stream/dead-letters";
+    private static final int MAX_LISTED = 100;
+
+    /** Letters are written one at a time, and a request must finish within a minute. */
+    private static final int MAX_REPLAYED = 1_000;
+
+    /** Each replay holds a reader's buffers outside the gateway's budgets. */
+    public static final int MAX_CONCURRENT_REPLAYS = 2;
+
+    private final HeadraceClient client;
+    private final Context loop;
+    private final LargeEventFetcher largeEvents;
+    private final RequestBodyReader bodyReader;
+    private final Semaphore replayPermits;
+
+    public DeadLetterRoutes(
+            HeadraceClient client,
+            Context loop,
+            LargeEventFetcher largeEvents,
+            RequestBodyReader bodyReader,
+            Semaphore replayPermits) {
+        this.replayPermits = replayPermits;
+        this.client = client;
+        this.loop = loop;
+        this.largeEvents = largeEvents;
+        this.bodyReader = bodyReader;
+    }
+
+    public void mount(ApiRouter router) {
+        router.get(DEAD_LETTERS, Operation.READ_STREAM).handler(context -> EventRoutes.handle(context, this::list));
+        router.post(DEAD_LETTERS + "/replay", Operation.REPLAY_DEAD_LETTERS)
+                .handler(context -> EventRoutes.handle(context, this::replay));
+    }
+
+    private void list(RoutingContext context) {
+        new EventPage(context, MAX_LISTED)
+                .start(
+                        null,
+                        client.deadLetters(EventRoutes.stream(context)).pending(EventFlow.DEFAULT_READER_OPTIONS),
+                        largeEvents);
+    }
+
+    private void replay(RoutingContext context) {
+        StreamName stream = EventRoutes.stream(context);
+        bodyReader
+                .read(context, body -> Future.succeededFuture(options(context, JsonBody.parse(body.toString()))))
+                .compose(options -> replay(context, stream, options))
+                .onSuccess(json -> HttpResponses.json(context.request(), 200, json))
+                .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
+    }
+
+    private ReplayOptions options(RoutingContext context, JsonBody body) {
+        body.allowOnly(Set.of("to", "limit", "skipInvalid"));
+        ReplayOptions options = ReplayOptions.defaults()
+                .withLimit(body.has("limit") ? body.number("limit", 1, MAX_REPLAYED) : MAX_REPLAYED)
+                .withSkipInvalid(body.flag("skipInvalid"))
+                .withAuthorizer(target -> Completable.create(done -> loop.runOnContext(nothing -> {
+                    try {
+                        requireWriteAccess(context, target);
+                        done.onComplete();
+                    } catch (ProblemException e) {
+                        done.tryOnError(e);
+                    }
+                })));
+        if (!body.has("to")) {
+            return options;
+        }
+        StreamName target = StreamName.of(body.text("to"));
+        requireWriteAccess(context, target);
+        return options.withTarget(target);
+    }
+
+    /** The gateway writes with its own credentials, and any writer of the dead-letter stream can forge an origin. */
+    private static void requireWriteAccess(RoutingContext context, StreamName stream) {
+        HttpAuthHandler.require(context, Operation.WRITE_STREAM.on(stream.scope(), stream.name()));
+    }
+
+    private Future<JsonObject> replay(RoutingContext context, StreamName stream, ReplayOptions options) {
+        if (!replayPermits.tryAcquire()) {
+            throw new ProblemException(
+                    429, "this server is already running " + MAX_CONCURRENT_REPLAYS + " replays; retry later");
+        }
+
+        Future<JsonObject> done = RxFutureAdapter.toFuture(
+                        loop, client.deadLetters(stream).replay(options))
+                .onComplete(ended -> replayPermits.release())
+                .map(result -> new JsonObject()
+                        .put("replayed", result.replayed())
+                        .put("skipped", result.skipped())
+                        .put("isComplete", result.isComplete()));
+        return HttpAuthHandler.auditChange(context, done);
+    }
+}

@@ -1,0 +1,211 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.http;
+
+import io.headrace.bridge.flow.EventFlow;
+import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.client.DamagedDataException;
+import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
+import io.headrace.formats.EventFilter;
+import io.headrace.formats.EventJson;
+import io.headrace.formats.HttpErrorMapper;
+import io.headrace.formats.ReadRequest;
+import io.headrace.formats.StreamCursor;
+import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.quota.QuotaManager;
+import io.headrace.verticles.vertx.Channels;
+import io.netty.channel.Channel;
+import io.reactivex.rxjava3.core.Flowable;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.RoutingContext;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Responds with a page of events. The page ends at the requested count, a size limit or the last available event. */
+final class EventPage implements EventFlow.Sink<EventPage.Entry> {
+    /** A page ends once it reaches this size. */
+    private static final int MAX_CHARACTERS = 1 << 20;
+
+    // A filter could otherwise scan an entire stream for one page.
+    private static final long MAX_SCANNED_BYTES = 16 << 20;
+    private static final int MAX_SCANNED_EVENTS = 100_000;
+
+    /** @param json null if the filter rejects the event */
+    record Entry(Event<byte[]> event, @Nullable JsonObject json) {}
+
+    /**
+     * How a page uses the times at which the server received its events.
+     *
+     * @param isSorted whether events are sorted by time. They then have no positions, which follow the read order.
+     */
+    record Timing(
+            Function<List<EventPointer>, Future<Map<EventPointer, Instant>>> lookup,
+            boolean isShown,
+            boolean isSorted) {}
+
+    private record Row(EventPointer pointer, JsonObject json) {}
+
+    private final RoutingContext request;
+    private final int limit;
+    private final EventFilter filter;
+    private final boolean isCompact;
+    private final Function<StreamCursor, String> positionFormat;
+    private final List<Row> events = new ArrayList<>();
+    private @Nullable Timing timing;
+    private boolean isResponding;
+    private @Nullable String start;
+    private @Nullable Event<byte[]> last;
+    private long characters;
+    private long scannedBytes;
+    private int scannedEvents;
+
+    /** Creates an unfiltered page with a position for each event. */
+    EventPage(RoutingContext request, int limit) {
+        this(request, limit, EventFilter.NONE, false, StreamCursor::toString);
+    }
+
+    /**
+     * @param limit the maximum number of events
+     * @param isCompact whether only the page has a position, instead of each event
+     */
+    EventPage(
+            RoutingContext request,
+            int limit,
+            EventFilter filter,
+            boolean isCompact,
+            Function<StreamCursor, String> positionFormat) {
+        this.request = request;
+        this.limit = limit;
+        this.filter = filter;
+        this.isCompact = isCompact;
+        this.positionFormat = positionFormat;
+    }
+
+    /** Must be called before {@link #start}. */
+    void setTiming(Timing newTiming) {
+        timing = newTiming;
+    }
+
+    /** @param from the start position, or null if the events are not contiguous, so that no position continues the page */
+    void start(@Nullable String from, Flowable<Event<byte[]>> source, LargeEventFetcher largeEvents) {
+        if (request.response().closed()) {
+            return;
+        }
+        start = from;
+        EventFlow<Entry> flow = new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, this);
+        // Runs when the response ends or the peer disconnects.
+        request.addEndHandler(ended -> flow.cancel());
+        flow.permit(filter.acceptsAll() ? limit : MAX_SCANNED_EVENTS);
+        flow.start(source, event -> new Entry(event, filter.test(event) ? encode(event) : null));
+    }
+
+    private JsonObject encode(Event<byte[]> event) {
+        if (isCompact) {
+            return EventJson.compact(event);
+        }
+        JsonObject json = EventJson.withPointer(event);
+        return timing != null && timing.isSorted ? json : json.put(EventJson.POSITION, positionAfter(event));
+    }
+
+    private String positionAfter(Event<byte[]> event) {
+        return positionFormat.apply(StreamCursor.after(event));
+    }
+
+    @Override
+    public Channel channel() {
+        return Channels.of(request.request().connection());
+    }
+
+    @Override
+    public Future<Void> awaitQuota() {
+        return QuotaManager.awaitOutbound(channel());
+    }
+
+    @Override
+    public int lengthOf(Entry entry) {
+        return entry.json == null ? entry.event.pointer().length() : EventJson.lengthOf(entry.json);
+    }
+
+    @Override
+    public boolean isFull() {
+        return isResponding;
+    }
+
+    @Override
+    public Future<Void> onEvent(Entry entry) {
+        if (isResponding) {
+            return Future.succeededFuture();
+        }
+        // Keep only the position, because a large value is no longer covered by a reservation.
+        last = entry.event.map(value -> new byte[0]);
+        scannedEvents++;
+        scannedBytes += entry.event.pointer().length();
+        if (entry.json != null) {
+            events.add(new Row(entry.event.pointer(), entry.json));
+            characters += lengthOf(entry);
+        }
+        boolean isComplete = events.size() == limit
+                || characters >= MAX_CHARACTERS
+                || scannedBytes >= MAX_SCANNED_BYTES
+                || scannedEvents == MAX_SCANNED_EVENTS;
+        return isComplete ? respond(false) : Future.succeededFuture();
+    }
+
+    @Override
+    public void onEnd() {
+        var unused = respond(true);
+    }
+
+    @Override
+    public void onFailure(Throwable cause) {
+        if (cause instanceof DamagedDataException && !events.isEmpty()) {
+            // Deliver the intact events first; the request for the next page will fail.
+            var unused = respond(false);
+        } else if (!isResponding) {
+            request.fail(HttpErrorMapper.map(cause));
+        }
+    }
+
+    private Future<Void> respond(boolean isCaughtUp) {
+        if (isResponding) {
+            return Future.succeededFuture();
+        }
+        isResponding = true;
+        return timing == null
+                ? send(isCaughtUp)
+                : applyTimes(timing)
+                        .onFailure(cause -> request.fail(HttpErrorMapper.map(cause)))
+                        .compose(applied -> send(isCaughtUp));
+    }
+
+    private Future<?> applyTimes(Timing use) {
+        return use.lookup.apply(events.stream().map(Row::pointer).toList()).map(times -> {
+            if (use.isSorted) {
+                events.sort(Comparator.comparing(row -> times.getOrDefault(row.pointer, Instant.EPOCH)));
+            }
+            for (Row row : events) {
+                Instant time = times.get(row.pointer);
+                if (use.isShown && time != null) {
+                    row.json.put(EventJson.RECEIVED, time.toEpochMilli());
+                }
+            }
+            return times;
+        });
+    }
+
+    private Future<Void> send(boolean isCaughtUp) {
+        JsonObject page = new JsonObject()
+                .put("events", new JsonArray(events.stream().map(Row::json).toList()));
+        if (start != null) {
+            page.put("next", last == null ? start : positionAfter(last)).put(ReadRequest.CAUGHT_UP, isCaughtUp);
+        }
+        return HttpResponses.json(request.request(), 200, page);
+    }
+}

@@ -1,0 +1,221 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.http;
+
+import io.headrace.bridge.publish.GatewayPublisher;
+import io.headrace.bridge.publish.ProducerDispatcher;
+import io.headrace.bridge.publish.ProducerRegistry;
+import io.headrace.bridge.publish.PublishResult;
+import io.headrace.client.NumberedWriter;
+import io.headrace.client.OutOfSequenceException;
+import io.headrace.client.ReadFrom;
+import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
+import io.headrace.formats.EventJson;
+import io.headrace.formats.HttpErrorMapper;
+import io.headrace.formats.JsonBody;
+import io.headrace.formats.JsonKeyExtractor;
+import io.headrace.formats.ProblemException;
+import io.headrace.formats.ReadPositionFormat;
+import io.headrace.formats.ReadRequest;
+import io.headrace.security.Operation;
+import io.headrace.verticles.gateway.ApiRouter;
+import io.headrace.verticles.gateway.DataOptions;
+import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.gateway.QueryParameters;
+import io.headrace.verticles.gateway.http.NdjsonPublisher.BatchTarget;
+import io.headrace.verticles.gateway.http.NdjsonPublisher.RecordParser;
+import io.headrace.verticles.gateway.read.GatewayReader;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** HTTP routes that publish events and read them from a given position. */
+public final class EventRoutes {
+    static final String EVENTS = "/v1/scopes/:scope/streams/:stream/events";
+
+    private static final int MAX_EVENTS = 1_000;
+    private static final int DEFAULT_EVENTS = 100;
+    private static final List<String> KEY_PARAMETERS =
+            List.of("key", "keyBase64", "routingKey", "keyField", "routingKeyField");
+
+    private final GatewayPublisher publisher;
+    private final ProducerDispatcher producers;
+    private final GatewayReader reader;
+    private final RequestBodyReader bodyReader;
+    private final DataOptions options;
+
+    public EventRoutes(
+            GatewayPublisher publisher,
+            ProducerDispatcher producers,
+            GatewayReader reader,
+            RequestBodyReader bodyReader,
+            DataOptions options) {
+        this.publisher = publisher;
+        this.producers = producers;
+        this.reader = reader;
+        this.bodyReader = bodyReader;
+        this.options = options;
+    }
+
+    public void mount(ApiRouter router) {
+        router.post(EVENTS, Operation.WRITE_STREAM).handler(context -> handle(context, this::publish));
+        router.get(EVENTS, Operation.READ_STREAM).handler(context -> handle(context, this::read));
+    }
+
+    static void handle(RoutingContext context, Consumer<RoutingContext> handler) {
+        try {
+            handler.accept(context);
+        } catch (IllegalArgumentException | ProblemException e) {
+            context.fail(HttpErrorMapper.map(e));
+        }
+    }
+
+    static StreamName stream(RoutingContext context) {
+        return new StreamName(context.pathParam("scope"), context.pathParam("stream"));
+    }
+
+    private void publish(RoutingContext context) {
+        StreamName stream = stream(context);
+        String type = context.request().getHeader("Content-Type");
+        RecordParser parser = parser(context);
+        BatchTarget target = target(context, stream);
+        Future<PublishResult> published = type != null && type.startsWith("application/x-ndjson")
+                ? bodyReader.read(
+                        context,
+                        NdjsonPublisher.LINES_PER_BATCH,
+                        body -> NdjsonPublisher.publish(publisher, stream, target, parser, body.getBytes()))
+                : bodyReader.read(context, body -> publishSingle(target, parser, body.getBytes()));
+        published.map(result -> result.addTo(new JsonObject())).onComplete(done -> respond(context, done));
+    }
+
+    private BatchTarget target(RoutingContext context, StreamName stream) {
+        boolean hasProducer = context.queryParams().contains("producer");
+        if (hasProducer != context.queryParams().contains("sequence")) {
+            throw ProblemException.badField("sequence", "and producer must be specified together");
+        }
+        if (!hasProducer) {
+            return (index, batch) -> publisher.publishBatch(stream, batch).map(PublishResult::of);
+        }
+        ProducerRegistry.Name name = new ProducerRegistry.Name(stream, QueryParameters.get(context, "producer", ""));
+        long first = QueryParameters.positive(context, "sequence", NumberedWriter.MAX_SEQUENCE, 1);
+        return (index, batch) -> producers
+                .call(registry -> registry.publishRequest(name, first + index, batch))
+                .map(areNew -> PublishResult.numbered(first + index, areNew));
+    }
+
+    private static Future<PublishResult> publishSingle(BatchTarget target, RecordParser parser, byte[] body) {
+        StreamRecord<byte[]> record;
+        try {
+            record = parser.parse(body);
+        } catch (IllegalArgumentException e) {
+            throw ProblemException.badRequest("request body " + e.getMessage());
+        }
+        return target.publish(0, List.of(record));
+    }
+
+    private static RecordParser parser(RoutingContext context) {
+        List<String> sources = KEY_PARAMETERS.stream()
+                .filter(name -> !QueryParameters.get(context, name, "").isEmpty())
+                .toList();
+        if (sources.size() > 1) {
+            throw ProblemException.badField(sources.get(1), "cannot be combined with " + sources.get(0));
+        }
+        if (usesEnvelope(context)) {
+            if (!sources.isEmpty()) {
+                throw ProblemException.badField("envelope", "cannot be combined with " + sources.get(0));
+            }
+            return EventJson::parseEnvelope;
+        }
+        if (sources.isEmpty()) {
+            return StreamRecord::of;
+        }
+        String value = QueryParameters.get(context, sources.get(0), "");
+        return switch (sources.get(0)) {
+            case "keyField", "routingKeyField" -> {
+                JsonKeyExtractor keys = new JsonKeyExtractor(value);
+                yield event -> StreamRecord.of(event).withKey(keys.extract(event));
+            }
+            case "keyBase64" -> {
+                byte[] key = ByteParameters.get(context, "key");
+                yield event -> StreamRecord.of(event).withKey(key);
+            }
+            default -> event -> StreamRecord.of(event).withKey(value);
+        };
+    }
+
+    /** Returns whether events are JSON objects that contain the value and its metadata. */
+    static boolean usesEnvelope(RoutingContext context) {
+        return selects(context, "envelope", "json", "none");
+    }
+
+    private void read(RoutingContext context) {
+        String accept = context.request().getHeader("Accept");
+        if (accept != null && accept.contains(ServerSentEventSink.CONTENT_TYPE)) {
+            ServerSentEventSink.start(context, reader, options.pingMillis());
+        } else {
+            readPage(context);
+        }
+    }
+
+    /** Parses the query parameters of a read, starting at {@code from}. */
+    static ReadRequest readRequest(RoutingContext context, String from) {
+        JsonObject fields = new JsonObject();
+        context.queryParams().forEach(fields::put);
+        fields.put(ReadRequest.FROM, from)
+                .put(ReadRequest.CAUGHT_UP, selects(context, ReadRequest.CAUGHT_UP, "true", "false"));
+        return ReadRequest.parse(stream(context), JsonBody.of(fields), from);
+    }
+
+    /** Returns whether positions are sent only after several events. */
+    static boolean batchesPositions(RoutingContext context) {
+        return selects(context, "positions", "batch", "event");
+    }
+
+    /** Returns whether a query parameter with two possible values has the one that is not the default. */
+    private static boolean selects(RoutingContext context, String name, String option, String defaultValue) {
+        String value = QueryParameters.get(context, name, defaultValue);
+        if (!value.equals(defaultValue) && !value.equals(option)) {
+            throw ProblemException.badField(
+                    name, "must be " + defaultValue + " or " + option + ", got \"" + value + "\"");
+        }
+        return value.equals(option);
+    }
+
+    private void readPage(RoutingContext context) {
+        String from = QueryParameters.get(context, ReadRequest.FROM, "earliest");
+        ReadRequest request = readRequest(context, from);
+        boolean isLast = request.last() > 0;
+        // The last events end at the tail, so by default the page must not end earlier.
+        int limit =
+                (int) QueryParameters.positive(context, "limit", MAX_EVENTS, isLast ? MAX_EVENTS + 1 : DEFAULT_EVENTS);
+        EventPage page = new EventPage(context, limit, request.filter(), batchesPositions(context), reader::format);
+        boolean showsTimes = selects(context, EventJson.RECEIVED, "true", "false");
+        if (isLast || showsTimes) {
+            page.setTiming(new EventPage.Timing(
+                    pointers -> reader.receiveTimes(request.stream(), pointers), showsTimes, isLast));
+        }
+        reader.resolvePage(request)
+                .onSuccess(bounds -> page.start(
+                        bounds.start() instanceof ReadFrom.Cut cut ? ReadPositionFormat.format(cut.cut()) : from,
+                        reader.readPage(request.stream(), bounds),
+                        reader.largeEvents()))
+                .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
+    }
+
+    private static void respond(RoutingContext context, AsyncResult<JsonObject> done) {
+        if (context.response().ended() || context.response().closed()) {
+            return;
+        }
+        if (done.succeeded()) {
+            HttpResponses.json(context.request(), 201, done.result());
+        } else if (done.cause() instanceof OutOfSequenceException gap) {
+            HttpResponses.problem(
+                    context.request(), 409, String.valueOf(gap.getMessage()), JsonObject.of("last", gap.last()));
+        } else {
+            context.fail(HttpErrorMapper.map(done.cause()));
+        }
+    }
+}

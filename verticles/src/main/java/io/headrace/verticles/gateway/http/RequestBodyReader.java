@@ -1,0 +1,155 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.http;
+
+import io.headrace.bridge.publish.GatewayPublisher;
+import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.formats.ProblemException;
+import io.headrace.verticles.vertx.Channels;
+import io.netty.channel.ChannelConfig;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.RoutingContext;
+import java.util.function.Function;
+
+/** Reads request bodies under a memory budget. */
+public final class RequestBodyReader {
+    private static final int BODY_TIMEOUT_MILLIS = 10_000;
+
+    /**
+     * This timeout plus the write deadline must stay below the connection idle timeout, so that the peer receives a
+     * response.
+     */
+    private static final int RESERVE_TIMEOUT_MILLIS = 20_000;
+
+    private final ByteBudget budget;
+
+    /** Separate budget for partially received bodies, so that slow senders delay only other requests with a body. */
+    private final ByteBudget receiveBudget;
+
+    private final int maxBytes;
+    private final long bodyTimeoutMillis;
+    private final long reserveTimeoutMillis;
+
+    public RequestBodyReader(ByteBudget budget, int maxBytes) {
+        this(budget, maxBytes, BODY_TIMEOUT_MILLIS, RESERVE_TIMEOUT_MILLIS);
+    }
+
+    /**
+     * @param bodyTimeoutMillis the timeout for receiving a body once capacity is reserved
+     * @param reserveTimeoutMillis the timeout for each of the two reservations: to receive the body and to process it
+     */
+    RequestBodyReader(ByteBudget budget, int maxBytes, long bodyTimeoutMillis, long reserveTimeoutMillis) {
+        this.budget = budget;
+        this.receiveBudget = new ByteBudget(budget.limit() / 2);
+        this.maxBytes = maxBytes;
+        this.bodyTimeoutMillis = bodyTimeoutMillis;
+        this.reserveTimeoutMillis = reserveTimeoutMillis;
+    }
+
+    /** Reserves capacity for a request body, reads the body, and releases the capacity when the handler completes. */
+    <T> Future<T> read(RoutingContext context, Function<Buffer, Future<T>> handler) {
+        return read(context, 1, handler);
+    }
+
+    /** @param events the maximum number of events that the handler keeps in flight; capped at one per two body bytes */
+    <T> Future<T> read(RoutingContext context, int events, Function<Buffer, Future<T>> handler) {
+        int length = contentLength(context.request());
+        long bytes = length + (long) Math.min(events, length / 2 + 1) * GatewayPublisher.EVENT_OVERHEAD;
+        context.request().pause();
+        return reserve(receiveBudget, bytes, context)
+                .compose(reserved -> readBody(context).onFailure(failure -> receiveBudget.release(bytes)))
+                .compose(body -> reserve(budget, bytes, context)
+                        .onComplete(reserved -> receiveBudget.release(bytes))
+                        .map(body))
+                .compose(body ->
+                        Future.succeededFuture(body).compose(handler).onComplete(result -> budget.release(bytes)));
+    }
+
+    private Future<Void> reserve(ByteBudget source, long bytes, RoutingContext context) {
+        Promise<Void> reserved = Promise.promise();
+        Runnable granted = reserved::complete;
+        source.reserve(bytes, granted);
+        if (!reserved.future().isComplete()) {
+            long timer = context.vertx().setTimer(reserveTimeoutMillis, id -> {
+                // Discard the body if it arrives later.
+                context.response().putHeader("Connection", "close");
+                context.request().resume();
+                source.cancel(bytes, granted);
+                reserved.fail(new ProblemException(503, "server is busy; retry later"));
+            });
+            // A pending timer would keep the request and its body in memory.
+            reserved.future().onComplete(done -> context.vertx().cancelTimer(timer));
+            stopReading(context, reserved.future());
+        }
+        return reserved.future();
+    }
+
+    /**
+     * Disables socket reads until capacity is available. Vert.x would otherwise read several hundred KiB of a paused
+     * request.
+     *
+     * <p>Vert.x disables reads itself while pipelined requests are queued, and resumes after handling them. In that
+     * case the socket is left alone: if reads were re-enabled here, Vert.x would never disable them again. The check
+     * runs in a later task because Vert.x decides only after processing the data just read.
+     */
+    private static void stopReading(RoutingContext context, Future<Void> reservation) {
+        ChannelConfig socket = Channels.of(context.request().connection()).config();
+        context.vertx().runOnContext(nothing -> {
+            if (!reservation.isComplete() && socket.isAutoRead()) {
+                socket.setAutoRead(false);
+                reservation.onComplete(reserved -> socket.setAutoRead(true));
+            }
+        });
+    }
+
+    private int contentLength(HttpServerRequest request) {
+        String encoding = request.getHeader("Content-Encoding");
+        if (encoding != null && !encoding.equalsIgnoreCase("identity")) {
+            // The body would be stored encoded, with no record of its encoding.
+            throw new ProblemException(
+                    415, "unsupported Content-Encoding " + encoding + "; send the body uncompressed");
+        }
+        String header = request.getHeader("Content-Length");
+        if (header == null) {
+            throw new ProblemException(411, "missing Content-Length header");
+        }
+        long length = Long.parseLong(header);
+        if (length > maxBytes) {
+            throw new ProblemException(413, "request body must be at most " + maxBytes + " bytes, got " + length);
+        }
+        return (int) length;
+    }
+
+    /** Reads the body with a timeout, because it holds a reservation. */
+    private Future<Buffer> readBody(RoutingContext context) {
+        if (context.response().closed()) {
+            return Future.failedFuture(ProblemException.badRequest("connection was closed"));
+        }
+        Promise<Buffer> body = Promise.promise();
+        long timer = context.vertx().setTimer(bodyTimeoutMillis, id -> {
+            if (!body.future().isComplete()) {
+                // Late body bytes would be parsed as the next request.
+                context.response().putHeader("Connection", "close");
+                context.addEndHandler(ended -> {
+                    var unused = context.request().connection().close();
+                });
+                body.fail(new ProblemException(408, "timed out reading the request body"));
+            }
+        });
+        context.request().body().onComplete(done -> {
+            context.vertx().cancelTimer(timer);
+            if (done.succeeded()) {
+                body.tryComplete(done.result());
+            } else {
+                body.tryFail(ProblemException.badRequest("request body is incomplete"));
+            }
+        });
+        if ("100-continue".equalsIgnoreCase(context.request().getHeader("Expect"))) {
+            var unused = context.response().writeContinue();
+        }
+        context.request().resume();
+        return body.future();
+    }
+}

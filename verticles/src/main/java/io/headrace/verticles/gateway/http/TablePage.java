@@ -1,0 +1,166 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.http;
+
+import io.headrace.client.KeyValueTable;
+import io.headrace.client.TableEntry;
+import io.headrace.client.TableKey;
+import io.headrace.client.TableRange;
+import io.headrace.formats.EventJson;
+import io.headrace.formats.ProblemException;
+import io.headrace.verticles.gateway.QueryParameters;
+import io.reactivex.rxjava3.core.Single;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.RoutingContext;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request for a page of table entries between two primary keys, in key order.
+ *
+ * @param range the key range; bounds match by prefix, so an empty bound includes all keys
+ * @param after the key to continue after, or null for the first page
+ */
+record TablePage(TableRange.Primaries range, @Nullable TableKey after, int limit) {
+    private static final int MAX_ENTRIES = 1_000;
+    private static final int DEFAULT_ENTRIES = 100;
+
+    /** A page ends once it reaches this size. */
+    private static final long MAX_PAGE_BYTES = 256 << 10;
+
+    private static final long MAX_ENTRY_BYTES = 1 << 20;
+
+    /** Number of maximum-size entries that a partition returns per request. */
+    private static final int MAX_LARGEST_ENTRIES = 3;
+
+    static TablePage of(RoutingContext context) {
+        byte[] prefix = ByteParameters.get(context, "prefix");
+        boolean isPrefix = prefix.length > 0;
+        return new TablePage(
+                new TableRange.Primaries(
+                        ByteBuffer.wrap(isPrefix ? prefix : ByteParameters.get(context, "from")),
+                        ByteBuffer.wrap(isPrefix ? prefix : ByteParameters.get(context, "to"))),
+                after(QueryParameters.get(context, "after", "")),
+                limit(QueryParameters.get(context, "limit", "")));
+    }
+
+    private static int limit(String text) {
+        try {
+            int limit = text.isEmpty() ? DEFAULT_ENTRIES : Integer.parseInt(text);
+            if (limit >= 1 && limit <= MAX_ENTRIES) {
+                return limit;
+            }
+        } catch (NumberFormatException e) {
+            // Rejected below.
+        }
+        throw ProblemException.badField(
+                "limit", "must be an integer between 1 and " + MAX_ENTRIES + ", got \"" + text + "\"");
+    }
+
+    private static @Nullable TableKey after(String text) {
+        if (text.isEmpty()) {
+            return null;
+        }
+        int dot = text.indexOf('.');
+        try {
+            if (dot > 0) {
+                Base64.Decoder decoder = Base64.getUrlDecoder();
+                return TableKey.of(decoder.decode(text.substring(0, dot)), decoder.decode(text.substring(dot + 1)));
+            }
+        } catch (IllegalArgumentException e) {
+            // Rejected below.
+        }
+        throw ProblemException.badField("after", "must be the \"next\" value of a previous page, got \"" + text + "\"");
+    }
+
+    /**
+     * Returns the peak memory needed to read this page. The client buffers entries from every partition to merge them.
+     */
+    long maxBytes(int partitions) {
+        return MAX_PAGE_BYTES + MAX_ENTRY_BYTES + MAX_ENTRY_BYTES * partitions * Math.min(limit, MAX_LARGEST_ENTRIES);
+    }
+
+    Single<JsonObject> read(KeyValueTable<TableKey, byte[]> table) {
+        TableKey last = after;
+        ByteBuffer begin = last == null ? range.from() : last.primary();
+        return table.entries(new TableRange.Primaries(begin, range.to()))
+                .filter(entry -> last == null || compare(entry.key(), last) > 0)
+                // Bounds demand, and therefore the client's read-ahead.
+                .take(limit)
+                .takeUntil(new PageLimiter(limit)::isFullWith)
+                .toList()
+                .map(this::page);
+    }
+
+    private JsonObject page(List<TableEntry<TableKey, byte[]>> entries) {
+        JsonArray array = new JsonArray();
+        entries.forEach(entry -> array.add(json(entry)));
+        JsonObject page = new JsonObject().put("entries", array);
+        boolean mayHaveMore = new PageLimiter(limit).isFullWithAll(entries);
+        return mayHaveMore
+                ? page.put("next", token(entries.get(entries.size() - 1).key()))
+                : page;
+    }
+
+    private static JsonObject json(TableEntry<TableKey, byte[]> entry) {
+        JsonObject json = new JsonObject();
+        put(json, "key", entry.key().primary());
+        if (entry.key().secondary().hasRemaining()) {
+            put(json, "secondary", entry.key().secondary());
+        }
+        return EventJson.put(json, entry.value()).put("etag", TableRoutes.etag(entry.version()));
+    }
+
+    private static void put(JsonObject json, String name, ByteBuffer part) {
+        byte[] bytes = toArray(part);
+        String text = EventJson.decodeUtf8(bytes);
+        if (text == null) {
+            json.put(name + "Base64", Base64.getEncoder().encodeToString(bytes));
+        } else {
+            json.put(name, text);
+        }
+    }
+
+    private static String token(TableKey key) {
+        Base64.Encoder encoder = Base64.getUrlEncoder().withoutPadding();
+        return encoder.encodeToString(toArray(key.primary())) + '.' + encoder.encodeToString(toArray(key.secondary()));
+    }
+
+    private static int compare(TableKey one, TableKey other) {
+        int primary = Arrays.compareUnsigned(toArray(one.primary()), toArray(other.primary()));
+        return primary != 0 ? primary : Arrays.compareUnsigned(toArray(one.secondary()), toArray(other.secondary()));
+    }
+
+    private static byte[] toArray(ByteBuffer part) {
+        byte[] bytes = new byte[part.remaining()];
+        part.get(bytes);
+        return bytes;
+    }
+
+    /** Decides when a page is full. */
+    private static final class PageLimiter {
+        private int entries;
+        private long bytes;
+
+        PageLimiter(int limit) {
+            entries = limit;
+        }
+
+        boolean isFullWith(TableEntry<TableKey, byte[]> entry) {
+            entries--;
+            bytes += entry.value().length;
+            return entries == 0 || bytes >= MAX_PAGE_BYTES;
+        }
+
+        boolean isFullWithAll(List<TableEntry<TableKey, byte[]>> all) {
+            boolean isFull = false;
+            for (TableEntry<TableKey, byte[]> entry : all) {
+                isFull = isFullWith(entry);
+            }
+            return isFull;
+        }
+    }
+}

@@ -1,0 +1,333 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.http;
+
+import io.headrace.bridge.flow.RxFutureAdapter;
+import io.headrace.bridge.flow.UnsentBytesLimiter;
+import io.headrace.client.Administration;
+import io.headrace.client.ConflictException;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.KeyValueTable;
+import io.headrace.client.NotFoundException;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamIdentity;
+import io.headrace.client.TableConfiguration;
+import io.headrace.client.TableEntry;
+import io.headrace.client.TableKey;
+import io.headrace.client.TableKeySerializer;
+import io.headrace.client.TableName;
+import io.headrace.client.TableVersion;
+import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.formats.HttpErrorMapper;
+import io.headrace.formats.JsonBody;
+import io.headrace.formats.ProblemException;
+import io.headrace.security.Operation;
+import io.headrace.verticles.gateway.ApiRouter;
+import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.vertx.Channels;
+import io.netty.channel.Channel;
+import io.reactivex.rxjava3.core.Completable;
+import io.reactivex.rxjava3.core.Single;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.RoutingContext;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * HTTP routes for key-value tables, except for listing them. Keys are passed in the path or query, and values in the
+ * body. Versions are exposed as an {@code ETag}, for conditional updates with {@code If-Match} and
+ * {@code If-None-Match}.
+ */
+public final class TableRoutes {
+    static final String TABLES = "/v1/scopes/:scope/kvtables";
+    static final String TABLE = TABLES + "/:table";
+    static final String ENTRIES = TABLE + "/entries";
+
+    /** The key is a path segment or, since not all keys are valid path segments, a query parameter. */
+    static final List<String> ENTRY = List.of(ENTRIES + "/:key", TABLE + "/entry");
+
+    private static final int MAX_PARTITIONS = 10_000;
+    private static final int MAX_KEY_BYTES = 256;
+
+    /** Capacity reserved for a value until its length is known; about the maximum value size. */
+    private static final int VALUE_BYTES = 1 << 20;
+
+    /** Page read timeout. An unresponsive table can delay the pages of other tables for this long. */
+    private static final int PAGE_TIMEOUT_SECONDS = 10;
+
+    /** Maximum number of tables with cached segment metadata. */
+    private static final int MAX_OPEN = 256;
+
+    private static final Set<String> FIELDS =
+            Set.of("keyValueTableName", "partitions", "primaryKeyBytes", "secondaryKeyBytes");
+
+    private final HeadraceClient client;
+    private final Context loop;
+    private final RequestBodyReader bodyReader;
+
+    /** Budget for unsent values. */
+    private final UnsentBytesLimiter values;
+
+    /** Budget for unsent pages. Separate because one page can exhaust it, which should delay only other pages. */
+    private final UnsentBytesLimiter pages;
+
+    private final Map<TableName, KeyValueTable<TableKey, byte[]>> open = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** @param valueBytes the limit on unsent value bytes; the limit for pages is half of this */
+    public TableRoutes(HeadraceClient client, Context loop, RequestBodyReader bodyReader, long valueBytes) {
+        this.client = client;
+        this.loop = loop;
+        this.bodyReader = bodyReader;
+        this.values = new UnsentBytesLimiter(new ByteBudget(valueBytes));
+        this.pages = new UnsentBytesLimiter(new ByteBudget(valueBytes / 2));
+    }
+
+    public void mount(ApiRouter router) {
+        router.post(TABLES, Operation.CREATE_TABLE).handler(context -> handle(context, this::create));
+        router.get(TABLE, Operation.READ_TABLE).handler(context -> handle(context, this::describe));
+        router.delete(TABLE, Operation.DELETE_TABLE).handler(context -> handle(context, this::delete));
+        router.get(ENTRIES, Operation.READ_TABLE).handler(context -> handle(context, this::listEntries));
+        ENTRY.forEach(path -> {
+            router.get(path, Operation.READ_TABLE).handler(context -> handle(context, this::get));
+            router.put(path, Operation.WRITE_TABLE).handler(context -> handle(context, this::put));
+            router.delete(path, Operation.WRITE_TABLE).handler(context -> handle(context, this::remove));
+        });
+    }
+
+    /** Runs a handler and responds with an error if it fails. */
+    private void handle(RoutingContext context, Function<RoutingContext, Future<?>> handler) {
+        try {
+            handler.apply(context).onFailure(cause -> fail(context, cause));
+        } catch (IllegalArgumentException | ProblemException e) {
+            context.fail(HttpErrorMapper.map(e));
+        }
+    }
+
+    private void fail(RoutingContext context, Throwable cause) {
+        if (cause instanceof NotFoundException && context.pathParams().containsKey("table")) {
+            // The table may be recreated with different segments.
+            open.remove(table(context));
+        }
+        boolean isConditional = context.request().headers().contains("If-Match")
+                || context.request().headers().contains("If-None-Match");
+        context.fail(
+                cause instanceof ConflictException && isConditional
+                        ? new ProblemException(412, String.valueOf(cause.getMessage()))
+                        : HttpErrorMapper.map(cause));
+    }
+
+    private static TableName table(RoutingContext context) {
+        return new TableName(context.pathParam("scope"), context.pathParam("table"));
+    }
+
+    private KeyValueTable<TableKey, byte[]> openTable(RoutingContext context) {
+        TableName name = table(context);
+        KeyValueTable<TableKey, byte[]> cached = open.get(name);
+        if (cached == null) {
+            cached = client.table(name, TableKeySerializer.bytes(), Serializers.bytes());
+            open.put(name, cached);
+            if (open.size() > MAX_OPEN) {
+                open.remove(open.keySet().iterator().next());
+            }
+        }
+        return cached;
+    }
+
+    private Future<?> create(RoutingContext context) {
+        String scope = context.pathParam("scope");
+        return bodyReader
+                .read(context, bytes -> {
+                    JsonBody body = JsonBody.parse(bytes.toString(StandardCharsets.UTF_8))
+                            .allowOnly(FIELDS);
+                    TableName name = new TableName(scope, body.text("keyValueTableName"));
+                    TableConfiguration settings = TableConfiguration.of(
+                            (int) body.number("partitions", 1, MAX_PARTITIONS),
+                            (int) body.number("primaryKeyBytes", 1, MAX_KEY_BYTES),
+                            (int) body.number("secondaryKeyBytes", 0, MAX_KEY_BYTES - 1));
+                    Future<JsonObject> done = RxFutureAdapter.toFuture(
+                                    loop, client.administration().createTable(name, settings))
+                            .map(created -> {
+                                if (!created) {
+                                    throw new ProblemException(409, "table " + name + " already exists");
+                                }
+                                return json(name, settings);
+                            });
+                    return HttpAuthHandler.auditChange(
+                            context, Operation.CREATE_TABLE.on(name.scope(), name.name()), done);
+                })
+                .onSuccess(created -> HttpResponses.json(context.request(), 201, created));
+    }
+
+    private Future<?> describe(RoutingContext context) {
+        TableName name = table(context);
+        Administration admin = client.administration();
+        return RxFutureAdapter.toFuture(loop, admin.configuration(name).flatMap(settings -> admin.identity(name)
+                        .map(identity -> json(name, settings, identity))))
+                .onSuccess(table -> HttpResponses.json(context.request(), 200, table));
+    }
+
+    private static JsonObject json(TableName name, TableConfiguration settings, StreamIdentity identity) {
+        JsonObject json = json(name, settings);
+        identity.id().ifPresent(id -> json.put("id", id.toString()));
+        return json;
+    }
+
+    private static JsonObject json(TableName name, TableConfiguration settings) {
+        return new JsonObject()
+                .put("scopeName", name.scope())
+                .put("keyValueTableName", name.name())
+                .put("partitions", settings.partitions())
+                .put("primaryKeyBytes", settings.primaryKeyBytes())
+                .put("secondaryKeyBytes", settings.secondaryKeyBytes());
+    }
+
+    private Future<?> delete(RoutingContext context) {
+        TableName name = table(context);
+        open.remove(name);
+        Future<Boolean> done = RxFutureAdapter.toFuture(
+                        loop, client.administration().deleteTable(name))
+                .map(deleted -> {
+                    if (!deleted) {
+                        throw new ProblemException(404, "table " + name + " does not exist");
+                    }
+                    return deleted;
+                });
+        return HttpAuthHandler.auditChange(context, done).onSuccess(deleted -> noContent(context));
+    }
+
+    private static void noContent(RoutingContext context) {
+        context.response().setStatusCode(204).end();
+    }
+
+    private Future<?> listEntries(RoutingContext context) {
+        TablePage page = TablePage.of(context);
+        Single<JsonObject> lookup = page.read(openTable(context))
+                .timeout(
+                        PAGE_TIMEOUT_SECONDS,
+                        TimeUnit.SECONDS,
+                        Single.<JsonObject>error(() -> new ProblemException(
+                                503, "timed out reading table " + table(context) + "; retry later")));
+        return RxFutureAdapter.toFuture(loop, client.administration().configuration(table(context)))
+                .compose(settings -> respondWithReservation(
+                        context,
+                        pages,
+                        page.maxBytes(settings.partitions()),
+                        lookup,
+                        json -> HttpResponses.json(context.request(), 200, json)));
+    }
+
+    /**
+     * Reserves capacity, performs a read and responds with the result.
+     *
+     * @param bytes the maximum memory needed; the excess is released when the response is sent
+     * @param responder sends the response; its future completes when the response has been written
+     */
+    private <T> Future<Void> respondWithReservation(
+            RoutingContext context,
+            UnsentBytesLimiter unsent,
+            long bytes,
+            Single<T> lookup,
+            Function<T, Future<Void>> responder) {
+        Channel peer = Channels.of(context.request().connection());
+        return unsent.send(peer, bytes, reservation -> {
+            if (!peer.isActive()) {
+                return Future.succeededFuture();
+            }
+            return RxFutureAdapter.toFuture(loop, lookup).compose(result -> {
+                Future<Void> written = responder.apply(result).otherwiseEmpty();
+                return reservation.trackWrite(context.response().bytesWritten(), written);
+            });
+        });
+    }
+
+    private Future<?> get(RoutingContext context) {
+        Single<TableEntry<TableKey, byte[]>> lookup = openTable(context)
+                .get(key(context))
+                .switchIfEmpty(
+                        Single.error(() -> new ProblemException(404, "key does not exist in table " + table(context))));
+        return respondWithReservation(context, values, VALUE_BYTES, lookup, entry -> sendValue(context, entry));
+    }
+
+    private static Future<Void> sendValue(RoutingContext context, TableEntry<TableKey, byte[]> entry) {
+        HttpServerResponse response = context.response();
+        String tag = etag(entry.version());
+        response.putHeader("ETag", tag).putHeader("Cache-Control", "no-cache");
+        if (tag.equals(context.request().getHeader("If-None-Match"))) {
+            return response.setStatusCode(304).end();
+        }
+        return response.putHeader("Content-Type", "application/octet-stream").end(Buffer.buffer(entry.value()));
+    }
+
+    private Future<?> put(RoutingContext context) {
+        TableKey key = key(context);
+        TableVersion expected = expectedVersion(context);
+        String ifNone = context.request().getHeader("If-None-Match");
+        if (ifNone != null && !ifNone.equals("*")) {
+            throw ProblemException.badRequest("If-None-Match must be * in a PUT request, got " + ifNone);
+        }
+        if (ifNone != null && expected != null) {
+            throw ProblemException.badRequest("If-Match and If-None-Match cannot be combined");
+        }
+        KeyValueTable<TableKey, byte[]> table = openTable(context);
+        return bodyReader
+                .read(context, body -> {
+                    byte[] value = body.getBytes();
+                    Single<TableVersion> put = ifNone != null
+                            ? table.putIfAbsent(key, value)
+                            : expected != null ? table.putIfVersion(key, value, expected) : table.put(key, value);
+                    return RxFutureAdapter.toFuture(loop, put);
+                })
+                .onSuccess(version -> {
+                    context.response().putHeader("ETag", etag(version));
+                    noContent(context);
+                });
+    }
+
+    private Future<?> remove(RoutingContext context) {
+        TableKey key = key(context);
+        TableVersion expected = expectedVersion(context);
+        KeyValueTable<TableKey, byte[]> table = openTable(context);
+        Completable removal = expected == null ? table.remove(key) : table.removeIfVersion(key, expected);
+        return RxFutureAdapter.toFuture(loop, removal.toSingleDefault(true)).onSuccess(removed -> noContent(context));
+    }
+
+    private static TableKey key(RoutingContext context) {
+        String segment = context.pathParam("key");
+        byte[] primary =
+                segment == null ? ByteParameters.find(context, "key") : segment.getBytes(StandardCharsets.UTF_8);
+        if (primary == null) {
+            throw ProblemException.badField("key", "is required; pass it as text, or as base64 in keyBase64");
+        }
+        return TableKey.of(primary, ByteParameters.get(context, "secondary"));
+    }
+
+    static String etag(TableVersion version) {
+        return '"' + version.toString() + '"';
+    }
+
+    /** Returns the version in {@code If-Match}, or null if the header is absent. */
+    private static @Nullable TableVersion expectedVersion(RoutingContext context) {
+        String header = context.request().getHeader("If-Match");
+        if (header == null) {
+            return null;
+        }
+        try {
+            if (header.length() > 2 && header.startsWith("\"") && header.endsWith("\"")) {
+                return TableVersion.parse(header.substring(1, header.length() - 1));
+            }
+        } catch (IllegalArgumentException e) {
+            // Rejected below.
+        }
+        throw ProblemException.badRequest("If-Match must be an ETag issued by this server, got " + header);
+    }
+}

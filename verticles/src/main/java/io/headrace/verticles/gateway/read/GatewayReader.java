@@ -1,0 +1,209 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.read;
+
+import io.headrace.bridge.flow.EventFlow;
+import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.flow.RxFutureAdapter;
+import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
+import io.headrace.client.EventReader;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.ProtocolException;
+import io.headrace.client.ReadFrom;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamCut;
+import io.headrace.client.StreamFormat;
+import io.headrace.client.StreamName;
+import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.formats.ProblemException;
+import io.headrace.formats.ReadPositionFormat;
+import io.headrace.formats.ReadRequest;
+import io.headrace.formats.StreamCursor;
+import io.headrace.verticles.gateway.feed.FeedEnvironment;
+import io.headrace.verticles.gateway.feed.FeedSink;
+import io.headrace.verticles.gateway.feed.FeedSubscription;
+import io.headrace.verticles.gateway.feed.SubscriptionHub;
+import io.headrace.verticles.vertx.VertxInternals;
+import io.reactivex.rxjava3.core.Flowable;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Reads streams for the pages and subscriptions of one event loop, to which it is confined. */
+public final class GatewayReader implements FeedEnvironment {
+    /** The approximate memory of a search for the last events. */
+    private static final long SEARCH_BYTES = 1 << 20;
+
+    /** The limit on running and waiting searches, which can outlive their connections. */
+    private static final int MAX_SEARCHES = 1_024;
+
+    /** Makes searches take turns when many subscribers connect at once. */
+    private final ByteBudget searchBudget = new ByteBudget(8 * SEARCH_BYTES);
+
+    private final HeadraceClient client;
+    private final Context context;
+    private final LargeEventFetcher largeEvents;
+    private final SubscriptionHub hub;
+    private int searches;
+    private volatile BooleanSupplier hasOlderNodes = () -> false;
+
+    /** @param maxBytes see {@link SubscriptionHub} */
+    public GatewayReader(HeadraceClient client, Context context, LargeEventFetcher largeEvents, long maxBytes) {
+        this.client = client;
+        this.context = context;
+        this.largeEvents = largeEvents;
+        this.hub = new SubscriptionHub(this, maxBytes);
+    }
+
+    /** See {@code DataApi.setOlderNodeCheck}. */
+    public void setOlderNodeCheck(BooleanSupplier check) {
+        hasOlderNodes = check;
+    }
+
+    /** See {@link SubscriptionHub#close}. */
+    public void close() {
+        hub.close();
+    }
+
+    public LargeEventFetcher largeEvents() {
+        return largeEvents;
+    }
+
+    /** Formats a position so that every node of the cluster accepts it. Thread-safe. */
+    public String format(StreamCursor cursor) {
+        return hasOlderNodes.getAsBoolean() ? ReadPositionFormat.format(cursor.toPosition()) : cursor.toString();
+    }
+
+    /** Creates a subscription for {@link #start}. */
+    public FeedSubscription create(ReadRequest request, FeedSink sink) {
+        return hub.create(request.stream(), request.filter(), sink);
+    }
+
+    /** Starts a subscription. The future completes when its sink has been told the outcome. */
+    public Future<Void> start(ReadRequest request, FeedSubscription subscription) {
+        return resolve(request).compose(subscription::start).onFailure(subscription::fail);
+    }
+
+    /** Checks that the stream supports the request's filter, and resolves a time or count to a stream cut. */
+    private Future<ReadFrom> resolve(ReadRequest request) {
+        if (request.last() > 0) {
+            return findLast(request).map(PageBounds::start);
+        }
+        return checkFilter(request)
+                .compose(checked -> request.from() instanceof ReadFrom.Time
+                        ? RxFutureAdapter.toFuture(
+                                context,
+                                reader(request.stream(), request.from()).start().map(ReadFrom::cut))
+                        : Future.succeededFuture(request.from()));
+    }
+
+    /** The part of a stream from which a page is read. */
+    public record PageBounds(ReadFrom start, StreamCut tail) {}
+
+    public Future<PageBounds> resolvePage(ReadRequest request) {
+        return request.last() > 0
+                ? findLast(request)
+                : resolve(request).compose(start -> tail(request.stream())
+                        .map(tail ->
+                                new PageBounds(start instanceof ReadFrom.Latest ? ReadFrom.cut(tail) : start, tail)));
+    }
+
+    private Future<PageBounds> findLast(ReadRequest request) {
+        if (searches == MAX_SEARCHES) {
+            return Future.failedFuture(new ProblemException(
+                    503, "limit of " + MAX_SEARCHES + " pending searches for the last events reached; retry later"));
+        }
+        searches++;
+        Promise<Void> admitted = Promise.promise();
+        searchBudget.reserve(SEARCH_BYTES, admitted::complete);
+        return admitted.future()
+                .compose(reserved -> checkFilter(request))
+                .compose(checked -> tail(request.stream()))
+                .compose(tail -> {
+                    LastEventsSearch search = new LastEventsSearch(
+                            client.administration(), reader(request.stream(), ReadFrom.earliest()), request, tail);
+                    return RxFutureAdapter.toFuture(context, search.run())
+                            .map(start -> new PageBounds(ReadFrom.cut(start), tail));
+                })
+                .andThen(done -> {
+                    searches--;
+                    searchBudget.release(SEARCH_BYTES);
+                });
+    }
+
+    /** See {@link ReceiveTimeLookup#of}. */
+    public Future<Map<EventPointer, Instant>> receiveTimes(StreamName stream, List<EventPointer> pointers) {
+        return RxFutureAdapter.toFuture(context, ReceiveTimeLookup.of(client.administration(), stream, pointers));
+    }
+
+    private Future<Void> checkFilter(ReadRequest request) {
+        if (request.filter().acceptsAll()) {
+            return Future.succeededFuture();
+        }
+        return RxFutureAdapter.toFuture(context, client.administration().configuration(request.stream()))
+                .compose(configuration -> configuration.format() == StreamFormat.RECORDS
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(ProblemException.badRequest("cannot filter stream " + request.stream()
+                                + ", because it stores no keys or headers; use a stream with the format records")));
+    }
+
+    private EventReader<byte[]> reader(StreamName stream, ReadFrom from) {
+        return client.reader(stream, Serializers.bytes())
+                .with(EventFlow.DEFAULT_READER_OPTIONS)
+                .from(from);
+    }
+
+    @Override
+    public Future<StreamCut> tail(StreamName stream) {
+        return RxFutureAdapter.toFuture(context, client.administration().tail(stream));
+    }
+
+    /** Reads the events of a page. Fails with {@link IllegalArgumentException} if it starts at a forged position. */
+    public Flowable<Event<byte[]>> readPage(StreamName stream, PageBounds bounds) {
+        Flowable<Event<byte[]>> events = read(stream, bounds.start(), bounds.tail(), BUFFER_BYTES);
+        if (!(bounds.start() instanceof ReadFrom.At at)) {
+            return events;
+        }
+        if (StreamCursor.of(at.position().toStreamCut(stream)).isBeyond(StreamCursor.of(bounds.tail()))) {
+            return Flowable.error(ReadPositionFormat.invalidPosition("is beyond the end of stream " + stream));
+        }
+        return events.onErrorResumeNext(cause -> Flowable.error(
+                cause instanceof ProtocolException
+                        ? ReadPositionFormat.invalidPosition(
+                                "is not at the start of an event (" + cause.getMessage() + ")")
+                        : cause));
+    }
+
+    @Override
+    public Flowable<Event<byte[]>> read(StreamName stream, ReadFrom from, @Nullable StreamCut until, int bufferBytes) {
+        EventReader<byte[]> reader = reader(stream, from).with(EventFlow.readerOptions(bufferBytes));
+        return (until == null ? reader : reader.until(until)).events();
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        context.runOnContext(nothing -> task.run());
+    }
+
+    /** Netty runs a task that another task has added before it polls sockets, but not one that was scheduled. */
+    @Override
+    public void yieldThen(Runnable task) {
+        var unused = VertxInternals.eventLoop(context).schedule(() -> execute(task), 0, TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public void schedule(long millis, Runnable task) {
+        context.owner().setTimer(millis, timer -> task.run());
+    }
+
+    @Override
+    public long nowMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+}

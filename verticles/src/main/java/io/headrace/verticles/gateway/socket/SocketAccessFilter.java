@@ -1,0 +1,140 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.socket;
+
+import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.protocol.SocketOp;
+import io.headrace.client.FailurePolicy;
+import io.headrace.client.StreamName;
+import io.headrace.formats.ProblemException;
+import io.headrace.security.AccessService;
+import io.headrace.security.Action;
+import io.headrace.security.AuditEvent.Origin;
+import io.headrace.security.Operation;
+import io.headrace.security.Principal;
+import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.netty.channel.Channel;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Maps the messages of one WebSocket to actions and has them authorized. The connection is closed when a permission
+ * that it has used is revoked, or when its credentials expire without renewal.
+ */
+public final class SocketAccessFilter {
+    /** The actions of a message that refers only to state that this connection was authorized to create. */
+    private static final List<Action> FOLLOW_UP = List.of(Operation.USE_API.onServer());
+
+    /** Bounds the memory and the revocation checks of one connection. */
+    private static final int MAX_ACTIONS = 10_000;
+
+    private final HttpAuthHandler auth;
+    private final Origin origin;
+    private final Set<Action> usedActions = new HashSet<>();
+    private Principal principal;
+    private Runnable cancelWatch = () -> {};
+
+    SocketAccessFilter(HttpAuthHandler auth, Principal principal, Origin origin) {
+        this.auth = auth;
+        this.principal = principal;
+        this.origin = origin;
+    }
+
+    /** @param onAccessLost called at most once, within a second of a revocation or expiry */
+    void watch(Consumer<SocketCloseReason> onAccessLost) {
+        cancelWatch = auth.watch(
+                () -> principal,
+                current -> !current.isExpired()
+                        && usedActions.stream().allMatch(action -> auth.isAllowed(current, action)),
+                () -> onAccessLost.accept(
+                        principal.isExpired() ? SocketCloseReason.EXPIRED : SocketCloseReason.REVOKED));
+    }
+
+    boolean isExpired() {
+        return principal.isExpired();
+    }
+
+    boolean isAuthenticated() {
+        return principal != AccessService.ANONYMOUS;
+    }
+
+    /**
+     * Sets or renews the credentials. They must allow everything that the connection has done, because its
+     * subscriptions and transactions continue. After a failure, the previous credentials remain in effect.
+     */
+    Future<Principal> authenticate(Context loop, Channel channel, String token) {
+        return auth.authenticateSocket(loop, channel, origin, token).map(next -> {
+            usedActions.forEach(action -> auth.require(origin, next, "authenticate on a WebSocket", action));
+            principal = next;
+            return next;
+        });
+    }
+
+    /** @throws ProblemException if the peer is not authenticated or lacks a required permission */
+    void check(SocketMessage message) {
+
+        if (!isAuthenticated() && message.op() != SocketOp.AUTHENTICATE) {
+            throw new ProblemException(401, "authentication is required; send an authenticate message first");
+        }
+        actionsOf(message).forEach(action -> check(message.op(), action));
+    }
+
+    /** Has no default case, so that an operation without an action does not compile. */
+    private static List<Action> actionsOf(SocketMessage message) {
+        return switch (message.op()) {
+            // The transaction's stream was authorized when this connection began or resumed the transaction.
+            case PUBLISH ->
+                message.hasTransaction() ? FOLLOW_UP : List.of(on(Operation.WRITE_STREAM, message.stream()));
+            case PRODUCER, BEGIN, RESUME -> List.of(on(Operation.WRITE_STREAM, message.stream()));
+            case SUBSCRIBE, STATUS -> List.of(on(Operation.READ_STREAM, message.stream()));
+            case AUTHENTICATE -> List.of(Operation.CONNECT.onServer());
+            case JOIN -> joinActions(message);
+            case PERMIT, UNSUBSCRIBE, COMMIT, ABORT, ACKNOWLEDGE, ACK, NACK, PING -> FOLLOW_UP;
+        };
+    }
+
+    private static List<Action> joinActions(SocketMessage message) {
+        List<Action> actions = new ArrayList<>(List.of(on(Operation.JOIN_GROUP, message.group())));
+        // A join that names streams creates the group if necessary.
+        Action create = on(Operation.CREATE_GROUP, message.group());
+        message.streams().forEach(stream -> actions.add(create.withStream(stream.scope(), stream.name())));
+        if (message.consumerOptions().onFailure() instanceof FailurePolicy.SendToDeadLetters policy) {
+            // The gateway writes dead letters with its own credentials.
+            actions.add(on(Operation.WRITE_STREAM, policy.stream()));
+        }
+        return actions;
+    }
+
+    /**
+     * Checks that the peer may read one of a reader group's streams.
+     *
+     * @throws ProblemException if access is denied
+     */
+    void checkGroupStream(StreamName stream) {
+        check(SocketOp.JOIN, on(Operation.READ_STREAM, stream));
+    }
+
+    private static Action on(Operation operation, StreamName target) {
+        return operation.on(target.scope(), target.name());
+    }
+
+    private void check(SocketOp op, Action action) {
+        auth.require(origin, principal, op.text() + " on a WebSocket", action);
+        if (auth.isEnabled() && action.operation().requiresPermission() && !usedActions.contains(action)) {
+            if (usedActions.size() >= MAX_ACTIONS) {
+                throw new ProblemException(
+                        429,
+                        "this connection has used " + MAX_ACTIONS + " different permissions; open another connection");
+            }
+            usedActions.add(action);
+        }
+    }
+
+    void close() {
+        cancelWatch.run();
+    }
+}

@@ -1,0 +1,157 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.socket;
+
+import io.headrace.bridge.protocol.SocketFormat;
+import io.headrace.bridge.protocol.SocketFrame;
+import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.client.Event;
+import io.headrace.formats.EventEncoding;
+import io.headrace.formats.EventJson;
+import io.headrace.formats.ReadPositionFormat;
+import io.headrace.formats.ReadRequest;
+import io.headrace.formats.StreamCursor;
+import io.headrace.verticles.gateway.feed.FeedEvent;
+import io.headrace.verticles.gateway.feed.FeedSink;
+import io.headrace.verticles.gateway.read.GatewayReader;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.vertx.core.Future;
+import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonObject;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends a subscription's events over a WebSocket. Version 1 of the protocol has one message with a position for each
+ * event. Version 2 joins the shared encodings of a batch into one message, and sends a position only if the peer cannot
+ * derive it.
+ */
+final class SocketEventSink implements FeedSink {
+    private static final byte[] BATCH_END = {']', '}'};
+
+    private final String id;
+    private final SocketPeer peer;
+    private final GatewayReader reader;
+    private final boolean reportsStart;
+    private final boolean wantsCaughtUp;
+    private final boolean isBatched;
+    private final Runnable endHandler;
+    private final byte[] batchStart;
+    private final List<byte[]> batch = new ArrayList<>();
+    private Future<Void> lastWrite = Future.succeededFuture();
+
+    /** @param endHandler called when the subscription ends or fails */
+    SocketEventSink(String id, ReadRequest request, SocketPeer peer, GatewayReader reader, Runnable endHandler) {
+        this.id = id;
+        this.peer = peer;
+        this.reader = reader;
+        this.reportsStart = request.reportsStart();
+        this.wantsCaughtUp = request.wantsCaughtUp();
+        this.isBatched = peer.format() == SocketFormat.JSON_V2;
+        this.endHandler = endHandler;
+        this.batchStart =
+                ("{\"op\":\"events\",\"id\":" + Json.encode(id) + ",\"events\":").getBytes(StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public void onSubscribed(@Nullable StreamCursor start) {
+        JsonObject response = SocketMessage.response("subscribed", id);
+        if (start != null && isBatched) {
+            response.put(EventJson.POSITION, start.toString());
+        } else if (start != null && reportsStart) {
+            response.put(ReadRequest.FROM, ReadPositionFormat.format(start.toCut()));
+        }
+        peer.respond(response);
+    }
+
+    @Override
+    public boolean isFull() {
+        return peer.isFull();
+    }
+
+    @Override
+    public int bufferBytes() {
+        return peer.batchBytes();
+    }
+
+    @Override
+    public int add(FeedEvent event, StreamCursor after) {
+        if (isBatched) {
+            byte[] encoded = event.encoded(EventEncoding.JSON);
+            batch.add(encoded);
+            return encoded.length;
+        }
+        SocketFrame frame = peer.format().encodeEvent(positioned("event", after), event.event());
+        lastWrite = peer.send(frame);
+        return frame.length();
+    }
+
+    private JsonObject positioned(String op, StreamCursor position) {
+        return SocketMessage.response(op, id)
+                .put(EventJson.POSITION, isBatched ? position.toString() : reader.format(position));
+    }
+
+    @Override
+    public void addPosition(StreamCursor position) {
+        if (isBatched) {
+            sendBatch();
+            lastWrite = peer.send(peer.format().encode(positioned("position", position)));
+        }
+    }
+
+    @Override
+    public Future<Void> flush() {
+        sendBatch();
+        return lastWrite.succeeded() ? Future.succeededFuture() : lastWrite.otherwiseEmpty();
+    }
+
+    private void sendBatch() {
+        if (batch.isEmpty()) {
+            return;
+        }
+        int length = batchStart.length + batch.size() + BATCH_END.length;
+        for (byte[] event : batch) {
+            length += event.length;
+        }
+        ByteBuf message = Unpooled.wrappedBuffer(new byte[length]).clear().writeBytes(batchStart);
+        for (int i = 0; i < batch.size(); i++) {
+            message.writeByte(i == 0 ? '[' : ',').writeBytes(batch.get(i));
+        }
+        batch.clear();
+        lastWrite = peer.send(new SocketFrame.Utf8(message.writeBytes(BATCH_END), length));
+    }
+
+    @Override
+    public Future<Void> awaitQuota() {
+        return peer.awaitQuota();
+    }
+
+    @Override
+    public Future<Void> fetch(
+            Event<byte[]> event, BooleanSupplier isWanted, Function<Event<byte[]>, Future<Void>> delivery) {
+        return reader.largeEvents().deliver(peer.channel(), event, isWanted, delivery);
+    }
+
+    @Override
+    public void onCaughtUp(StreamCursor position) {
+        if (wantsCaughtUp) {
+            peer.respond(positioned(ReadRequest.CAUGHT_UP, position));
+        }
+    }
+
+    @Override
+    public void onEnd() {
+        endHandler.run();
+        peer.respond(SocketMessage.response("ended", id));
+    }
+
+    @Override
+    public void onFailure(Throwable cause) {
+        endHandler.run();
+        peer.sendError(id, cause);
+    }
+}

@@ -1,0 +1,193 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.socket;
+
+import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.protocol.SocketOp;
+import io.headrace.bridge.publish.GatewayPublisher;
+import io.headrace.bridge.publish.ProducerDispatcher;
+import io.headrace.bridge.publish.ProducerRegistry;
+import io.headrace.bridge.publish.ProducerRegistry.Name;
+import io.headrace.bridge.publish.PublishResult;
+import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
+import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.formats.EventJson;
+import io.headrace.formats.ProblemException;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Publishes the plain, producer-sequenced and transactional events of one WebSocket. */
+public final class SocketPublishHandler implements ProducerRegistry.Owner {
+    /** Maximum number of producers per connection. */
+    private static final int MAX_PRODUCERS = 64;
+
+    private final SocketPeer peer;
+    private final GatewayPublisher publisher;
+    private final ProducerDispatcher producers;
+    private final ByteBudget budget;
+    private final SocketTransactionHandler transactions;
+
+    private final Set<Name> claimed = new HashSet<>();
+
+    /** Claimed producers that another connection has taken over. Updated on the registry's event loop. */
+    private final Set<Name> takenOver = ConcurrentHashMap.newKeySet();
+
+    public SocketPublishHandler(
+            SocketPeer peer,
+            Context context,
+            GatewayPublisher publisher,
+            ProducerDispatcher producers,
+            ByteBudget budget) {
+        this.peer = peer;
+        this.publisher = publisher;
+        this.producers = producers;
+        this.budget = budget;
+        this.transactions = new SocketTransactionHandler(peer, context, publisher);
+    }
+
+    SocketTransactionHandler transactions() {
+        return transactions;
+    }
+
+    /** @param bytes the message size */
+    void publish(String id, SocketMessage message, int bytes) {
+        if (message.isBatch()) {
+            publishBatch(id, message, bytes);
+        } else {
+            publishSingle(id, message, bytes);
+        }
+    }
+
+    private void publishBatch(String id, SocketMessage message, int messageBytes) {
+        List<StreamRecord<byte[]>> events = message.records();
+        // The overhead of the first event is added for every message.
+        int bytes = messageBytes + (events.size() - 1) * GatewayPublisher.EVENT_OVERHEAD;
+        JsonObject response = SocketMessage.response("published", id);
+        if (message.hasTransaction()) {
+            UUID transaction = message.transaction();
+            transactions.checkOpen(transaction);
+            store(id, bytes, () -> Future.join(events.stream()
+                            .map(event -> transactions.publish(transaction, event))
+                            .toList())
+                    .map(response.put("events", events.size())));
+        } else if (message.hasProducer()) {
+            long first = message.sequence();
+            Name name = claim(new Name(message.stream(), message.producer()));
+            store(id, bytes, () -> asOwner(name, registry -> registry.publishBatch(name, this, first, events))
+                    .map(areNew -> PublishResult.numbered(first, areNew).addTo(response)));
+        } else {
+            StreamName stream = message.stream();
+            store(id, bytes, () -> publisher.publishBatch(stream, events).map(pointers -> PublishResult.of(pointers)
+                    .addTo(response)));
+        }
+    }
+
+    private void publishSingle(String id, SocketMessage message, int bytes) {
+        StreamRecord<byte[]> event = message.record();
+        if (message.hasTransaction()) {
+            UUID transaction = message.transaction();
+            transactions.checkOpen(transaction);
+            store(id, bytes, () -> transactions
+                    .publish(transaction, event)
+                    .map(SocketMessage.response("published", id)));
+        } else if (message.hasProducer()) {
+            Name name = claim(new Name(message.stream(), message.producer()));
+            publishNumbered(id, bytes, name, message.sequence(), event);
+        } else {
+            StreamName stream = message.stream();
+            store(id, bytes, () -> publisher
+                    .publish(stream, event)
+                    .map(pointer -> EventJson.putPointer(SocketMessage.response("published", id), pointer)));
+        }
+    }
+
+    private void publishNumbered(String id, int bytes, Name name, long sequence, StreamRecord<byte[]> event) {
+        JsonObject response = SocketMessage.response("published", id).put("sequence", sequence);
+        store(id, bytes, () -> asOwner(name, registry -> registry.publish(name, this, sequence, event))
+                .map(isNew -> isNew ? response : response.put("duplicate", true)));
+    }
+
+    /** Checks ownership on the registry's event loop, so that a queued call cannot take a producer back. */
+    private <T> Future<T> asOwner(Name name, Function<ProducerRegistry, Future<T>> operation) {
+        return producers.call(registry ->
+                takenOver.contains(name) ? Future.failedFuture(name.takenOver()) : operation.apply(registry));
+    }
+
+    /** Commits or aborts a transaction, after any of its events that are still waiting for capacity. */
+    void endTransaction(String id, SocketMessage message, int bytes) {
+        UUID transaction = message.transaction();
+        transactions.checkOpen(transaction);
+        store(
+                id,
+                bytes,
+                () -> message.op() == SocketOp.COMMIT
+                        ? transactions.commit(id, transaction)
+                        : transactions.abort(id, transaction));
+    }
+
+    /** Publishes in arrival order once capacity is available, and responds when the event is durable. */
+    private void store(String id, int messageBytes, Supplier<Future<JsonObject>> operation) {
+        int bytes = messageBytes + GatewayPublisher.EVENT_OVERHEAD;
+        peer.addInFlight(bytes);
+        peer.setAwaitingCapacity(true);
+        budget.reserve(bytes, () -> {
+            invokeSafely(operation).onComplete(done -> {
+                budget.release(bytes);
+                if (done.succeeded()) {
+                    peer.respond(done.result());
+                } else {
+                    peer.sendError(id, done.cause());
+                }
+                peer.addInFlight(-bytes);
+            });
+            peer.setAwaitingCapacity(false);
+        });
+    }
+
+    private static Future<JsonObject> invokeSafely(Supplier<Future<JsonObject>> operation) {
+        try {
+            return operation.get();
+        } catch (ProblemException | IllegalArgumentException e) {
+            return Future.failedFuture(e);
+        }
+    }
+
+    /** Responds with the producer's last stored sequence number. */
+    void queryProducer(String id, SocketMessage message) {
+        Name name = claim(new Name(message.stream(), message.producer()));
+        peer.trackCall(asOwner(name, registry -> registry.lastSequence(name, this))
+                        .map(last -> SocketMessage.response("producer", id).put("last", last)))
+                .onSuccess(peer::respond)
+                .onFailure(cause -> peer.sendError(id, cause));
+    }
+
+    private Name claim(Name name) {
+        if (takenOver.contains(name)) {
+            throw name.takenOver();
+        }
+        if (!claimed.contains(name) && claimed.size() >= MAX_PRODUCERS) {
+            throw new ProblemException(429, "this connection has reached its limit of " + MAX_PRODUCERS + " producers");
+        }
+        claimed.add(name);
+        return name;
+    }
+
+    @Override
+    public void onTakenOver(Name name) {
+        takenOver.add(name);
+    }
+
+    /** Releases transactions and producers after the connection has closed. */
+    void close() {
+        transactions.close();
+        producers.releaseAll(this, claimed);
+    }
+}

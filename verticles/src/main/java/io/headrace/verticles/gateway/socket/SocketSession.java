@@ -1,0 +1,564 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.socket;
+
+import io.headrace.bridge.flow.EventFlow;
+import io.headrace.bridge.flow.UnsentBytesLimiter;
+import io.headrace.bridge.protocol.SocketFormat;
+import io.headrace.bridge.protocol.SocketFrame;
+import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.protocol.SocketOp;
+import io.headrace.client.OutOfSequenceException;
+import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.formats.HttpErrorMapper;
+import io.headrace.formats.ProblemException;
+import io.headrace.security.AuditEvent.Origin;
+import io.headrace.security.Principal;
+import io.headrace.verticles.gateway.DataOptions;
+import io.headrace.verticles.quota.QuotaManager;
+import io.headrace.verticles.vertx.Channels;
+import io.headrace.verticles.vertx.VertxInternals;
+import io.netty.channel.Channel;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.ServerWebSocket;
+import io.vertx.core.http.WebSocketFrame;
+import io.vertx.core.json.JsonObject;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves one WebSocket: handles its messages and delivers subscribed events as permits allow. An invalid message gets
+ * an error response and has no other effect. Reading pauses while the connection has too many bytes in flight, is
+ * waiting for capacity, or has a full write queue. A large message is read in full only after capacity has been
+ * reserved for it.
+ */
+public final class SocketSession implements SocketPeer {
+    private static final long AUTHENTICATION_TIMEOUT_MILLIS = 10_000;
+
+    /** Limit on all input before authentication. Too small for an anonymous peer to reserve shared capacity. */
+    private static final int MAX_ANONYMOUS_BYTES = 32 << 10;
+
+    private static final long NO_TIMER = -1;
+    private static final int MAX_IDLE_TICKS = 5;
+
+    /** A message is large if it is still incomplete after this many bytes, which is about one socket read. */
+    private static final int LARGE_MESSAGE_THRESHOLD = 64 << 10;
+
+    /** Minimum batch size per subscription, regardless of the number of subscriptions. */
+    private static final int MIN_BATCH_BYTES = 16 << 10;
+
+    private static final Logger LOG = LoggerFactory.getLogger(SocketSession.class);
+
+    /** The lifecycle of a session. It only moves forward. */
+    private enum State {
+        /** Messages are accepted, subject to {@link SocketAccessFilter}. */
+        OPEN,
+        /** New messages are ignored, and the close frame waits for the responses to earlier ones. */
+        DRAINING,
+        /** The close frame has been sent. No other frame may follow it. */
+        CLOSING,
+        CLOSED
+    }
+
+    /** What happens to the bytes that the peer sends. */
+    private enum InputMode {
+        READING,
+        PAUSED,
+        /** Nothing more is decoded, not even the peer's close frame. */
+        DISCARDING
+    }
+
+    /** The state of the capacity for a large message. */
+    private enum ReservationState {
+        NONE,
+        REQUESTED,
+        HELD
+    }
+
+    /** What message handling can wait for. Several reasons may apply at once. */
+    private enum WaitReason {
+        PUBLISH_CAPACITY,
+        QUOTA,
+        AUTHENTICATION
+    }
+
+    /** A message that has not been handled yet. */
+    private record PendingMessage(Supplier<SocketMessage> parser, int bytes) {}
+
+    private final ServerWebSocket socket;
+    private final Channel channel;
+    private final Vertx vertx;
+    private final SocketFormat format;
+    private final DataOptions options;
+    private final SocketAccessFilter access;
+    private final SocketSubscriptionHandler subscriptionHandler;
+    private final SocketPublishHandler publishHandler;
+
+    /** Budget for partially received large messages. */
+    private final ByteBudget receiveBudget;
+
+    /**
+     * Messages from the same read as the one that paused the socket: about 64 KiB, plus any message that the read
+     * completed.
+     */
+    private final Deque<PendingMessage> pendingMessages = new ArrayDeque<>();
+
+    /** Total size of the frames received for an incomplete message. */
+    private long frameBytes;
+
+    /** Bytes received since the last complete frame, including the read that completed it. */
+    private long partialFrameBytes;
+
+    private final Set<WaitReason> waits = EnumSet.noneOf(WaitReason.class);
+    private final Promise<Void> closed = Promise.promise();
+    private State state = State.OPEN;
+    private InputMode input = InputMode.READING;
+    private ReservationState reservation = ReservationState.NONE;
+
+    /** Set on the transition to {@link State#DRAINING}. */
+    private @Nullable SocketCloseReason closeReason;
+
+    /** Guards {@link #updateFlowControl} against reentrant calls. */
+    private boolean isHandling;
+
+    private long bytesInFlight;
+    private long anonymousBytes;
+    private long authenticationTimer = NO_TIMER;
+    private long heartbeatTimer = NO_TIMER;
+    private int closingTicks;
+
+    /** The upgrade request, complete messages and accepted pongs. A trickle of bytes does not keep a connection open. */
+    private long peerMessages = 1;
+
+    private final PeerWatchdog keepAlive = new PeerWatchdog(PeerWatchdog.Sample.ofReads(0), MAX_IDLE_TICKS);
+    private long reads;
+    private long completedWrites;
+
+    /**
+     * Creates a session without starting it.
+     *
+     * @param channel the socket's channel
+     * @param principal the peer as identified by the upgrade request; may be anonymous
+     */
+    public SocketSession(ServerWebSocket socket, Channel channel, SocketEnvironment environment, Principal principal) {
+        this.socket = socket;
+        this.channel = channel;
+        this.vertx = environment.vertx();
+        this.format = SocketFormat.of(socket.subProtocol());
+        this.options = environment.options();
+        this.access = new SocketAccessFilter(
+                environment.auth(),
+                principal,
+                new Origin(Origin.HTTP, String.valueOf(socket.remoteAddress().hostAddress())));
+        this.subscriptionHandler = environment.newSubscriptionHandler(this, access);
+        this.publishHandler = environment.newPublishHandler(this);
+        this.receiveBudget = environment.receiveBudget();
+    }
+
+    /** @param heartbeatMillis the interval between heartbeat messages, or 0 for none */
+    public void start(long heartbeatMillis) {
+        access.watch(this::terminate);
+        if (!access.isAuthenticated()) {
+            authenticationTimer =
+                    vertx.setTimer(AUTHENTICATION_TIMEOUT_MILLIS, id -> terminate(SocketCloseReason.UNAUTHENTICATED));
+        }
+        if (heartbeatMillis > 0) {
+            heartbeatTimer = vertx.setPeriodic(heartbeatMillis, id -> sendHeartbeat());
+        }
+        socket.textMessageHandler(this::onText);
+        socket.binaryMessageHandler(this::onBinary);
+        socket.frameHandler(this::onFrame);
+        socket.pongHandler(bytes -> {
+            // A peer that holds a reservation must complete its message; pongs do not keep it alive.
+            if (reservation == ReservationState.NONE && state == State.OPEN) {
+                peerMessages++;
+            }
+        });
+        Channels.onReceived(channel, bytes -> {
+            reads++;
+            partialFrameBytes += bytes;
+            limitAnonymousInput(bytes);
+            waitFor(WaitReason.QUOTA, QuotaManager.awaitInbound(channel));
+            // Also needed for control frames: Vert.x responds to pings, and the peer may not read the pongs.
+            updateFlowControl();
+        });
+        socket.drainHandler(nothing -> {
+            subscriptionHandler.pump();
+            updateFlowControl();
+        });
+        Channels.onInvalidFrame(
+                channel,
+                cause -> discardInputAndClose(SocketCloseReason.invalidFrame(cause, options.maxMessageBytes())));
+        socket.exceptionHandler(this::onException);
+        socket.closeHandler(nothing -> onClosed());
+    }
+
+    private void onClosed() {
+        state = State.CLOSED;
+        vertx.cancelTimer(authenticationTimer);
+        vertx.cancelTimer(heartbeatTimer);
+        access.close();
+        subscriptionHandler.close();
+        publishHandler.close();
+        updateFlowControl();
+        closed.tryComplete();
+    }
+
+    public Future<Void> closed() {
+        return closed.future();
+    }
+
+    public void shutDown() {
+        terminate(SocketCloseReason.SHUTDOWN);
+    }
+
+    private void sendHeartbeat() {
+        if (!isFull()) {
+            respond(SocketMessage.response("heartbeat", ""));
+        }
+    }
+
+    private void limitAnonymousInput(int bytes) {
+        if (!access.isAuthenticated()) {
+            anonymousBytes += bytes;
+            if (anonymousBytes > MAX_ANONYMOUS_BYTES) {
+                pendingMessages.clear();
+                discardInputAndClose(SocketCloseReason.UNAUTHENTICATED);
+            }
+        }
+    }
+
+    /** Later messages wait, so that they are authorized with the new credentials. */
+    private void authenticate(String id, String token) {
+        Future<Principal> result = access.authenticate(vertx.getOrCreateContext(), channel, token);
+        waitFor(WaitReason.AUTHENTICATION, result.andThen(done -> {
+            if (done.succeeded()) {
+                vertx.cancelTimer(authenticationTimer);
+                long expires = done.result().expiresMillis();
+                JsonObject response = SocketMessage.response("authenticated", id);
+                respond(expires == Long.MAX_VALUE ? response : response.put("expires", expires));
+            } else {
+                sendError(id, done.cause());
+                if (!access.isAuthenticated()
+                        && done.cause() instanceof ProblemException problem
+                        && (problem.status() == 429 || problem.status() == 503)) {
+                    terminate(SocketCloseReason.OVERLOADED);
+                }
+            }
+        }));
+    }
+
+    private void waitFor(WaitReason reason, Future<?> event) {
+        if (!event.isComplete()) {
+            waits.add(reason);
+            event.onComplete(done -> {
+                waits.remove(reason);
+                updateFlowControl();
+            });
+        }
+    }
+
+    private void onFrame(WebSocketFrame frame) {
+        partialFrameBytes = 0;
+        if (frame.isText() || frame.isBinary() || frame.isContinuation()) {
+            frameBytes = frame.isFinal() ? 0 : frameBytes + frame.binaryData().length();
+        }
+    }
+
+    private void onException(Throwable cause) {
+        LOG.debug("WebSocket error from {}: {}", socket.remoteAddress(), cause.toString());
+        // Vert.x reports an oversized fragmented message this way, after dropping part of it.
+        if (cause instanceof IllegalStateException) {
+            drainAndClose(SocketCloseReason.tooBig(options.maxMessageBytes()));
+        }
+    }
+
+    private void discardInputAndClose(SocketCloseReason reason) {
+        input = InputMode.DISCARDING;
+        Channels.discardInput(channel);
+        drainAndClose(reason);
+    }
+
+    /** Stops delivery at once, and closes the connection when the requests that have started have a response. */
+    private void terminate(SocketCloseReason reason) {
+        pendingMessages.clear();
+        subscriptionHandler.close();
+        drainAndClose(reason);
+    }
+
+    /**
+     * Closes the connection once all earlier messages have a response, so that the peer can determine which events were
+     * stored. Later messages are ignored.
+     */
+    private void drainAndClose(SocketCloseReason reason) {
+        if (state == State.OPEN && !isClosed()) {
+            state = State.DRAINING;
+            closeReason = reason;
+            frameBytes = 0;
+            partialFrameBytes = 0;
+            updateFlowControl();
+        }
+    }
+
+    /** Performs a pending close once all responses have been sent. */
+    private void closeIfDrained() {
+        if (state == State.DRAINING
+                && pendingMessages.isEmpty()
+                && bytesInFlight == 0
+                && !isFull()
+                && channel.isWritable()) {
+            sendCloseFrame();
+        }
+    }
+
+    /** Stops draining, even if responses are outstanding. */
+    public void sendCloseFrame() {
+        if (state == State.DRAINING && closeReason != null) {
+            state = State.CLOSING;
+            var unused = socket.close((short) closeReason.code(), closeReason.text());
+            if (input == InputMode.DISCARDING) {
+                Channels.closeWhenIdle(channel);
+            }
+        }
+    }
+
+    /**
+     * Pings the peer, and closes the connection after too many missed pings. Called periodically. A peer with unread
+     * data is skipped, since it cannot have seen a ping. While reads are paused, pongs are not seen either, so pings
+     * only prevent the idle timeout.
+     */
+    public void tick() {
+        if (state != State.OPEN) {
+            if (closingTicks++ < MAX_IDLE_TICKS) {
+                updateFlowControl();
+            } else {
+                Channels.abort(channel);
+            }
+            return;
+        }
+        if (isFull() || !channel.isWritable()) {
+            return;
+        }
+        if (input == InputMode.PAUSED
+                || keepAlive.onSample(PeerWatchdog.Sample.ofReads(peerMessages)) != PeerWatchdog.Action.EXPIRE) {
+            var unused = socket.writePing(Buffer.buffer());
+        } else {
+            terminate(SocketCloseReason.PING_TIMEOUT);
+            sendCloseFrame();
+        }
+    }
+
+    @Override
+    public Runnable watchSilence(Duration timeout, Runnable onSilent) {
+        PeerSilenceTimer timer = new PeerSilenceTimer(vertx, socket, this::sample, timeout, onSilent);
+        timer.schedule();
+        return timer::cancel;
+    }
+
+    private PeerWatchdog.Sample sample() {
+        return new PeerWatchdog.Sample(reads, completedWrites, isFull() || !channel.isWritable(), isReadDeferred());
+    }
+
+    private void onText(String text) {
+        if (format != SocketFormat.BINARY) {
+            enqueue(() -> SocketMessage.parse(text), text.length());
+        } else {
+            drainAndClose(SocketCloseReason.unsupportedData(
+                    "subprotocol " + format.subProtocol() + " requires binary frames"));
+        }
+    }
+
+    private void onBinary(Buffer bytes) {
+        if (format == SocketFormat.BINARY) {
+            enqueue(() -> SocketMessage.parse(bytes), bytes.length());
+        } else {
+            drainAndClose(SocketCloseReason.unsupportedData("messages must be JSON in text frames"));
+        }
+    }
+
+    private void enqueue(Supplier<SocketMessage> parser, int bytes) {
+        if (state != State.OPEN) {
+            return;
+        }
+        peerMessages++;
+        pendingMessages.add(new PendingMessage(parser, bytes));
+        updateFlowControl();
+    }
+
+    private void handle(PendingMessage pending) {
+        String id = "";
+        try {
+            SocketMessage message = pending.parser.get();
+            id = message.id();
+            handle(id, message, pending.bytes);
+        } catch (ProblemException | IllegalArgumentException e) {
+            sendError(id, e);
+        } catch (RuntimeException e) {
+            sendError(id, e);
+            terminate(SocketCloseReason.INTERNAL_ERROR);
+        }
+    }
+
+    private void handle(String id, SocketMessage message, int bytes) {
+        if (access.isExpired() && message.op() != SocketOp.AUTHENTICATE) {
+            // An error response would fail a request that can succeed after reconnecting.
+            terminate(SocketCloseReason.EXPIRED);
+            return;
+        }
+        access.check(message);
+        switch (message.op()) {
+            case PUBLISH -> publishHandler.publish(id, message, bytes);
+            case SUBSCRIBE -> subscriptionHandler.subscribe(id, message);
+            case PERMIT -> subscriptionHandler.permit(id, message);
+            case UNSUBSCRIBE -> subscriptionHandler.unsubscribe(id);
+            case PRODUCER -> publishHandler.queryProducer(id, message);
+            case BEGIN -> publishHandler.transactions().begin(id, message);
+            case COMMIT, ABORT -> publishHandler.endTransaction(id, message, bytes);
+            case RESUME -> publishHandler.transactions().resume(id, message);
+            case STATUS -> publishHandler.transactions().status(id, message);
+            case JOIN -> subscriptionHandler.join(id, message);
+            case ACKNOWLEDGE -> subscriptionHandler.acknowledge(id, message);
+            case ACK -> subscriptionHandler.ack(id, message);
+            case NACK -> subscriptionHandler.nack(id, message);
+            case AUTHENTICATE -> authenticate(id, message.token());
+            case PING -> respond(SocketMessage.response("pong", id));
+        }
+    }
+
+    @Override
+    public SocketFormat format() {
+        return format;
+    }
+
+    private Future<Void> writeFrame(SocketFrame frame) {
+        if (frame instanceof SocketFrame.Utf8 utf8) {
+            return socket.writeFrame(VertxInternals.textFrame(utf8.bytes()));
+        }
+        if (frame instanceof SocketFrame.Text text) {
+            return socket.writeTextMessage(text.text());
+        }
+        return socket.writeBinaryMessage(((SocketFrame.Binary) frame).bytes());
+    }
+
+    @Override
+    public Channel channel() {
+        return channel;
+    }
+
+    @Override
+    public Future<Void> awaitQuota() {
+        return QuotaManager.awaitOutbound(channel);
+    }
+
+    @Override
+    public int batchBytes() {
+        return Math.max(MIN_BATCH_BYTES, EventFlow.BATCH_BYTES / Math.max(1, subscriptionHandler.count()));
+    }
+
+    @Override
+    public boolean isFull() {
+        return isClosed() || socket.writeQueueFull();
+    }
+
+    /** Returns whether the socket is closed, even if the close handler has not run yet. */
+    private boolean isClosed() {
+        return state == State.CLOSING || state == State.CLOSED || socket.isClosed();
+    }
+
+    @Override
+    public Future<Void> send(SocketFrame frame) {
+        return isClosed()
+                ? Future.succeededFuture()
+                : UnsentBytesLimiter.trackWrite(channel, frame.length(), writeFrame(frame))
+                        .onSuccess(written -> completedWrites++);
+    }
+
+    @Override
+    public void sendError(String id, Throwable cause) {
+        if (cause instanceof OutOfSequenceException gap) {
+            respond(SocketMessage.errorResponse(id, gap));
+        } else if (HttpErrorMapper.map(cause) instanceof ProblemException problem) {
+            respond(SocketMessage.errorResponse(id, problem));
+        } else {
+            LOG.error("Unexpected error on WebSocket from {}", socket.remoteAddress(), cause);
+            respond(SocketMessage.errorResponse(id, new ProblemException(500, "internal error")));
+        }
+    }
+
+    @Override
+    public void addInFlight(long bytes) {
+        bytesInFlight += bytes;
+        updateFlowControl();
+    }
+
+    @Override
+    public void setAwaitingCapacity(boolean isWaiting) {
+        if (isWaiting) {
+            waits.add(WaitReason.PUBLISH_CAPACITY);
+        } else {
+            waits.remove(WaitReason.PUBLISH_CAPACITY);
+        }
+        updateFlowControl();
+    }
+
+    /** Handles queued messages until a limit is reached, then pauses reads to apply backpressure to the peer. */
+    private void updateFlowControl() {
+        if (isHandling) {
+            // Reentrant call from the loop below, which handles the remaining messages in order.
+            return;
+        }
+        isHandling = true;
+        try {
+            while (!pendingMessages.isEmpty() && !shouldPause()) {
+                handle(pendingMessages.remove());
+            }
+        } finally {
+            isHandling = false;
+        }
+        updateReservation();
+        closeIfDrained();
+        InputMode wanted = state == State.OPEN && shouldPause() ? InputMode.PAUSED : InputMode.READING;
+        if (input != wanted && input != InputMode.DISCARDING && state != State.CLOSED) {
+            input = wanted;
+            // Vert.x's pause() would still buffer two dozen messages of any size, and could override this setting.
+            channel.config().setAutoRead(wanted == InputMode.READING);
+        }
+    }
+
+    /** Reserves capacity before reading the rest of a large message, and releases it once the message is dispatched. */
+    private void updateReservation() {
+        boolean isLarge = frameBytes + partialFrameBytes > LARGE_MESSAGE_THRESHOLD;
+        if (isLarge && reservation == ReservationState.NONE && input != InputMode.DISCARDING && !shouldPause()) {
+            reservation = ReservationState.REQUESTED;
+            receiveBudget.reserve(options.maxMessageBytes(), () -> {
+                reservation = ReservationState.HELD;
+                updateFlowControl();
+            });
+        } else if (reservation == ReservationState.HELD
+                && !waits.contains(WaitReason.PUBLISH_CAPACITY)
+                && (state == State.CLOSED || (!isLarge && pendingMessages.isEmpty()))) {
+            reservation = ReservationState.NONE;
+            receiveBudget.release(options.maxMessageBytes());
+        }
+    }
+
+    private boolean shouldPause() {
+        return isFull() || isReadDeferred();
+    }
+
+    /** Returns whether reads are paused for a reason other than the peer's failure to read. */
+    private boolean isReadDeferred() {
+        return !waits.isEmpty()
+                || reservation == ReservationState.REQUESTED
+                || bytesInFlight >= options.maxConnectionBytes();
+    }
+}

@@ -1,0 +1,187 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.socket;
+
+import io.headrace.bridge.flow.RxFutureAdapter;
+import io.headrace.bridge.member.SocketMembership;
+import io.headrace.bridge.member.SocketMembershipManager;
+import io.headrace.bridge.member.SocketMembershipManager.Reader;
+import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.client.ConsumerOptions;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.StreamName;
+import io.headrace.formats.ProblemException;
+import io.headrace.formats.ReadRequest;
+import io.headrace.verticles.gateway.feed.FeedSubscription;
+import io.headrace.verticles.gateway.read.GatewayReader;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Manages the subscriptions and reader group memberships of one WebSocket. */
+public final class SocketSubscriptionHandler {
+    private final SocketPeer peer;
+    private final Context context;
+    private final HeadraceClient client;
+    private final GatewayReader streams;
+    private final SocketMembershipManager memberships;
+    private final int maxSubscriptions;
+    private final SocketAccessFilter access;
+
+    // Keyed by peer-assigned ID.
+    private final Map<String, FeedSubscription> subscriptions = new HashMap<>();
+    private final Map<String, SocketMembership> members = new HashMap<>();
+
+    /** IDs of joins in progress. */
+    private final Set<String> joining = new HashSet<>();
+
+    private boolean isClosed;
+
+    public SocketSubscriptionHandler(
+            SocketPeer peer,
+            SocketAccessFilter access,
+            Context context,
+            HeadraceClient client,
+            GatewayReader streams,
+            SocketMembershipManager memberships,
+            int maxSubscriptions) {
+        this.peer = peer;
+        this.access = access;
+        this.context = context;
+        this.client = client;
+        this.streams = streams;
+        this.memberships = memberships;
+        this.maxSubscriptions = maxSubscriptions;
+    }
+
+    void subscribe(String id, SocketMessage message) {
+        checkCanSubscribe(id);
+        ReadRequest request = message.readRequest();
+        FeedSubscription subscription = streams.create(
+                request, new SocketEventSink(id, request, peer, streams, () -> subscriptions.remove(id)));
+        subscription.permit(message.permits());
+        subscriptions.put(id, subscription);
+        // The call stays counted until it completes, even if the peer unsubscribes and reuses the ID.
+        var unused = peer.trackCall(streams.start(request, subscription));
+    }
+
+    private void checkCanSubscribe(String id) {
+        if (subscriptions.containsKey(id) || members.containsKey(id) || joining.contains(id)) {
+            throw ProblemException.badField(
+                    "id", "\"" + id + "\" is already used by a subscription; unsubscribe first");
+        }
+        if (count() >= maxSubscriptions) {
+            throw new ProblemException(
+                    429, "this connection has reached its limit of " + maxSubscriptions + " subscriptions");
+        }
+    }
+
+    /** Returns the number of subscriptions and memberships, including joins in progress. */
+    int count() {
+        return subscriptions.size() + members.size() + joining.size();
+    }
+
+    /** Joins a reader group. */
+    void join(String id, SocketMessage message) {
+        checkCanSubscribe(id);
+        long permits = message.permits();
+        ConsumerOptions options = message.consumerOptions();
+        String name = message.reader();
+        Reader reader = new Reader(message.group(), name == null ? "socket-" + UUID.randomUUID() : name);
+        // The group may already exist with different streams.
+        Future<Void> preparing = memberships
+                .prepare(reader, message.streams(), message.startsAtTail())
+                .compose(prepared -> RxFutureAdapter.toFuture(
+                        context,
+                        client.readerGroups(reader.group().scope())
+                                .group(reader.group().name())
+                                .configuration()))
+                .map(settings -> {
+                    settings.streams().keySet().forEach(stream -> access.checkGroupStream(StreamName.of(stream)));
+                    return null;
+                });
+        joining.add(id);
+        preparing.onComplete(prepared -> {
+            joining.remove(id);
+            if (isClosed) {
+                return;
+            }
+            if (prepared.failed()) {
+                peer.sendError(id, prepared.cause());
+            } else {
+                join(id, reader, options, permits);
+            }
+        });
+    }
+
+    private void join(String id, Reader reader, ConsumerOptions options, long permits) {
+        try {
+            SocketMembership member = memberships.join(
+                    reader, options, id, peer, access::checkGroupStream, permits, () -> members.remove(id));
+            members.put(id, member);
+            peer.respond(SocketMessage.response("joined", id).put("reader", reader.name()));
+        } catch (ProblemException | IllegalArgumentException e) {
+            peer.sendError(id, e);
+        }
+    }
+
+    void permit(String id, SocketMessage message) {
+        long permits = message.permits();
+        FeedSubscription subscription = subscriptions.get(id);
+        if (subscription != null) {
+            subscription.permit(permits);
+        } else {
+            member(id).permit(permits);
+        }
+    }
+
+    void acknowledge(String id, SocketMessage message) {
+        member(id).acknowledgeUpTo(message.position());
+    }
+
+    void ack(String id, SocketMessage message) {
+        member(id).ack(message.delivery());
+    }
+
+    void nack(String id, SocketMessage message) {
+        member(id).nack(message.delivery(), message.error());
+    }
+
+    void unsubscribe(String id) {
+        FeedSubscription subscription = subscriptions.remove(id);
+        if (subscription != null) {
+            subscription.cancel();
+        } else {
+            member(id).leave();
+        }
+        peer.respond(SocketMessage.response("ended", id));
+    }
+
+    private SocketMembership member(String id) {
+        @Nullable SocketMembership member = members.get(id);
+        if (member == null) {
+            throw ProblemException.badField("id", "\"" + id + "\" does not match any subscription on this connection");
+        }
+        return member;
+    }
+
+    /** Resumes delivery when the socket becomes writable. */
+    void pump() {
+        List.copyOf(subscriptions.values()).forEach(FeedSubscription::pump);
+        List.copyOf(members.values()).forEach(SocketMembership::pump);
+    }
+
+    /** Stops delivery when the connection is about to close or has closed. Idempotent. */
+    void close() {
+        isClosed = true;
+        subscriptions.values().forEach(FeedSubscription::cancel);
+        subscriptions.clear();
+        List.copyOf(members.values()).forEach(SocketMembership::onConnectionLost);
+        members.clear();
+    }
+}
