@@ -22,6 +22,7 @@
   </developers>
 
   <modules>
+    <module>engine/testkit/runner</module>
     <module>codecs</module>
     <module>codecs/pem</module>
     <module>codecs/platform</module>
@@ -64,6 +65,8 @@
     <!-- The test tier and its JUnit tag expression; see docs/CONTRIBUTING.md. -->
     <test.tier>DEFAULT</test.tier>
     <test.tags>(!long | smoke) &amp; !soak</test.tags>
+    <!-- Interrupts a test that hangs in a call without a timeout. Single waits end earlier; see HangLimit. -->
+    <test.timeout>15m</test.timeout>
     <!-- Set by the coverage profile. -->
     <test.agent/>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -212,6 +215,11 @@
       <dependency>
         <groupId>io.headrace</groupId>
         <artifactId>headrace-engine</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.headrace</groupId>
+        <artifactId>headrace-test-runner</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -592,6 +600,7 @@
         <test.tier>SOAK</test.tier>
         <test.tags>soak | scaled</test.tags>
         <test.jvms>1</test.jvms>
+        <test.timeout>2d</test.timeout>
       </properties>
     </profile>
     <!-- mvn verify -Pcoverage records coverage; mvn jacoco:report -Pcoverage then writes target/site/jacoco in each module. -->
@@ -772,6 +781,7 @@
             <runOrder>reversealphabetical</runOrder>
             <systemPropertyVariables>
               <headrace.tier>${test.tier}</headrace.tier>
+              <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -858,6 +868,7 @@
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <headrace.tier>${test.tier}</headrace.tier>
+            <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
             <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
           </systemPropertyVariables>
         </configuration>

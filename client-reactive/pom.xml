@@ -47,5 +47,10 @@
       <artifactId>jackson-datatype-jsr310</artifactId>
       <optional>true</optional>
     </dependency>
+    <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-test-runner</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

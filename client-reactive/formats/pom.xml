@@ -21,5 +21,10 @@
       <groupId>io.headrace</groupId>
       <artifactId>headrace-client-reactive</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-test-runner</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -25,5 +25,10 @@
       <groupId>io.headrace</groupId>
       <artifactId>headrace-tiering</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-test-runner</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -14,4 +14,12 @@
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
   </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-test-runner</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
 </project>

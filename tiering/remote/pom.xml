@@ -100,6 +100,11 @@
       <artifactId>headrace-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-test-runner</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <!-- Test jars do not exist when test compilation is skipped, as in the launcher's build. -->

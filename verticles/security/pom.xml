@@ -38,5 +38,10 @@
       <groupId>com.nimbusds</groupId>
       <artifactId>nimbus-jose-jwt</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-test-runner</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -131,6 +131,11 @@
       <version>5.0.0-2.2</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-test-runner</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

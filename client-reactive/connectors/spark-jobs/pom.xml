@@ -95,5 +95,10 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <dependency>
+      <groupId>io.headrace</groupId>
+      <artifactId>headrace-test-runner</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

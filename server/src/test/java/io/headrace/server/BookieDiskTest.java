@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 final class BookieDiskTest {
@@ -23,7 +22,6 @@ final class BookieDiskTest {
     private static final int LOW_FREE_BYTES = 15 << 20;
 
     @Test
-    @Timeout(180)
     void becomesReadOnlyWhileDiskIsFull(@TempDir Path directory) throws Exception {
         try (SmallDisk disk = SmallDisk.mount(directory.resolve("disk"), 200);
                 TestEnsemble ensemble = TestEnsemble.start(directory.resolve("ensemble"))) {

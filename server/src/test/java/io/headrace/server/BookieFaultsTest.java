@@ -29,12 +29,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests node behavior and health reporting when bookies are full or missing. */
 @Tag("long")
-@Timeout(180)
 final class BookieFaultsTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Event;
@@ -24,11 +25,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies that acknowledged events survive {@code kill -9} in order, and that no spurious events appear. */
-@Timeout(300)
 final class DurabilityIT {
     private static final StreamName STREAM = new StreamName("durability", "events");
     private static final int EVENTS = 200_000;
@@ -76,7 +75,7 @@ final class DurabilityIT {
                         TimeUnit.MILLISECONDS.sleep(5);
                     }
                     server.kill();
-                    Throwable cause = failure.get(60, TimeUnit.SECONDS);
+                    Throwable cause = failure.get(HANG_SECONDS, TimeUnit.SECONDS);
                     if (acknowledged.get() < EVENTS) {
                         assertThat(cause).isInstanceOf(UnavailableException.class);
                     }

@@ -15,11 +15,9 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the server on real file systems whose disks hang or fail. */
-@Timeout(300)
 @Tag("long")
 final class FaultyDiskIT {
     private static final int MEBIBYTES = 2_048;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,21 +15,18 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Verifies that when the disk fills up under load, writers are paused, reads continue, and no acknowledged data is
  * lost.
  */
-@Timeout(600)
 @Tag("long")
 final class FullDiskIT {
     private static final int SMALL_MIB = 300;
@@ -250,7 +248,7 @@ final class FullDiskIT {
 
     private HttpResponse<String> health() throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + addresses.http() + "/health"))
-                .timeout(Duration.ofSeconds(30))
+                .timeout(HANG_LIMIT)
                 .build();
         return http.send(request, HttpResponse.BodyHandlers.ofString());
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.node.Endpoint;
@@ -31,17 +32,13 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Verifies that peers that violate the protocol are disconnected with a logged reason, without affecting other clients.
  */
-@Timeout(300)
 @Tag("long")
 final class HostilePeersIT {
-    private static final int TIMEOUT_MILLIS = 60_000;
-
     @TempDir
     Path temporary;
 
@@ -159,7 +156,7 @@ final class HostilePeersIT {
     private static void assertClosed(String address, byte[] bytes) throws IOException {
         Endpoint port = Endpoint.parse(address);
         try (Socket socket = new Socket(port.host(), port.port())) {
-            socket.setSoTimeout(TIMEOUT_MILLIS);
+            socket.setSoTimeout(HANG_MILLIS);
             socket.getOutputStream().write(bytes);
             socket.getInputStream().readAllBytes();
         } catch (SocketException e) {

@@ -6,6 +6,8 @@ import static io.headrace.server.ConsumerProcess.HANDLED;
 import static io.headrace.server.ConsumerProcess.INPUT;
 import static io.headrace.server.ConsumerProcess.OUTPUT;
 import static io.headrace.server.ConsumerProcess.SCOPE;
+import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Administration;
@@ -29,7 +31,6 @@ import io.reactivex.rxjava3.functions.Predicate;
 import io.reactivex.rxjava3.subjects.CompletableSubject;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -56,7 +57,6 @@ final class KilledConsumerIT {
     private static final int KILLS =
             Integer.getInteger("headrace.kills", TestTier.current() == TestTier.SOAK ? 100 : 4);
     private static final int KEYS = 50;
-    private static final long TIMEOUT_MINUTES = 3;
     private static final Map<String, String> SERVER_ENVIRONMENT = Map.of(
             ServerProcess.JAVA_OPTIONS_VARIABLE, "-Xmx512m -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true");
 
@@ -79,8 +79,8 @@ final class KilledConsumerIT {
         URI controller = URI.create(
                 "tcp://" + server.start(List.of(), SERVER_ENVIRONMENT).controller());
         processes.add(server.process());
-        try (HeadraceClient client = HeadraceClient.connect(
-                ClientOptions.of(controller).withDeadline(Duration.ofMinutes(TIMEOUT_MINUTES)))) {
+        try (HeadraceClient client =
+                HeadraceClient.connect(ClientOptions.of(controller).withDeadline(HANG_LIMIT))) {
             Administration admin = client.administration();
             createResources(client);
             ReaderGroup group = client.readerGroups(SCOPE).group("transformer");
@@ -117,7 +117,7 @@ final class KilledConsumerIT {
             }
 
             stopWriting.onComplete();
-            writing.awaitDone(TIMEOUT_MINUTES, TimeUnit.MINUTES).assertComplete();
+            writing.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertComplete();
             admin.sealStream(INPUT).blockingAwait();
             for (Consumer consumer : List.of(survivor, victim)) {
                 assertThat(consumer.process.awaitExit())
@@ -201,7 +201,7 @@ final class KilledConsumerIT {
     private static <T> T await(Single<T> query, Predicate<T> condition) {
         return query.repeatWhen(again -> again.delay(20, TimeUnit.MILLISECONDS))
                 .filter(condition)
-                .timeout(TIMEOUT_MINUTES, TimeUnit.MINUTES)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .blockingFirst();
     }
 

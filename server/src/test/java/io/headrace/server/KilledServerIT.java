@@ -28,7 +28,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -36,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
  * cleaned and reused. One segment keeps all its events, and shares files with segments that are truncated. The soak
  * tier runs 200 kills; the report is written to {@code target/kills.md}.
  */
-@Timeout(value = 60, unit = TimeUnit.MINUTES)
 @Tag("long")
 @Tag("scaled")
 final class KilledServerIT {

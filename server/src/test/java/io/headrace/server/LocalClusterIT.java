@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,11 +16,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a cluster started with {@code headrace cluster start}. */
-@Timeout(600)
 @Tag("long")
 final class LocalClusterIT {
     private static final int MEMBERS = 7;
@@ -58,7 +57,7 @@ final class LocalClusterIT {
                     .reduce((one, other) -> one.pid() > other.pid() ? one : other)
                     .orElseThrow();
             node.destroyForcibly();
-            node.onExit().get(30, TimeUnit.SECONDS);
+            node.onExit().get(HANG_SECONDS, TimeUnit.SECONDS);
             run("bench", "write", "--stream", "s/t", "--seconds", "1", "--controller", controllers);
             cluster.terminate();
             cluster.awaitExit();

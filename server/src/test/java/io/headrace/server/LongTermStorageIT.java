@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,7 +15,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -25,11 +25,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests tiering to files across server kills and storage outages. */
-@Timeout(600)
 @Tag("long")
 final class LongTermStorageIT {
     private static final int WRITERS = 3;
@@ -182,7 +180,7 @@ final class LongTermStorageIT {
 
     private static JsonObject report() throws Exception {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + addresses.http() + "/health"))
-                .timeout(Duration.ofSeconds(30))
+                .timeout(HANG_LIMIT)
                 .build();
         HttpResponse<String> health = HTTP.send(request, HttpResponse.BodyHandlers.ofString());
         return new JsonObject(health.body()).getJsonObject("longTermStorage");

@@ -20,11 +20,9 @@ import java.util.BitSet;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests 10,000 segments in a single partition with a small heap. */
-@Timeout(300)
 @Tag("long")
 final class ManySegmentsIT {
     private static final String JAVA_OPTIONS = "-Xms64m -Xmx256m";

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -35,19 +36,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests thousands of idle WebSockets and some stalled subscribers with high demand, alongside a writer at full speed.
  * Writes the memory usage to {@code target/sockets.txt}.
  */
-@Timeout(900)
 @Tag("soak")
 final class ManySocketsIT {
     private static final int IDLE = Integer.getInteger("headrace.sockets.idle", 5_000);
     private static final int SLOW = Integer.getInteger("headrace.sockets.slow", 200);
-    private static final int TIMEOUT_MILLIS = 60_000;
     private static final int PONG_INTERVAL_SECONDS = 20;
     private static final int EVENT_BYTES = 10_000;
     private static final long MIB = 1 << 20;
@@ -203,8 +201,8 @@ final class ManySocketsIT {
         Subscriber(String address, StreamName stream, int receiveBytes) throws IOException {
             Endpoint port = Endpoint.parse(address);
             socket.setReceiveBufferSize(receiveBytes);
-            socket.setSoTimeout(TIMEOUT_MILLIS);
-            socket.connect(new InetSocketAddress(port.host(), port.port()), TIMEOUT_MILLIS);
+            socket.setSoTimeout(HANG_MILLIS);
+            socket.connect(new InetSocketAddress(port.host(), port.port()), HANG_MILLIS);
             in = new BufferedInputStream(socket.getInputStream(), 256);
             socket.getOutputStream()
                     .write(("GET /v1/socket HTTP/1.1\r\nHost: " + address

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -165,7 +166,7 @@ final class MirroredStreamTest {
             assertThat(other.read(AppendSetup.class).requestId()).isEqualTo(7);
         }
         assertThat(client.reader(STREAM, Serializers.utf8())
-                        .fetch(early.timeout(60, TimeUnit.SECONDS).blockingGet())
+                        .fetch(early.timeout(HANG_SECONDS, TimeUnit.SECONDS).blockingGet())
                         .blockingGet())
                 .isEqualTo("early");
         subscription.dispose();

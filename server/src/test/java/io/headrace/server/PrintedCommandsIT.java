@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.testkit.process.ProcessTree;
@@ -16,7 +17,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,13 +25,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Runs the commands on a documentation page in order against one server, and compares their output with the page. In
  * the expected output, {@code …} and numbers with more than four digits are wildcards.
  */
-@Timeout(300)
 @Tag("long")
 final class PrintedCommandsIT {
     private static final Path ROOT = Path.of("..");
     private static final Pattern SESSION = Pattern.compile("(?s)\n```\n(\\$ .*?)```\n");
     private static final String WILDCARD = "…|\\d{5,}";
-    private static final long TIMEOUT_SECONDS = 60;
 
     /** Matches commands that run until interrupted. */
     private static final Pattern ENDLESS = Pattern.compile("curl -N .*|./headrace mirror --from old.*", Pattern.DOTALL);
@@ -97,7 +95,7 @@ final class PrintedCommandsIT {
             Pattern expected = pattern(
                     command.output().replace(SERVER, addresses.controller()).replace(OTHER, other));
             boolean endless = ENDLESS.matcher(command.text()).matches();
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+            long deadline = System.nanoTime() + HANG_NANOS;
             while (!process.waitFor(20, TimeUnit.MILLISECONDS)) {
                 if (endless && expected.matcher(read(output)).matches()) {
                     return;

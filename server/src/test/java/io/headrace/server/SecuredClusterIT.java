@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -45,13 +47,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests secured clusters: users authenticate by password, processes by certificate, and all other peers are rejected.
  */
-@Timeout(300)
 @Tag("long")
 final class SecuredClusterIT {
     /** Logged by BookKeeper and ZooKeeper on the first start, for port probes, and when a node is killed. */
@@ -77,7 +77,7 @@ final class SecuredClusterIT {
     private static <T> T await(Future<T> future) {
         return future.toCompletionStage()
                 .toCompletableFuture()
-                .orTimeout(60, TimeUnit.SECONDS)
+                .orTimeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .join();
     }
 
@@ -124,7 +124,7 @@ final class SecuredClusterIT {
                     .reduce((one, other) -> one.pid() > other.pid() ? one : other)
                     .orElseThrow();
             node.destroyForcibly();
-            node.onExit().get(30, TimeUnit.SECONDS);
+            node.onExit().get(HANG_SECONDS, TimeUnit.SECONDS);
             assertSucceeds(ready, "bench", "write", "--stream", "s/t", "--seconds", "1");
             assertSucceeds(ready, "bench", "read", "--stream", "s/t");
 
@@ -225,7 +225,7 @@ final class SecuredClusterIT {
                                 .toString()))
                 .setKeyCertOptions(
                         new PemKeyCertOptions().addCertPath(file.toString()).addKeyPath(file.toString()));
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        long deadline = System.nanoTime() + HANG_NANOS;
         Certificate presented;
         do {
             assertThat(deadline - System.nanoTime())
@@ -258,7 +258,7 @@ final class SecuredClusterIT {
             int http = Endpoint.parse(started.get(3).awaitReady().http()).port();
             assertThat(anonymousStatus(http, security)).isEqualTo(401);
 
-            long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
+            long deadline = System.nanoTime() + HANG_NANOS;
             while (readAuditEvents(ready)
                     .noneMatch(event -> event.getString("event").equals("login-refused")
                             && event.getString("server").equals("localhost"))) {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,7 +17,6 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import javax.net.ssl.SSLContext;
@@ -25,11 +25,9 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the initial setup and operation of a secured server. */
-@Timeout(300)
 @Tag("long")
 final class SecurityIT {
     @TempDir
@@ -95,7 +93,7 @@ final class SecurityIT {
                     .isEqualTo("granted READ on prn::/scope:plant/stream:raw to sensor\n");
             // The server reloads the accounts file periodically.
             Outcome read = runAs(ready, "sensor", sensorPassword, "read", "plant/raw");
-            long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+            long deadline = System.nanoTime() + HANG_NANOS;
             while (read.code() != 0 && System.nanoTime() < deadline) {
                 read = runAs(ready, "sensor", sensorPassword, "read", "plant/raw");
             }

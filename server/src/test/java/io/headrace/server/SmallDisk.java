@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
@@ -131,6 +132,6 @@ public final class SmallDisk implements AutoCloseable {
     private static boolean run(String... command) throws IOException {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         process.getInputStream().transferTo(OutputStream.nullOutputStream());
-        return process.onExit().orTimeout(30, TimeUnit.SECONDS).join().exitValue() == 0;
+        return process.onExit().orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join().exitValue() == 0;
     }
 }

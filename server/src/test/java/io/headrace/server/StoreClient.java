@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.node.Endpoint;
@@ -23,7 +24,6 @@ import java.util.UUID;
 
 /** A blocking segment store connection. Outgoing frames are buffered until {@link #flush} or the next read. */
 final class StoreClient implements AutoCloseable {
-    private static final int TIMEOUT_MILLIS = 60_000;
     private static final int BUFFER_BYTES = 256 << 10;
 
     private final Socket socket;
@@ -34,7 +34,7 @@ final class StoreClient implements AutoCloseable {
     StoreClient(String address) throws IOException {
         Endpoint store = Endpoint.parse(address);
         socket = new Socket(store.host(), store.port());
-        socket.setSoTimeout(TIMEOUT_MILLIS);
+        socket.setSoTimeout(HANG_MILLIS);
         socket.setTcpNoDelay(true);
         out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
         in = new DataInputStream(new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES));

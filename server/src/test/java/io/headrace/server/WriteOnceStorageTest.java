@@ -24,13 +24,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a standalone server whose chunks refer to retained journal files. Restarts empty the caches. */
-@Timeout(300)
 @Tag("long")
 @SuppressWarnings("NullAway.Init") // Each test calls start, with its own settings.
 final class WriteOnceStorageTest {

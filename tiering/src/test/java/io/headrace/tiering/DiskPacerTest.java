@@ -21,7 +21,6 @@ import java.util.TreeSet;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class DiskPacerTest {
@@ -95,7 +94,6 @@ class DiskPacerTest {
     }
 
     @Test
-    @Timeout(60)
     void releasesWindowAfterFailureAndInterruption() throws IOException {
         assertThatThrownBy(() -> pacer.run(SLICE, () -> {
                     throw new IOException("broken");
@@ -112,7 +110,6 @@ class DiskPacerTest {
     }
 
     @Test
-    @Timeout(60)
     void holdsBackStepWhileWindowIsFull() throws Exception {
         FutureTask<Done> second = new FutureTask<>(() -> {
             step(SLICE / 2, 0);

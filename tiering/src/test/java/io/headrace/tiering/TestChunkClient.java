@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -20,8 +22,6 @@ import org.jspecify.annotations.Nullable;
 public final class TestChunkClient {
     /** Options with a deadline long enough for a busy machine, for tests that do not exercise timeouts. */
     public static final StorageOptions LONG_TIMEOUT_OPTIONS = StorageOptions.DEFAULTS.withDeadlineMillis(240_000);
-
-    private static final long TIMEOUT_SECONDS = 300;
 
     private final ChunkStorage storage;
     private final TestLoop loop;
@@ -135,7 +135,7 @@ public final class TestChunkClient {
     /** Waits for a result, rethrowing a {@link StorageException} on failure. */
     public static <T> T await(CompletableFuture<T> result) {
         try {
-            return result.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            return result.get(HANG_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof StorageException failure) {
                 throw failure;

@@ -2,6 +2,7 @@
 package io.headrace.mirror;
 
 import static io.headrace.mirror.SimulatedStream.resultOf;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -126,11 +127,11 @@ final class MirrorSafetyTest {
 
     private Mirror.Progress firstPass() {
         run(mirror::start);
-        return progress.orTimeout(1, TimeUnit.MINUTES).join();
+        return progress.orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join();
     }
 
     private void run(Supplier<Future<Void>> operation) {
-        loop.completable(operation).timeout(1, TimeUnit.MINUTES).blockingAwait();
+        loop.completable(operation).timeout(HANG_SECONDS, TimeUnit.SECONDS).blockingAwait();
     }
 
     private List<String> callsSoFar() {

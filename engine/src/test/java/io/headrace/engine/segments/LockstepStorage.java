@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkStorage;
@@ -16,8 +18,6 @@ import java.util.concurrent.TimeUnit;
  * makes the task order deterministic regardless of disk speed.
  */
 final class LockstepStorage {
-    private static final long TIMEOUT_SECONDS = 120;
-
     private final BlockingQueue<Runnable> responses = new LinkedBlockingQueue<>();
     private final CallbackExecutor loop;
 
@@ -44,7 +44,7 @@ final class LockstepStorage {
                     Object result = method.invoke(delegate, arguments);
                     if (hasCallback) {
                         loop.execute(Objects.requireNonNull(
-                                responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS), method.getName()));
+                                responses.poll(HANG_SECONDS, TimeUnit.SECONDS), method.getName()));
                     }
                     return result;
                 }));

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.segment.impl.ServerTimeoutException;
@@ -10,7 +12,6 @@ import io.pravega.client.stream.StreamConfiguration;
 import io.pravega.client.stream.Transaction;
 import io.pravega.client.stream.TransactionalEventStreamWriter;
 import io.pravega.client.stream.TxnFailedException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -18,18 +19,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.Timeout;
 
 /** Runs against a server whose auto-scaling clock is accelerated 120 times. */
 @DisplayName("Auto-scaling across server crashes")
 class AutoScaleKillTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int PLAIN_KEYS = 14;
     private static final int TRANSACTION_KEYS = 2;
     private static final int EVENTS = 5;
 
     @Case(value = "AUT-08", durable = true)
-    @Timeout(value = 5, unit = TimeUnit.MINUTES)
     void preservesEventsWhenKilledDuringAutoScaling() throws Exception {
         try (HeadraceProcess server = Server.startHeadrace("auto-scale-kill", "--scaling-speedup", "120");
                 Client client = new Client(server)) {
@@ -69,14 +67,14 @@ class AutoScaleKillTest {
             }
             stop.set(true);
             for (Future<?> writer : writing) {
-                writer.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+                writer.get(HANG_SECONDS, TimeUnit.SECONDS);
             }
             long total = plain.acknowledged()
                     + committed.stream().mapToLong(AtomicLong::get).sum();
             awaitRead(order, total, reading);
             allRead.set(true);
             for (Future<?> reader : reading) {
-                reader.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+                reader.get(HANG_SECONDS, TimeUnit.SECONDS);
             }
             order.assertContains(plain);
             for (int i = 0; i < TRANSACTION_KEYS; i++) {
@@ -127,7 +125,7 @@ class AutoScaleKillTest {
     /** Waits for more than {@code previousSplits} split decisions, and returns while the last split is in progress. */
     private static void awaitSplit(HeadraceProcess server, Client client, int previousSplits)
             throws InterruptedException {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         String scaling = server.scalingStatus(client.scope(), "a");
         while (countSplits(scaling) <= previousSplits) {
             assertThat(System.nanoTime()).as(scaling).isLessThan(deadline);
@@ -143,7 +141,7 @@ class AutoScaleKillTest {
     }
 
     private static void awaitRead(KeyOrderVerifier order, long total, List<Future<?>> reading) throws Exception {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (order.count() < total) {
             assertThat(System.nanoTime())
                     .as("%s of %s events", order.count(), total)

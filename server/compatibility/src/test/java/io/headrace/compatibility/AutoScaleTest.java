@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
@@ -14,7 +17,6 @@ import io.pravega.client.stream.TransactionalEventStreamWriter;
 import io.pravega.client.stream.TxnFailedException;
 import io.pravega.client.stream.impl.StreamSegments;
 import io.pravega.common.hash.HashHelper;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -42,7 +44,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @DisplayName("Auto-scaling")
 class AutoScaleTest {
     private static final String PACE = "60";
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int KEYS = 16;
 
     private static @Nullable Server server;
@@ -100,10 +101,10 @@ class AutoScaleTest {
     }
 
     private void await(String stream, BooleanSupplier condition) throws InterruptedException {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("condition not met within " + TIMEOUT + "; " + scalingStatus(stream));
+                throw new AssertionError("condition not met within " + HANG_LIMIT + "; " + scalingStatus(stream));
             }
             TimeUnit.MILLISECONDS.sleep(50);
         }
@@ -130,7 +131,7 @@ class AutoScaleTest {
         /** Stops the workload and propagates any failure. */
         void stop() throws Exception {
             stop.set(true);
-            running.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            running.get(HANG_SECONDS, TimeUnit.SECONDS);
         }
     }
 

@@ -2,6 +2,7 @@
 package io.headrace.compatibility;
 
 import static io.headrace.compatibility.FailureAssertions.assertStatus;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,7 +28,7 @@ class ByteStreamTest {
         Future<byte[]> read = client.runAsync(() -> read(reader, 10));
         assertThatThrownBy(() -> read.get(300, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
         write(client, bytes(10));
-        assertThat(read.get(30, TimeUnit.SECONDS)).isEqualTo(bytes(10));
+        assertThat(read.get(HANG_SECONDS, TimeUnit.SECONDS)).isEqualTo(bytes(10));
     }
 
     @Tag(Server.CLUSTER)
@@ -103,7 +104,7 @@ class ByteStreamTest {
         assertThatThrownBy(() -> next.get(300, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
         writer.write(bytes(3));
         writer.flush();
-        assertThat(next.get(30, TimeUnit.SECONDS)).isEqualTo(3);
+        assertThat(next.get(HANG_SECONDS, TimeUnit.SECONDS)).isEqualTo(3);
     }
 
     @Case("BYT-07")

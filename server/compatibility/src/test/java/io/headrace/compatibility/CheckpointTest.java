@@ -5,6 +5,8 @@ import static io.headrace.compatibility.Client.assertNothingToRead;
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.Client.sizedEvent;
 import static io.headrace.compatibility.FailureAssertions.awaitFailure;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -42,7 +44,7 @@ class CheckpointTest {
         assertThat(read.getCheckpointName()).isEqualTo("c");
         assertThat(read.getEvent()).isNull();
         assertThat(next(reader)).isEqualTo("3");
-        Checkpoint checkpoint = future.get(30, TimeUnit.SECONDS);
+        Checkpoint checkpoint = future.get(HANG_SECONDS, TimeUnit.SECONDS);
         assertThat(checkpoint.getName()).isEqualTo("c");
 
         group.resetReaderGroup(configStartingAt(client, checkpoint));
@@ -60,7 +62,7 @@ class CheckpointTest {
         CompletableFuture<Checkpoint> future = group.initiateCheckpoint("c");
         assertThat(reader.readNextEvent(10_000).isCheckpoint()).isTrue();
         assertThat(next(reader)).isEqualTo("2");
-        Checkpoint checkpoint = future.get(60, TimeUnit.SECONDS);
+        Checkpoint checkpoint = future.get(HANG_SECONDS, TimeUnit.SECONDS);
         group.resetReaderGroup(configStartingAt(client, checkpoint));
         assertThat(next(client.reader("r2", "g"))).isEqualTo("2");
     }
@@ -75,7 +77,7 @@ class CheckpointTest {
         CompletableFuture<Checkpoint> checkpoint = group.initiateCheckpoint("c", client.executor());
         assertThat(reader.readNextEvent(10_000).isCheckpoint()).isTrue();
         assertThat(next(reader)).isEqualTo("2");
-        assertThat(checkpoint.get(30, TimeUnit.SECONDS)).isNotNull();
+        assertThat(checkpoint.get(HANG_SECONDS, TimeUnit.SECONDS)).isNotNull();
 
         CompletableFuture<Map<Stream, StreamCut>> silent = group.generateStreamCuts(client.executor());
         EventRead<String> read = reader.readNextEvent(10_000);
@@ -154,7 +156,7 @@ class CheckpointTest {
         assertThat(checkpoint).isNotDone();
         assertThat(idle.readNextEvent(10_000).getCheckpointName()).isEqualTo("c");
         assertNothingToRead(idle);
-        assertThat(checkpoint.get(30, TimeUnit.SECONDS).getName()).isEqualTo("c");
+        assertThat(checkpoint.get(HANG_SECONDS, TimeUnit.SECONDS).getName()).isEqualTo("c");
     }
 
     @Case("CKP-09")
@@ -215,7 +217,7 @@ class CheckpointTest {
     }
 
     private static void awaitCheckpoint(EventStreamReader<String> reader) {
-        long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (!reader.readNextEvent(100).isCheckpoint()) {
             assertThat(System.nanoTime())
                     .as("waiting for an automatic checkpoint")

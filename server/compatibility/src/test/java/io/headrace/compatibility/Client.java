@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
@@ -63,9 +66,6 @@ import org.jspecify.annotations.Nullable;
  * opened through it, in reverse order.
  */
 final class Client implements AutoCloseable {
-    /** Timeout for reading an event that is known to exist. */
-    static final Duration TIMEOUT = Duration.ofSeconds(30);
-
     static final UTF8StringSerializer STRINGS = new UTF8StringSerializer();
 
     private static final AtomicInteger COUNTER = new AtomicInteger();
@@ -368,14 +368,14 @@ final class Client implements AutoCloseable {
     }
 
     static EventRead<String> nextRead(EventStreamReader<String> reader) {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (System.nanoTime() < deadline) {
             EventRead<String> read = reader.readNextEvent(1000);
             if (read.getEvent() != null) {
                 return read;
             }
         }
-        return fail("no event received within " + TIMEOUT);
+        return fail("no event received within " + HANG_LIMIT);
     }
 
     static List<String> next(EventStreamReader<String> reader, int count) {
@@ -405,7 +405,7 @@ final class Client implements AutoCloseable {
      * operations only while polled.
      */
     static <T> T pollUntilDone(EventStreamReader<String> reader, CompletableFuture<T> future) throws Exception {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (!future.isDone() && System.nanoTime() < deadline) {
             assertNothingToRead(reader);
         }
@@ -417,7 +417,7 @@ final class Client implements AutoCloseable {
      * reader advances only past segments that it has fully read.
      */
     static List<String> readToEnd(EventStreamReader<String> reader) {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         List<String> events = new ArrayList<>();
         EventRead<String> read = reader.readNextEvent(100);
         while (read.getEvent() != null || !isAtEnd(read.getPosition())) {
@@ -445,7 +445,7 @@ final class Client implements AutoCloseable {
         assertThat(read.isCheckpoint()).isTrue();
         assertThat(read.getCheckpointName()).isEqualTo(name);
         assertThat(reader.readNextEvent(100).getEvent()).isNull();
-        return checkpoint.orTimeout(30, TimeUnit.SECONDS).join();
+        return checkpoint.orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join();
     }
 
     /** Reads the streams with a new single-reader group, expecting exactly {@code count} events. */

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
+
 import io.pravega.client.ClientConfig;
 import io.pravega.client.EventStreamClientFactory;
 import io.pravega.client.admin.ReaderGroupManager;
@@ -34,7 +36,6 @@ import java.util.UUID;
 final class ClientDriver {
     private static final int RETRIES = 600;
     private static final int BACKOFF_MILLIS = 1_000;
-    private static final long READ_TIMEOUT_MILLIS = 300_000;
 
     private final ClientConfig config;
     private final PrintStream responses;
@@ -108,7 +109,7 @@ final class ClientDriver {
             for (int i = 0; i < count; i++) {
                 responses.println("event "
                         + Objects.requireNonNull(
-                                reader.readNextEvent(READ_TIMEOUT_MILLIS).getEvent(), "no event arrived"));
+                                reader.readNextEvent(HANG_MILLIS).getEvent(), "no event arrived"));
             }
         }
     }

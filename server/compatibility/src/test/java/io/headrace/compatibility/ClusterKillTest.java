@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
@@ -20,7 +22,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Kills each cluster node once under load from the Pravega client. */
 @DisplayName("Cluster failover")
@@ -31,7 +32,6 @@ class ClusterKillTest {
     private static final int PARTS = 3;
 
     @Test
-    @Timeout(value = 6, unit = TimeUnit.MINUTES)
     void failsOverWhenNodesAreKilled() throws Exception {
         assumeThat(Server.isHeadrace()).isTrue();
         try (ClusterProcesses cluster = Server.startCluster("cluster");
@@ -63,12 +63,12 @@ class ClusterKillTest {
                 awaitProgress(writer, writing, commits, committing);
             }
             stop.set(true);
-            writing.get(2, TimeUnit.MINUTES);
-            committing.get(2, TimeUnit.MINUTES);
+            writing.get(HANG_SECONDS, TimeUnit.SECONDS);
+            committing.get(HANG_SECONDS, TimeUnit.SECONDS);
             awaitRead(order, writer, reading);
             allRead.set(true);
             for (Future<?> reader : reading) {
-                reader.get(2, TimeUnit.MINUTES);
+                reader.get(HANG_SECONDS, TimeUnit.SECONDS);
             }
             order.assertComplete(writer);
             assertTransactions(client, committed);
@@ -121,7 +121,7 @@ class ClusterKillTest {
     }
 
     private static void awaitRead(KeyOrderVerifier order, KeyWriter writer, List<Future<?>> reading) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (order.count() < writer.acknowledged()) {
             assertThat(System.nanoTime()).as("%s events read", order.count()).isLessThan(deadline);
             for (Future<?> reader : reading) {
@@ -139,7 +139,7 @@ class ClusterKillTest {
         EventStreamReader<String> reader = client.reader("r3", "h");
         Set<String> parts = new TreeSet<>();
         Set<Integer> numbers = new TreeSet<>();
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        long deadline = System.nanoTime() + HANG_NANOS;
         String event = Client.next(reader);
         while (event != null || !(numbers.containsAll(committed) && parts.size() == PARTS * numbers.size())) {
             assertThat(System.nanoTime()).as("parts %s of %s", parts, committed).isLessThan(deadline);

@@ -5,6 +5,8 @@ import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.FailureAssertions.assertStatus;
 import static io.headrace.compatibility.FailureAssertions.awaitFailure;
 import static io.headrace.compatibility.SegmentIds.id;
+import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -98,16 +100,16 @@ class ConnectionTest {
             CompletableFuture<Boolean> scaled = SegmentIds.startScale(client, "a", List.of(0L), 0.0, 0.5, 1.0);
             server.kill();
             server.restart();
-            assertThat(created.get(60, TimeUnit.SECONDS)).isNotNull();
+            assertThat(created.get(HANG_SECONDS, TimeUnit.SECONDS)).isNotNull();
             assertThat(SegmentIds.current(client, "b")).hasSize(20);
-            assertThat(scaled.get(60, TimeUnit.SECONDS)).isNotNull();
+            assertThat(scaled.get(HANG_SECONDS, TimeUnit.SECONDS)).isNotNull();
             SegmentIds.awaitCurrent(client, "a", Set.of(id(1, 1), id(2, 1)));
 
             assertThat(transaction.checkStatus()).isEqualTo(Transaction.Status.OPEN);
             Future<?> committed = client.runAsync(() -> transaction.commit());
             server.kill();
             server.restart();
-            committed.get(60, TimeUnit.SECONDS);
+            committed.get(HANG_SECONDS, TimeUnit.SECONDS);
             client.createCheckpointedGroup("g", "a");
             assertThat(next(client.reader("r", "g"))).isEqualTo("inside");
         }
@@ -138,7 +140,7 @@ class ConnectionTest {
             assertThat(created).isNotDone();
             server.resume();
             // The result may be true or false, because an attempt that timed out may have created the stream.
-            assertThat(created.get(60, TimeUnit.SECONDS)).isNotNull();
+            assertThat(created.get(HANG_SECONDS, TimeUnit.SECONDS)).isNotNull();
             assertThat(SegmentIds.current(client, "b")).hasSize(3);
         }
     }
@@ -158,7 +160,7 @@ class ConnectionTest {
     @Case("CON-09")
     void acknowledgesPingsOnIdleConnection(Client client) throws IOException {
         try (Socket socket = new Socket(client.uri().getHost(), client.uri().getPort())) {
-            socket.setSoTimeout((int) Client.TIMEOUT.toMillis());
+            socket.setSoTimeout(HANG_MILLIS);
             DataOutputStream out = new DataOutputStream(socket.getOutputStream());
             DataInputStream in = new DataInputStream(socket.getInputStream());
             out.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));

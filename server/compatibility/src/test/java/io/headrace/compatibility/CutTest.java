@@ -7,6 +7,7 @@ import static io.headrace.compatibility.Client.pollUntilDone;
 import static io.headrace.compatibility.Client.sizedEvent;
 import static io.headrace.compatibility.SegmentIds.cut;
 import static io.headrace.compatibility.SegmentIds.id;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -240,7 +241,7 @@ class CutTest {
         CompletableFuture<Checkpoint> passed = group.initiateCheckpoint(checkpoint, client.executor());
         assertThat(reader.readNextEvent(10_000).isCheckpoint()).isTrue();
         String event = reader.readNextEvent(0).getEvent();
-        assertThat(passed.orTimeout(30, TimeUnit.SECONDS).join()).isNotNull();
+        assertThat(passed.orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join()).isNotNull();
         return event == null ? List.of() : List.of(event);
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.fail;
@@ -34,7 +35,7 @@ final class FailureAssertions {
     /** Asserts that the future fails, and returns the cause. */
     static Throwable awaitFailure(CompletableFuture<?> future) {
         try {
-            Object value = future.get(60, TimeUnit.SECONDS);
+            Object value = future.get(HANG_SECONDS, TimeUnit.SECONDS);
             return fail("expected a failure, got " + value);
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();

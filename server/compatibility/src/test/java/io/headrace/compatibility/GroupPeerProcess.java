@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,8 +16,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs the reactive client program {@code GroupPeer.java} in a child process and sends it commands. */
 final class GroupPeerProcess implements AutoCloseable {
-    private static final long TIMEOUT_SECONDS = 90;
-
     /** An event read by the peer, with its hex-encoded pointer and position. */
     record ReceivedEvent(String value, String pointer, String position) {}
 
@@ -63,7 +64,7 @@ final class GroupPeerProcess implements AutoCloseable {
 
     /** Waits until the peer has read {@code count} events. */
     synchronized void awaitValues(int count) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (events.size() < count) {
             long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
             if (left <= 0) {
@@ -125,7 +126,7 @@ final class GroupPeerProcess implements AutoCloseable {
 
     private static String next(LinkedBlockingQueue<String> lines) {
         try {
-            String line = lines.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            String line = lines.poll(HANG_SECONDS, TimeUnit.SECONDS);
             if (line == null) {
                 throw new AssertionError("timed out waiting for peer output");
             }

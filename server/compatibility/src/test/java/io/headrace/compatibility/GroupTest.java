@@ -5,6 +5,7 @@ import static io.headrace.compatibility.Client.assertNothingToRead;
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.Client.nextRead;
 import static io.headrace.compatibility.Client.sizedEvent;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -188,7 +189,7 @@ class GroupTest {
         EventRead<String> read = first.readNextEvent(10_000);
         assertThat(read.isCheckpoint()).isTrue();
         assertThat(next(first, 2)).containsExactly("2", "3");
-        assertThat(checkpoint.get(30, TimeUnit.SECONDS)).isNotNull();
+        assertThat(checkpoint.get(HANG_SECONDS, TimeUnit.SECONDS)).isNotNull();
         group.readerOffline("r1", null);
         assertThat(next(client.reader("r2", "g"), 2)).containsExactly("2", "3");
     }
@@ -203,7 +204,7 @@ class GroupTest {
         CompletableFuture<?> checkpoint = group.initiateCheckpoint("c", client.executor());
         assertThat(first.readNextEvent(10_000).isCheckpoint()).isTrue();
         assertThat(next(first)).isEqualTo("2");
-        assertThat(checkpoint.get(30, TimeUnit.SECONDS)).isNotNull();
+        assertThat(checkpoint.get(HANG_SECONDS, TimeUnit.SECONDS)).isNotNull();
         CompletableFuture<Map<Stream, StreamCut>> cuts = group.generateStreamCuts(client.executor());
         assertThat(next(first)).isEqualTo("3");
         assertThat(Client.pollUntilDone(first, cuts)).hasSize(1);
@@ -276,11 +277,11 @@ class GroupTest {
         group.getSegmentNotifier(client.executor())
                 .registerListener(n -> notified.add(n.getNumOfReaders() + "/" + n.getNumOfSegments()));
         assertThat(next(reader, 2)).containsExactly("1", "2");
-        assertThat(notified.poll(30, TimeUnit.SECONDS)).isEqualTo("1/1");
+        assertThat(notified.poll(HANG_SECONDS, TimeUnit.SECONDS)).isEqualTo("1/1");
         assertThat(SegmentIds.scale(client, "a", List.of(0L), 0.0, 0.5, 1.0)).isTrue();
         client.write("a", "3");
         assertThat(next(reader)).isEqualTo("3");
-        assertThat(notified.poll(30, TimeUnit.SECONDS)).isEqualTo("1/2");
+        assertThat(notified.poll(HANG_SECONDS, TimeUnit.SECONDS)).isEqualTo("1/2");
     }
 
     @Case({"RGP-21", "RGP-22", "RGP-24"})
@@ -294,7 +295,7 @@ class GroupTest {
         CompletableFuture<?> checkpoint = group.initiateCheckpoint("c", client.executor());
         assertThat(reader.readNextEvent(10_000).isCheckpoint()).isTrue();
         assertNothingToRead(reader);
-        assertThat(checkpoint.get(30, TimeUnit.SECONDS)).isNotNull();
+        assertThat(checkpoint.get(HANG_SECONDS, TimeUnit.SECONDS)).isNotNull();
         assertThat(group.getMetrics().unreadBytes()).isZero();
         client.write("a", sizedEvent("3", 30));
         assertThat(group.getMetrics().unreadBytes()).isEqualTo(30);
@@ -322,7 +323,7 @@ class GroupTest {
         CompletableFuture<?> checkpoint = group.initiateCheckpoint("c", client.executor());
         assertThat(reader.readNextEvent(10_000).isCheckpoint()).isTrue();
         assertNothingToRead(reader);
-        assertThat(checkpoint.get(30, TimeUnit.SECONDS)).isNotNull();
+        assertThat(checkpoint.get(HANG_SECONDS, TimeUnit.SECONDS)).isNotNull();
         client.write("a", sizedEvent("3", 30), sizedEvent("4", 30));
         assertThat(group.getMetrics().unreadBytes()).isEqualTo(30);
     }

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
+
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.RestartableServer;
 import io.headrace.testkit.process.ServerProcess;
@@ -10,7 +12,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -87,9 +88,8 @@ final class HeadraceProcess implements Server {
     }
 
     private String get(String path) {
-        HttpRequest request = HttpRequest.newBuilder(http().resolve(path))
-                .timeout(Duration.ofSeconds(30))
-                .build();
+        HttpRequest request =
+                HttpRequest.newBuilder(http().resolve(path)).timeout(HANG_LIMIT).build();
         try {
             return HttpClient.newHttpClient()
                     .send(request, HttpResponse.BodyHandlers.ofString())

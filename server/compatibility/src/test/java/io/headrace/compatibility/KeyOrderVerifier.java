@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.stream.EventStreamReader;
 import java.util.Arrays;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
@@ -24,7 +24,7 @@ final class KeyOrderVerifier {
 
     /** Reads until the combined count of all readers reaches {@code total}. */
     void read(EventStreamReader<String> reader, long total) {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(4);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (count.get() < total) {
             assertThat(System.nanoTime()).as("%s of %s events", count, total).isLessThan(deadline);
             String event = reader.readNextEvent(500).getEvent();

@@ -4,6 +4,7 @@ package io.headrace.compatibility;
 import static io.headrace.compatibility.FailureAssertions.assertStatus;
 import static io.headrace.compatibility.FailureAssertions.awaitFailure;
 import static io.headrace.compatibility.FailureAssertions.failOnReturn;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -94,7 +95,7 @@ class KeyValueTableTest {
 
     private static <T> T get(CompletableFuture<T> future) {
         try {
-            return future.get(60, TimeUnit.SECONDS);
+            return future.get(HANG_SECONDS, TimeUnit.SECONDS);
         } catch (Exception e) {
             throw new AssertionError("table operation failed", e);
         }

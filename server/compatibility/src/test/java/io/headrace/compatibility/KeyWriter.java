@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.stream.EventStreamWriter;
@@ -63,7 +64,7 @@ final class KeyWriter {
 
     /** Waits until {@code count} events are acknowledged; fails as soon as the writing task does. */
     void awaitAcknowledged(long count, Future<?> writing) throws InterruptedException, ExecutionException {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (acknowledged.get() < count) {
             assertThat(System.nanoTime()).as("waiting for acknowledgements").isLessThan(deadline);
             try {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
@@ -13,7 +14,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Kills the server under full write load, after it has started reusing log files. */
 @DisplayName("Crash under load")
@@ -23,10 +23,8 @@ class KilledUnderLoadTest {
     private static final int EVENTS_BEFORE_KILL = 3_000;
     private static final int EVENT_BYTES = 100_000;
     private static final int MAX_IN_FLIGHT = 100;
-    private static final int ACK_TIMEOUT_SECONDS = 300;
 
     @Test
-    @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void storesEachEventExactlyOnce() throws Exception {
         assumeThat(Server.isHeadrace()).as("requires a durable server").isTrue();
         try (HeadraceProcess server = Server.startHeadrace("killed-under-load");
@@ -68,6 +66,6 @@ class KilledUnderLoadTest {
     }
 
     private static void await(CompletableFuture<Void> write) throws Exception {
-        write.get(ACK_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        write.get(HANG_SECONDS, TimeUnit.SECONDS);
     }
 }

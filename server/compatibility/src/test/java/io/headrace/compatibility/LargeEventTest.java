@@ -4,6 +4,8 @@ package io.headrace.compatibility;
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.FailureAssertions.awaitFailure;
 import static io.headrace.compatibility.SegmentIds.id;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -59,7 +61,7 @@ class LargeEventTest {
             long stored = server.storedBytes();
             Future<?> writing =
                     client.runAsync(() -> writer.writeEvent("k", event).join());
-            long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
+            long deadline = System.nanoTime() + HANG_NANOS;
             while (server.storedBytes() < stored + 8 * MEBIBYTE) {
                 assertThat(System.nanoTime())
                         .as("waiting for data to reach the server")
@@ -68,7 +70,7 @@ class LargeEventTest {
             assertThat(writing).isNotDone();
             server.kill();
             server.restart();
-            writing.get(60, TimeUnit.SECONDS);
+            writing.get(HANG_SECONDS, TimeUnit.SECONDS);
             writer.writeEvent("k", "after").join();
             assertEventsEqual(client.readAll(3, "a"), List.of("before", event, "after"));
         }
@@ -92,7 +94,7 @@ class LargeEventTest {
         String event = largeEvent("1", 64);
         Future<?> writing = client.runAsync(() -> writer.writeEvent("k", event).join());
         SegmentIds.scaleQuickly(client, "a", List.of(0L), Set.of(id(1, 1), id(2, 1)), 0.0, 0.5, 1.0);
-        writing.get(60, TimeUnit.SECONDS);
+        writing.get(HANG_SECONDS, TimeUnit.SECONDS);
         writer.writeEvent("k", "after").join();
         client.createCheckpointedGroup("g", "a");
         assertEventsEqual(next(client.reader("r", "g"), 3), List.of("before", event, "after"));

@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -41,8 +44,8 @@ class LoadTest {
             writer.write(i % keys);
         }
         writer.flush();
-        first.get(5, TimeUnit.MINUTES);
-        second.get(5, TimeUnit.MINUTES);
+        first.get(HANG_SECONDS, TimeUnit.SECONDS);
+        second.get(HANG_SECONDS, TimeUnit.SECONDS);
         order.assertComplete(writer);
     }
 
@@ -122,7 +125,7 @@ class LoadTest {
             }));
         }
         for (Future<?> task : writing) {
-            task.get(3, TimeUnit.MINUTES);
+            task.get(HANG_SECONDS, TimeUnit.SECONDS);
         }
         // A failed reader keeps its segments and stalls the others, so its error must be reported first.
         eventually(() -> readers.stream().anyMatch(Future::isDone));
@@ -130,7 +133,7 @@ class LoadTest {
             task.get();
         }
         for (Future<?> task : readers) {
-            task.get(3, TimeUnit.MINUTES);
+            task.get(HANG_SECONDS, TimeUnit.SECONDS);
         }
         writers.forEach(order::assertContains);
         assertThat(order.count()).isEqualTo(events);
@@ -158,7 +161,7 @@ class LoadTest {
             }
             writer.awaitAcknowledged(writer.acknowledged() + 20_000, writing);
             stop.set(true);
-            writing.get(2, TimeUnit.MINUTES);
+            writing.get(HANG_SECONDS, TimeUnit.SECONDS);
             client.createGroup("g", "a");
             KeyOrderVerifier order = new KeyOrderVerifier(keys);
             order.read(client.reader("r", "g"), writer.acknowledged());
@@ -190,7 +193,7 @@ class LoadTest {
             awaitSize(committed, committed.size() + 100);
             stop.set(true);
             for (Future<?> task : writing) {
-                task.get(2, TimeUnit.MINUTES);
+                task.get(HANG_SECONDS, TimeUnit.SECONDS);
             }
             assertThat(client.readAll(committed.size(), "a")).containsExactlyInAnyOrderElementsOf(committed);
         }
@@ -213,7 +216,7 @@ class LoadTest {
     }
 
     private static void awaitSize(Set<String> set, int size) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (set.size() < size) {
             assertThat(System.nanoTime())
                     .as("%s of %s events committed", set.size(), size)
@@ -223,13 +226,13 @@ class LoadTest {
     }
 
     private static byte[] nextBytes(EventStreamReader<byte[]> reader) {
-        long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (System.nanoTime() < deadline) {
             EventRead<byte[]> read = reader.readNextEvent(1000);
             if (read.getEvent() != null) {
                 return read.getEvent();
             }
         }
-        throw new AssertionError("no event received within " + Client.TIMEOUT);
+        throw new AssertionError("no event received within " + HANG_LIMIT);
     }
 }

@@ -2,6 +2,8 @@
 package io.headrace.compatibility;
 
 import static io.headrace.compatibility.Client.next;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,7 +25,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Tests live migration of Pravega client applications to Headrace. */
@@ -36,7 +37,6 @@ class MigrationTest {
 
     /** Uses a real Pravega server, which binds all addresses and therefore needs a separate network namespace. */
     @Test
-    @Timeout(value = 15, unit = TimeUnit.MINUTES)
     @Tag("soak")
     @EnabledIfSystemProperty(named = "compat.isolated", matches = "true", disabledReason = "run .ci/soak migration")
     void migratesFromPravega() throws Exception {
@@ -44,13 +44,11 @@ class MigrationTest {
     }
 
     @Test
-    @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void migratesFromHeadrace() throws Exception {
         migrate(Server.startHeadrace("move-source"), 2);
     }
 
     @Test
-    @Timeout(value = 10, unit = TimeUnit.MINUTES)
     @Tag("soak")
     void migratesFromStandaloneToCluster() throws Exception {
         migrate(Server.startHeadrace("move-single"), Server.startLocalCluster("move-cluster"), 3);
@@ -108,8 +106,8 @@ class MigrationTest {
                             SegmentIds.cut(sourceClient, "shortened", Map.of(0L, FOURTH_EVENT_OFFSET)));
             StreamCut savedCut = requireNonNull(group.getStreamCuts().get(sourceClient.scopedStream("a")));
             running.set(false);
-            writing.get(1, TimeUnit.MINUTES);
-            reading.get(1, TimeUnit.MINUTES);
+            writing.get(HANG_SECONDS, TimeUnit.SECONDS);
+            reading.get(HANG_SECONDS, TimeUnit.SECONDS);
             reader.close();
             Map<Long, String> eventsAfterCut = firstEvents(sourceClient, savedCut);
             assertThat(MirrorProcess.run("release", from, to, sourceClient.scope()))
@@ -134,7 +132,6 @@ class MigrationTest {
     }
 
     @Test
-    @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void releasesTargetAfterSourceIsLost() throws Exception {
         try (HeadraceProcess from = Server.startHeadrace("lost-source");
                 HeadraceProcess to = Server.startHeadrace("lost-target");
@@ -193,7 +190,7 @@ class MigrationTest {
             committed.add(event);
         }
         transaction.commit();
-        long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (transaction.checkStatus() != Transaction.Status.COMMITTED) {
             assertThat(System.nanoTime()).isLessThan(deadline);
         }

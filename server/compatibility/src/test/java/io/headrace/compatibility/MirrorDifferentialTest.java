@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.Unpooled;
@@ -22,7 +23,6 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * both copies with the source. Each seed has its own scope. To repeat one, set {@code compat.seed}.
  */
 @DisplayName("Mirror and backup")
-@Timeout(value = 15, unit = TimeUnit.MINUTES)
 class MirrorDifferentialTest {
     private static final long FIRST_SEED = Long.getLong("compat.seed", 1);
 
@@ -118,7 +117,7 @@ class MirrorDifferentialTest {
             archive.resolve("data").register(watcher, StandardWatchEventKinds.ENTRY_CREATE);
             MirrorProcess backup = new MirrorProcess(source.controller(), archive.toUri(), selection);
             try (backup) {
-                assertThat(watcher.poll(2, TimeUnit.MINUTES)).isNotNull();
+                assertThat(watcher.poll(HANG_SECONDS, TimeUnit.SECONDS)).isNotNull();
             }
         }
     }

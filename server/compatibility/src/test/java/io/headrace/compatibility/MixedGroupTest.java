@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
@@ -43,7 +45,7 @@ class MixedGroupTest {
         }
 
         void pollUntil(@Nullable WebSocketGroupMember member, BooleanSupplier condition) {
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
+            long deadline = System.nanoTime() + HANG_NANOS;
             while (!condition.getAsBoolean()) {
                 assertThat(System.nanoTime())
                         .as("waiting for the condition, %s events read", count())
@@ -101,7 +103,7 @@ class MixedGroupTest {
         assertThat(SegmentIds.scale(client, STREAM, List.of(0L, 1L, 2L), 0.0, 0.1, 0.2, 0.3, 0.4, 0.5))
                 .isTrue();
         poller.pollUntil(first, () -> poller.count() == 400);
-        writing.get(60, TimeUnit.SECONDS);
+        writing.get(HANG_SECONDS, TimeUnit.SECONDS);
         poller.pollUntil(first, () -> ReactiveGroupTest.segmentsByName(group).getOrDefault("socket", 0) > 0);
 
         // Drop the connection with unacknowledged events, then reconnect.
@@ -109,7 +111,7 @@ class MixedGroupTest {
         poller.dropConnection(first);
         WebSocketGroupMember second = WebSocketGroupMember.join(client, "g", "socket");
         poller.pollUntil(second, () -> poller.count() == 600);
-        writing.get(60, TimeUnit.SECONDS);
+        writing.get(HANG_SECONDS, TimeUnit.SECONDS);
         ReactiveGroupTest.assertReadOnceInOrder(600, pravegaEvents, reactive.values(), acknowledged);
 
         // Drop the connection again, this time permanently.
@@ -117,7 +119,7 @@ class MixedGroupTest {
         writing = client.runAsync(() -> ReactiveGroupTest.write(writer, 600, 100));
         poller.dropConnection(second);
         poller.pollUntil(null, () -> poller.count() == 700);
-        writing.get(60, TimeUnit.SECONDS);
+        writing.get(HANG_SECONDS, TimeUnit.SECONDS);
         ReactiveGroupTest.assertReadOnceInOrder(700, pravegaEvents, reactive.values(), acknowledged);
         assertThat(ReactiveGroupTest.segmentsByName(group)).containsOnlyKeys("published", "reactive");
     }

@@ -4,6 +4,8 @@ package io.headrace.compatibility;
 import static io.headrace.compatibility.Client.assertNothingToRead;
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.SegmentIds.id;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.stream.EventStreamReader;
@@ -50,8 +52,8 @@ class OrderTest {
         scaleWhileWriting(
                 client, writer, writing, List.of(id(2, 1)), Set.of(id(4, 2), id(5, 3), id(6, 3)), 0.0, 0.1, 0.2);
         stop.set(true);
-        writing.get(30, TimeUnit.SECONDS);
-        reading.get(30, TimeUnit.SECONDS);
+        writing.get(HANG_SECONDS, TimeUnit.SECONDS);
+        reading.get(HANG_SECONDS, TimeUnit.SECONDS);
         second.close();
         order.read(reader, writer.acknowledged());
         order.assertComplete(writer);
@@ -68,7 +70,7 @@ class OrderTest {
         EventStreamReader<String> first = client.reader("r1", "g");
         order.read(first, 100);
         EventStreamReader<String> second = client.reader("r2", "g");
-        long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (!group.getReaderSegmentDistribution()
                 .getReaderSegmentDistribution()
                 .equals(Map.of("r1", 1, "r2", 1))) {
@@ -82,7 +84,7 @@ class OrderTest {
         writer.flush();
         Future<?> reading = client.runAsync(() -> order.read(second, writer.acknowledged()));
         order.read(first, writer.acknowledged());
-        reading.get(30, TimeUnit.SECONDS);
+        reading.get(HANG_SECONDS, TimeUnit.SECONDS);
         order.assertComplete(writer);
     }
 
@@ -155,7 +157,7 @@ class OrderTest {
             assertThat(reader.readNextEvent(10_000).getCheckpointName()).isEqualTo(name);
             readOnce(reader, 0, read);
         }
-        assertThat(checkpoint.orTimeout(30, TimeUnit.SECONDS).join()).isNotNull();
+        assertThat(checkpoint.orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join()).isNotNull();
     }
 
     private static void scaleWhileWriting(

@@ -3,6 +3,7 @@ package io.headrace.compatibility;
 
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.FailureAssertions.assertStatus;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -398,7 +399,7 @@ class PermissionsTest extends SecuredServerTestBase {
             long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
             assertThatThrownBy(() -> {
                         while (System.nanoTime() < end) {
-                            writer.writeEvent("k", "b").get(2, TimeUnit.MINUTES);
+                            writer.writeEvent("k", "b").get(HANG_SECONDS, TimeUnit.SECONDS);
                         }
                     })
                     .isNotInstanceOf(TimeoutException.class);

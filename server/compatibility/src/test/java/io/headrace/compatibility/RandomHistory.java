@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.Unpooled;
@@ -452,7 +453,7 @@ final class RandomHistory {
     }
 
     private static void await(String subject, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + Client.TIMEOUT.multipliedBy(3).toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (!condition.getAsBoolean()) {
             assertThat(System.nanoTime()).as("waiting for %s", subject).isLessThan(deadline);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));

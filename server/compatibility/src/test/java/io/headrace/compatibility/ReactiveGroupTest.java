@@ -2,6 +2,8 @@
 package io.headrace.compatibility;
 
 import static io.headrace.compatibility.Client.next;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.state.Revision;
@@ -91,7 +93,7 @@ class ReactiveGroupTest {
         CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> write(client, 400, 200));
         readUntil(reader, read, () -> peer.values().size() > before);
         peer.kill();
-        writing.get(60, TimeUnit.SECONDS);
+        writing.get(HANG_SECONDS, TimeUnit.SECONDS);
         List<GroupPeerProcess.ReceivedEvent> all = peer.events();
         String reactive = group.getOnlineReaders().stream()
                 .filter(id -> id.startsWith("reactive~"))
@@ -235,7 +237,7 @@ class ReactiveGroupTest {
 
     /** Polls the Pravega reader continuously, as an application would, until the condition holds. */
     private static void readUntil(EventStreamReader<String> reader, List<String> read, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (!condition.getAsBoolean()) {
             assertThat(System.nanoTime())
                     .as("waiting for the condition, %s events read by the Pravega reader", read.size())

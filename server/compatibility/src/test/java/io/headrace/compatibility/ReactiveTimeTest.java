@@ -1,13 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.stream.EventStreamReader;
 import io.pravega.client.stream.EventStreamWriter;
 import io.pravega.client.stream.ReaderGroupConfig;
 import io.pravega.client.stream.TimeWindow;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -22,7 +23,6 @@ import org.junit.jupiter.api.Test;
  */
 @DisplayName("Reactive client interoperability: time windows")
 class ReactiveTimeTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int EVENTS = 60;
 
     /** An event's timestamp and the time window reported after reading it. */
@@ -57,7 +57,7 @@ class ReactiveTimeTest {
         EventStreamReader<String> reader = client.reader("r", "g");
         Future<List<String[]>> writing = client.runAsync(() -> PeerProcess.run(client, "write-times", "a", EVENTS));
         List<WindowSample> samples = new ArrayList<>();
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (samples.size() < EVENTS) {
             String event = reader.readNextEvent(100).getEvent();
             if (event != null) {
@@ -68,7 +68,7 @@ class ReactiveTimeTest {
             }
             assertThat(System.nanoTime()).as("observed windows: %s", samples).isLessThan(deadline);
         }
-        writing.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        writing.get(HANG_SECONDS, TimeUnit.SECONDS);
         assertValidWindows(samples);
         assertThat(samples).anyMatch(sample -> sample.lower != null);
     }

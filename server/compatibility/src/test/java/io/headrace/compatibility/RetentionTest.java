@@ -6,6 +6,7 @@ import static io.headrace.compatibility.Client.sizedEvent;
 import static io.headrace.compatibility.FailureAssertions.awaitFailure;
 import static io.headrace.compatibility.SegmentIds.cut;
 import static io.headrace.compatibility.SegmentIds.id;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -41,7 +42,6 @@ import org.junit.jupiter.api.Test;
 /** Requires a server with a retention period of about one second. */
 @DisplayName("Retention")
 class RetentionTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final Map<Long, Long> INITIAL_HEAD = Map.of(0L, 0L);
 
     @BeforeAll
@@ -347,7 +347,7 @@ class RetentionTest {
 
     private static Map<Long, Long> awaitHead(Client client, String stream, Predicate<Map<Long, Long>> condition)
             throws InterruptedException {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         Map<Long, Long> head = head(client, stream);
         while (!condition.test(head)) {
             assertThat(System.nanoTime())
@@ -405,7 +405,7 @@ class RetentionTest {
     }
 
     private static void awaitDeleted(SegmentMetadataClient segment) throws InterruptedException {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (segment.getSegmentInfo().handle((info, error) -> error == null).join()) {
             assertThat(System.nanoTime()).as("waiting for segment deletion").isLessThan(deadline);
             TimeUnit.MILLISECONDS.sleep(50);

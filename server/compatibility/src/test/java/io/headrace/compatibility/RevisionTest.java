@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -48,7 +49,7 @@ class RevisionTest {
         for (int i = 0; i < 30; i++) {
             add(second, "second" + i);
         }
-        updating.get(60, TimeUnit.SECONDS);
+        updating.get(HANG_SECONDS, TimeUnit.SECONDS);
         first.fetchUpdates();
         second.fetchUpdates();
         assertThat(first.getState().values()).hasSize(60).doesNotHaveDuplicates();

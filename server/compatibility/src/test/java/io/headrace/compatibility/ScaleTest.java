@@ -5,6 +5,7 @@ import static io.headrace.compatibility.Client.assertNothingToRead;
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.FailureAssertions.awaitFailure;
 import static io.headrace.compatibility.SegmentIds.id;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.control.impl.ControllerFailureException;
@@ -42,7 +43,7 @@ class ScaleTest {
         CompletableFuture<?> checkpoint = group.initiateCheckpoint("c", client.executor());
         assertThat(reader.readNextEvent(10_000).isCheckpoint()).isTrue();
         assertThat(next(reader)).isEqualTo("2");
-        assertThat(checkpoint.orTimeout(30, TimeUnit.SECONDS).join()).isNotNull();
+        assertThat(checkpoint.orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join()).isNotNull();
         assertNothingToRead(reader);
     }
 
@@ -98,7 +99,7 @@ class ScaleTest {
                 .isTrue();
         writer.awaitAcknowledged(writer.acknowledged() + 200, writing);
         stop.set(true);
-        writing.get(30, TimeUnit.SECONDS);
+        writing.get(HANG_SECONDS, TimeUnit.SECONDS);
         client.createCheckpointedGroup("g", "a");
         KeyOrderVerifier order = new KeyOrderVerifier(20);
         order.read(client.reader("r", "g"), writer.acknowledged());
@@ -216,7 +217,7 @@ class ScaleTest {
 
     private static boolean isAccepted(CompletableFuture<Boolean> scale) {
         return scale.handle((accepted, failure) -> failure == null && accepted)
-                .orTimeout(30, TimeUnit.SECONDS)
+                .orTimeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .join();
     }
 

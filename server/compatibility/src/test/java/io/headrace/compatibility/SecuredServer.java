@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.ClientConfig;
@@ -27,7 +28,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
@@ -81,7 +81,7 @@ final class SecuredServer implements AutoCloseable {
         String marker = "change-" + ++changes;
         lines.put("change", accountLine(marker, marker, ""));
         writeAccounts();
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        long deadline = System.nanoTime() + HANG_NANOS;
         // Poll the account list instead of logging in, because each failed login costs a full-strength hash.
         while (!sendGet("/v1/accounts", ADMIN).body().contains('"' + marker + '"')) {
             assertThat(System.nanoTime())
@@ -143,7 +143,7 @@ final class SecuredServer implements AutoCloseable {
      * {@code user} is null. Retries on status 503, which the server returns if it is too busy to verify the password.
      */
     int getStatus(String path, @Nullable String user) {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
+        long deadline = System.nanoTime() + HANG_NANOS;
         int status;
         do {
             status = sendGet(path, user).statusCode();

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import io.pravega.client.connection.impl.TcpClientConnection;
 import io.pravega.shared.protocol.netty.FailingReplyProcessor;
 import io.pravega.shared.protocol.netty.Reply;
@@ -46,7 +48,7 @@ final class StoreConnection implements AutoCloseable {
     /** Sends a request and returns the next reply. */
     Reply sendAndReceive(WireCommand request) throws Exception {
         connection.send(request);
-        Reply reply = replies.poll(Client.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        Reply reply = replies.poll(HANG_SECONDS, TimeUnit.SECONDS);
         if (reply == null) {
             throw new AssertionError("timed out waiting for a reply to " + request);
         }

@@ -3,6 +3,7 @@ package io.headrace.compatibility;
 
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.FailureAssertions.assertTerminates;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -325,7 +326,7 @@ class StoreTokenTest {
             Files.writeString(signingKeys, "b".repeat(64));
             server.process().restart();
             for (CompletableFuture<Void> write : written) {
-                write.get(1, TimeUnit.MINUTES);
+                write.get(HANG_SECONDS, TimeUnit.SECONDS);
             }
         }
         assertThat(client.readAll(3, "t")).containsExactly("a", "b", "c");
@@ -386,7 +387,8 @@ class StoreTokenTest {
             List<CompletableFuture<Void>> written = writeInFlight(open, writer);
             open.restartWith("--security", "on");
             for (CompletableFuture<Void> write : written) {
-                assertThatThrownBy(() -> write.get(2, TimeUnit.MINUTES)).isInstanceOf(ExecutionException.class);
+                assertThatThrownBy(() -> write.get(HANG_SECONDS, TimeUnit.SECONDS))
+                        .isInstanceOf(ExecutionException.class);
             }
             assertTerminates(writer::flush);
             assertTerminates(writer::close);

@@ -5,6 +5,7 @@ import static io.headrace.compatibility.Client.assertNothingToRead;
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.FailureAssertions.assertStatus;
 import static io.headrace.compatibility.SegmentIds.id;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -291,7 +292,7 @@ class TransactionTest {
 
     /** Pings a transaction on stream {@code a} until a ping fails, and returns the cause. */
     private static Throwable awaitPingFailure(Client client, UUID transaction) throws InterruptedException {
-        long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (true) {
             CompletableFuture<Transaction.PingStatus> ping =
                     client.controller().pingTransaction(client.scopedStream("a"), transaction, 10_000);
@@ -336,7 +337,7 @@ class TransactionTest {
 
     /** Waits until a transaction on stream {@code a} reaches the expected status. */
     private static void awaitStatus(Client client, UUID transaction, Transaction.Status expected) {
-        long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         Transaction.Status status = status(client, transaction);
         while (status != expected) {
             assertThat(System.nanoTime())

@@ -3,6 +3,8 @@ package io.headrace.compatibility;
 
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.Client.sizedEvent;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,7 +28,6 @@ import io.pravega.client.stream.impl.WriterPosition;
 import io.pravega.client.watermark.WatermarkSerializer;
 import io.pravega.shared.watermarks.SegmentWithRange;
 import io.pravega.shared.watermarks.Watermark;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,8 +41,6 @@ import org.junit.jupiter.api.Tag;
 
 @DisplayName("Watermarks")
 class WatermarkTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
-
     @Case("WM-01")
     void emitsWatermarksForTwoWritersAcrossScaling(Client client) throws Exception {
         createStream(client, 2, 10_000);
@@ -101,7 +100,7 @@ class WatermarkTest {
      * {@code time}.
      */
     private static TimeWindow awaitLowerBound(Client client, EventStreamReader<String> reader, long time) {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (true) {
             TimeWindow window = reader.getCurrentTimeWindow(client.scopedStream("a"));
             if (window.getLowerTimeBound() != null && window.getLowerTimeBound() >= time) {
@@ -262,7 +261,7 @@ class WatermarkTest {
         stop.set(true);
         int seen = 0;
         for (Future<Integer> reader : readers) {
-            seen += reader.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            seen += reader.get(HANG_SECONDS, TimeUnit.SECONDS);
         }
         assertThat(seen).as("time windows observed by readers").isGreaterThan(6);
         marks.assertOrdered();
@@ -364,7 +363,7 @@ class WatermarkTest {
                                 client.scopedStream("a"))
                         .build());
         EventStreamReader<String> reader = client.reader("r", "g");
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         long lower = Long.MIN_VALUE;
         for (int read = 0; read < events || lower == Long.MIN_VALUE; ) {
             String event = reader.readNextEvent(100).getEvent();
@@ -406,7 +405,7 @@ class WatermarkTest {
         }
 
         List<String> await(Predicate<List<Watermark>> condition) throws InterruptedException {
-            long deadline = System.nanoTime() + TIMEOUT.toNanos();
+            long deadline = System.nanoTime() + HANG_NANOS;
             List<Watermark> marks = all();
             while (!condition.test(marks)) {
                 assertThat(System.nanoTime())
@@ -419,7 +418,7 @@ class WatermarkTest {
         }
 
         void awaitFromMark(String... expected) throws InterruptedException {
-            long deadline = System.nanoTime() + TIMEOUT.toNanos();
+            long deadline = System.nanoTime() + HANG_NANOS;
             while (!formatAll(fromMark()).equals(List.of(expected))) {
                 assertThat(System.nanoTime())
                         .as("waiting for watermarks after the revision mark, got %s", formatAll(fromMark()))

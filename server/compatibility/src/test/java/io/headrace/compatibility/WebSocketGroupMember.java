@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
@@ -13,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A reader group member that uses the JDK WebSocket client and acknowledges events explicitly. */
 final class WebSocketGroupMember implements WebSocket.Listener, AutoCloseable {
-    private static final long TIMEOUT_SECONDS = 90;
     private static final Pattern FIELD = Pattern.compile("\"(\\w+)\":\"([^\"]*)\"");
 
     /** An event and the reader position after it. */
@@ -67,7 +68,7 @@ final class WebSocketGroupMember implements WebSocket.Listener, AutoCloseable {
 
     private void expect(String op) {
         try {
-            String response = responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            String response = responses.poll(HANG_SECONDS, TimeUnit.SECONDS);
             if (response == null || !op.equals(field(response, "op"))) {
                 throw new AssertionError("expected " + op + ", got " + response);
             }

@@ -6,6 +6,7 @@ import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.Client.nextRead;
 import static io.headrace.compatibility.Client.sizedEvent;
 import static io.headrace.compatibility.FailureAssertions.assertStatus;
+import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -114,7 +115,7 @@ class WriteReadTest {
     /** Waits for the writes, because the client's flush can return just before the last futures complete. */
     private static void assertAcknowledged(List<CompletableFuture<Void>> writes) {
         assertThat(CompletableFuture.allOf(writes.toArray(CompletableFuture[]::new)))
-                .succeedsWithin(Client.TIMEOUT);
+                .succeedsWithin(HANG_LIMIT);
     }
 
     @Case("WR-08")

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
@@ -66,7 +67,7 @@ class WriterBackpressureTest {
             } finally {
                 Files.move(movedStorage, storage);
             }
-            writing.get(120, TimeUnit.SECONDS);
+            writing.get(HANG_SECONDS, TimeUnit.SECONDS);
         }
     }
 

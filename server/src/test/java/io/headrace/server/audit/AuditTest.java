@@ -26,11 +26,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-@Timeout(120)
 final class AuditTest {
     private static final Origin FROM = new Origin(Origin.HTTP, "127.0.0.1");
     private static final AuditEvent CHANGE =

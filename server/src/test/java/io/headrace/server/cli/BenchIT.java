@@ -12,14 +12,12 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
 final class BenchIT {
 
     @Test
-    @Timeout(180)
     void deletesTemporaryStreamWhenTerminated(@TempDir Path directory) throws Exception {
         try (TestServer server = TestServer.in(directory.resolve("data"));
                 HeadraceClient client = HeadraceClient.connect(server.controller());

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -30,8 +32,6 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the reader group, table and server-wide commands. */
 final class GroupCommandsTest extends CommandTest {
-    private static final long TIMEOUT_SECONDS = 60;
-
     @Test
     void describesAndResetsGroup() {
         String stream = createStream("a", 1, "one", "two", "three");
@@ -131,7 +131,7 @@ final class GroupCommandsTest extends CommandTest {
             assertThat(fails("reader-group remove-reader " + scope + "/g other"))
                     .contains("reader other is not a member", "its readers are [stuck]");
             ok("reader-group remove-reader " + scope + "/g stuck");
-            stuck.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+            stuck.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
             assertThat(group.reader("next", Serializers.utf8())
                             .deliveries()
                             .blockingFirst()
@@ -168,7 +168,7 @@ final class GroupCommandsTest extends CommandTest {
             SubscriberAwaiter.await(slow, 1).assertValueCount(1);
             Disposable checkpoint = group.checkpoint("c").subscribe(done -> {}, cause -> {});
             JsonObject described = describe();
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+            long deadline = System.nanoTime() + HANG_NANOS;
             while (described.getJsonArray("pendingCheckpoints").isEmpty() && System.nanoTime() < deadline) {
                 described = describe();
             }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClientOptions;
@@ -341,7 +342,8 @@ final class MirrorCommandsTest extends CommandTest {
                     new MirrorListener() {},
                     first::complete);
             endpoints.awaitDone(mirror::start);
-            Mirror.Progress progress = first.orTimeout(1, TimeUnit.MINUTES).join();
+            Mirror.Progress progress =
+                    first.orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join();
             if (sealsSource) {
                 endpoints.awaitDone(mirror::sealSource);
             }

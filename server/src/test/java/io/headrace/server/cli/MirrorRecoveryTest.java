@@ -29,13 +29,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code headrace mirror} after data loss and operator mistakes. */
 @Tag("long")
-@Timeout(120)
 final class MirrorRecoveryTest extends CommandTest {
     private final Path archive = data.resolve(scope);
     private final String backup = "mirror --from " + server.controller() + " --to " + archive.toUri() + " " + scope;

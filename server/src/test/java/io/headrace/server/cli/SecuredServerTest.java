@@ -35,11 +35,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests auditing, authentication and quotas on a server with access control. */
-@Timeout(120)
 @Tag("long")
 final class SecuredServerTest {
     private static final int HTTP_TIMEOUT_MILLIS = 2_000;

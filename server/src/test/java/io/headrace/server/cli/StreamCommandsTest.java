@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
@@ -272,7 +273,7 @@ final class StreamCommandsTest extends CommandTest {
                     .count()
                     .repeat()
                     .takeUntil(open -> open == 0)
-                    .timeout(30, TimeUnit.SECONDS)
+                    .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                     .ignoreElements()
                     .blockingAwait();
         }

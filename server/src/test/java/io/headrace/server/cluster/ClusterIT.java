@@ -16,7 +16,6 @@ import java.util.Random;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
@@ -40,7 +39,6 @@ final class ClusterIT {
     Path temporary;
 
     @Test
-    @Timeout(1_200)
     void survivesProcessAndNetworkFaults() throws Exception {
         try (TestCluster cluster = TestCluster.start(temporary);
                 HeadraceClient writeClient = cluster.connect();
@@ -76,7 +74,6 @@ final class ClusterIT {
     }
 
     @Test
-    @Timeout(1_200)
     void keepsAcknowledgedEventsThroughStorageFaultsOnHdfs() throws Exception {
         FaultPlan plan =
                 FaultPlan.parse("corrupt-chunk,wiped-bookie-before-failover,rolled-back-bookie+hdfs-safe-mode");
@@ -88,7 +85,6 @@ final class ClusterIT {
 
     @Test
     @Tag("soak")
-    @Timeout(1_200)
     void growsFromThreeToSixNodesAndShrinksUnderLoad() throws Exception {
         try (TestCluster cluster =
                         TestCluster.start(temporary, TestClusterNetwork.direct(), ClusterSetup.growing(), 3);

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
@@ -22,7 +24,6 @@ final class ClusterTraffic implements AutoCloseable {
     private static final StreamName EVENTS = new StreamName("cluster", "events");
     private static final StreamName COMMITS = new StreamName("cluster", "commits");
     private static final TableName TABLE = new TableName("cluster", "table");
-    private static final long PROGRESS_TIMEOUT_SECONDS = 240;
 
     /** Long enough for several flushes and disk checks to hit the outage. */
     private static final long OUTAGE_SECONDS = 4;
@@ -107,12 +108,12 @@ final class ClusterTraffic implements AutoCloseable {
     private static void awaitProgress(List<Workload> loads) throws InterruptedException {
         Map<Workload, Long> goals = new HashMap<>();
         loads.forEach(load -> goals.put(load, load.progressTarget()));
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PROGRESS_TIMEOUT_SECONDS);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (!goals.isEmpty()) {
             loads.forEach(Workload::assertNoFatalError);
             goals.entrySet().removeIf(goal -> goal.getKey().successes() >= goal.getValue());
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("no progress for " + PROGRESS_TIMEOUT_SECONDS + " s in "
+                throw new AssertionError("no progress for " + HANG_SECONDS + " s in "
                         + goals.keySet().stream().map(Workload::name).toList());
             }
             TimeUnit.MILLISECONDS.sleep(20);

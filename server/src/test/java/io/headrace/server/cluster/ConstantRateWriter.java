@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
@@ -21,7 +23,6 @@ final class ConstantRateWriter implements AutoCloseable {
     private static final int SEGMENTS = 16;
     private static final int KEYS = 200;
     private static final int MAX_IN_FLIGHT = 20_000;
-    private static final long TIMEOUT_SECONDS = 180;
 
     private final StreamName stream;
     private final EventWriter<String> writer;
@@ -111,7 +112,7 @@ final class ConstantRateWriter implements AutoCloseable {
         for (int key = 0; key < KEYS; key++) {
             while (acknowledged.get(key) - since < 0) {
                 Throwable cause = failure.get();
-                if (cause != null || System.nanoTime() - since > TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS)) {
+                if (cause != null || System.nanoTime() - since > HANG_NANOS) {
                     throw new IllegalStateException("writes failed or timed out", cause);
                 }
                 TimeUnit.MILLISECONDS.sleep(1);

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 
 import io.headrace.verticles.cluster.ReportedProblem;
@@ -18,7 +19,6 @@ import java.util.function.Predicate;
 
 /** Polls {@code /health} on all nodes. */
 final class HealthProbe {
-    private static final Duration TIMEOUT = Duration.ofMinutes(5);
     private static final long POLL_MILLIS = 1_000;
 
     private final HttpClient http =
@@ -48,7 +48,7 @@ final class HealthProbe {
     private void await(String expected, Predicate<List<ReportedProblem>> condition) throws InterruptedException {
         long start = System.nanoTime();
         for (List<ReportedProblem> problems = problems(); !condition.test(problems); problems = problems()) {
-            if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+            if (System.nanoTime() - start > HANG_NANOS) {
                 throw new AssertionError("expected " + expected + ", but the nodes report " + problems);
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);

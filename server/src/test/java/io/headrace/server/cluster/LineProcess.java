@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import io.headrace.testkit.process.ProcessTree;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,8 +15,6 @@ import java.util.concurrent.TimeUnit;
 
 /** A helper JVM that reads commands from standard input and responds on standard output, line by line. */
 final class LineProcess implements AutoCloseable {
-    private static final long RESPONSE_MINUTES = 10;
-
     private final Process process;
     private final Path log;
     private final BlockingQueue<Optional<String>> lines = new LinkedBlockingQueue<>();
@@ -56,7 +56,7 @@ final class LineProcess implements AutoCloseable {
     }
 
     String nextLine() throws InterruptedException {
-        Optional<String> line = lines.poll(RESPONSE_MINUTES, TimeUnit.MINUTES);
+        Optional<String> line = lines.poll(HANG_SECONDS, TimeUnit.SECONDS);
         if (line == null || line.isEmpty()) {
             throw new AssertionError("the process has exited or does not respond; see " + log);
         }

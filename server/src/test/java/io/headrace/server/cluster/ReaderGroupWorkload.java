@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ConsumerOptions;
@@ -18,7 +19,6 @@ import java.util.concurrent.TimeUnit;
 /** Verifies that a reader group reads each event exactly once and in key order, regardless of segment assignment. */
 final class ReaderGroupWorkload extends Workload {
     private static final int READERS = 2;
-    private static final long TIMEOUT_SECONDS = 180;
 
     private final HeadraceClient client;
     private final StreamName stream;
@@ -59,7 +59,7 @@ final class ReaderGroupWorkload extends Workload {
 
     @Override
     void check() throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (order.count() < events.written()) {
             assertNoFatalError();
             assertThat(System.nanoTime())

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -27,7 +28,6 @@ import org.slf4j.LoggerFactory;
 final class WebSocketEventClient implements EventClient {
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketEventClient.class);
     private static final long RESPONSE_SECONDS = 20;
-    private static final long READ_SECONDS = 300;
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final List<URI> nodes;
@@ -86,7 +86,7 @@ final class WebSocketEventClient implements EventClient {
             connection.send(request("subscribe", stream).put("from", "earliest").put("permits", count));
             List<String> events = new ArrayList<>();
             while (events.size() < count) {
-                JsonObject message = connection.receive(READ_SECONDS);
+                JsonObject message = connection.receive(HANG_SECONDS);
                 switch (message.getString("op")) {
                     case "subscribed" -> {}
                     case "event" -> events.add(message.getString("text"));

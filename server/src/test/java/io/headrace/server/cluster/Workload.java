@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -13,8 +14,6 @@ import java.util.concurrent.locks.LockSupport;
 
 /** A continuous client workload whose results are verified at the end of a test. */
 abstract class Workload {
-    private static final long STOP_TIMEOUT_MINUTES = 4;
-
     private final String name;
     private final int progressThreshold;
     private final int clients;
@@ -76,7 +75,7 @@ abstract class Workload {
 
     final void awaitTermination() throws InterruptedException {
         for (Thread thread : threads) {
-            thread.join(TimeUnit.MINUTES.toMillis(STOP_TIMEOUT_MINUTES));
+            thread.join(HANG_MILLIS);
             assertThat(thread.isAlive()).as("%s is still running", name).isFalse();
         }
         assertNoFatalError();

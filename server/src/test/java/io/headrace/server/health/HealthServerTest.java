@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.health;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.security.AccessService;
@@ -23,15 +24,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(120)
 final class HealthServerTest {
     private final Vertx vertx = Vertx.vertx();
 
     @AfterEach
     void tearDown() throws Exception {
-        var unused = vertx.close().await(60, TimeUnit.SECONDS);
+        var unused = vertx.close().await(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     @Test
@@ -63,7 +62,7 @@ final class HealthServerTest {
                         new ConnectionLimiter("HTTP", 3),
                         new CorsPolicy(Set.of())),
                 () -> api);
-        vertx.deployVerticle(gateway).await(60, TimeUnit.SECONDS);
+        vertx.deployVerticle(gateway).await(HANG_SECONDS, TimeUnit.SECONDS);
         String address = "127.0.0.1:" + gateway.port();
         for (int i = 0; i < 6; i++) {
             connectAndClose(URI.create("ws://" + address + "/socket"));
@@ -86,8 +85,8 @@ final class HealthServerTest {
                         return WebSocket.Listener.super.onClose(from, status, reason);
                     }
                 })
-                .get(60, TimeUnit.SECONDS);
-        socket.sendClose(WebSocket.NORMAL_CLOSURE, "").get(60, TimeUnit.SECONDS);
-        closed.get(60, TimeUnit.SECONDS);
+                .get(HANG_SECONDS, TimeUnit.SECONDS);
+        socket.sendClose(WebSocket.NORMAL_CLOSURE, "").get(HANG_SECONDS, TimeUnit.SECONDS);
+        closed.get(HANG_SECONDS, TimeUnit.SECONDS);
     }
 }

@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 final class ClusterCommandsTest {
@@ -57,7 +56,6 @@ final class ClusterCommandsTest {
     }
 
     @Test
-    @Timeout(120)
     void showsDiskProblemsInStatus(@TempDir Path directory) throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("ensemble"));
                 ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), 60_000);
@@ -72,7 +70,6 @@ final class ClusterCommandsTest {
     }
 
     @Test
-    @Timeout(120)
     void recoversOnlyMissingBookies(@TempDir Path directory) throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("ensemble"));
                 ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), 60_000)) {

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 final class HandoverTrackerTest {
     private static final String PARTITION = "segments-0";
@@ -48,7 +47,6 @@ final class HandoverTrackerTest {
     }
 
     @Test
-    @Timeout(60)
     void delaysLookupsOnlyOnceForStuckPartition() throws Exception {
         HandoverTracker shortTimeout = new HandoverTracker(List.of(PARTITION), Duration.ofMillis(1));
         shortTimeout.onViewChanged(view(0, 1, ownedBy("a")));

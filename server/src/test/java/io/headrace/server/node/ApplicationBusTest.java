@@ -28,7 +28,6 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests two nodes and a plain Vert.x application whose Hazelcast connections pass through proxies. */
@@ -51,7 +50,6 @@ final class ApplicationBusTest {
     }
 
     @Test
-    @Timeout(1_800)
     void servesClientsDuringHazelcastOutagesAndApplicationsAfterwards(@TempDir Path directory) throws Exception {
         try (InProcessCluster cluster = new InProcessCluster(directory)) {
             cluster.startEnsemble();

@@ -38,7 +38,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
@@ -49,7 +48,6 @@ final class ClusterNodeTest {
      * storage.
      */
     @Test
-    @Timeout(120)
     void failsToStartWithDifferentStorage(@TempDir Path directory) throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"));
                 ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), 60_000)) {
@@ -63,7 +61,6 @@ final class ClusterNodeTest {
 
     /** The checkpoint names of the two clusters would collide. */
     @Test
-    @Timeout(240)
     void rejectsStorageOfAnotherCluster(@TempDir Path directory) throws Exception {
         Path shared = directory.resolve("shared");
         try (TestEnsemble first = TestEnsemble.start(directory.resolve("first"))) {
@@ -184,7 +181,6 @@ final class ClusterNodeTest {
 
     /** Otherwise the partitions would close while their dependencies are shutting down. */
     @Test
-    @Timeout(60)
     void waitsForHandoverOnShutdown() throws Exception {
         String partition = NodePartitions.segmentsName(0);
         ClusterState state =
@@ -209,7 +205,6 @@ final class ClusterNodeTest {
 
     /** Otherwise the partitions would be unavailable for longer than after a crash. */
     @Test
-    @Timeout(120)
     void releasesPartitionsAfterHandoverTimeout(@TempDir Path directory) throws Exception {
         String partition = NodePartitions.segmentsName(0);
         ClusterState state =

@@ -22,11 +22,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies that cluster-wide commands report the faults of every node. */
-@Timeout(240)
 @Tag("long")
 final class ClusterStatusTest {
     @TempDir

@@ -2,6 +2,7 @@
 package io.headrace.server.node;
 
 import static io.headrace.server.node.InProcessCluster.events;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.DamagedDataException;
@@ -30,11 +31,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how corrupt chunks and checkpoints in a cluster are reported to readers and operators. */
-@Timeout(300)
 @Tag("long")
 final class DamagedChunkTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -157,7 +156,9 @@ final class DamagedChunkTest {
                                 .encode(),
                         true)
                 .get();
-        assertThat(failed.get(60, TimeUnit.SECONDS)).contains("event-149").doesNotContain("event-950");
+        assertThat(failed.get(HANG_SECONDS, TimeUnit.SECONDS))
+                .contains("event-149")
+                .doesNotContain("event-950");
         socket.abort();
     }
 

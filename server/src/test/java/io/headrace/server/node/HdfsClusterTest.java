@@ -7,11 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.server.cluster.HdfsProcess;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An end-to-end test of a small cluster on real ZooKeeper, BookKeeper and HDFS. */
-@Timeout(300)
 final class HdfsClusterTest {
     @TempDir
     Path directory;

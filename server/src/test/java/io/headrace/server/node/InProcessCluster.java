@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.persistence.ensemble.TestEnsemble;
@@ -144,7 +145,7 @@ final class InProcessCluster implements AutoCloseable {
 
     /** Repeats a command until its output contains the text. */
     Result awaitOutput(String command, String text) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
+        long deadline = System.nanoTime() + HANG_NANOS;
         Result result = run(command, "");
         while (!result.output().contains(text) && System.nanoTime() < deadline) {
             TimeUnit.MILLISECONDS.sleep(100);

@@ -21,11 +21,9 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies the path from measured load, over the event bus and ZooKeeper, to a move and its reason. */
-@Timeout(240)
 @Tag("long")
 final class LoadBalancingTest {
     private static final int PARTITIONS = 8;

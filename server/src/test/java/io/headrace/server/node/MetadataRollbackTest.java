@@ -11,13 +11,11 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Metadata that was restored from an older copy must never drive garbage collection. */
-@Timeout(240)
 @Tag("long")
 final class MetadataRollbackTest {
     @TempDir

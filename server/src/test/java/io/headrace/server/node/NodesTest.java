@@ -44,11 +44,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests two in-process nodes, one of which advertises forwarded ports as if it were behind NAT. */
-@Timeout(180)
 @Tag("long")
 final class NodesTest {
     private static final List<String> LISTENERS = List.of("controller", "store", "http", "bus");

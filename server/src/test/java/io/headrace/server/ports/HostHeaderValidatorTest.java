@@ -13,14 +13,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests the protection against DNS rebinding, which makes a browser treat the server as same-origin with a malicious
  * page.
  */
-@Timeout(120)
 final class HostHeaderValidatorTest {
     private static final List<String> PATHS = List.of("/health", "/v1/scopes", "/v1/socket", "/debug/process");
 

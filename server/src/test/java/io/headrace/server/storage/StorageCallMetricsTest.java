@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -49,6 +50,6 @@ final class StorageCallMetricsTest {
     private <T> T await(Consumer<Callback<T>> operation) throws Exception {
         CompletableFuture<T> result = new CompletableFuture<>();
         operation.accept(Callback.of(result::complete, result::completeExceptionally));
-        return result.get(30, TimeUnit.SECONDS);
+        return result.get(HANG_SECONDS, TimeUnit.SECONDS);
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -109,7 +110,7 @@ final class StorageClaimTest {
             guarded.identity();
             guarded.put("chunk", "data");
             simulateClaimByAnotherCopy();
-            assertThat(lost.get(60, TimeUnit.SECONDS)).contains(CONFLICT_MESSAGE);
+            assertThat(lost.get(HANG_SECONDS, TimeUnit.SECONDS)).contains(CONFLICT_MESSAGE);
             assertThatThrownBy(() -> guarded.delete("chunk")).hasMessageContaining(CONFLICT_MESSAGE);
             assertThat(guarded.read("chunk")).contains("data");
         }

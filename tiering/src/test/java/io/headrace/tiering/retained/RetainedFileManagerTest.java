@@ -27,7 +27,6 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -248,7 +247,6 @@ class RetainedFileManagerTest extends RetainedStorageFixture {
     }
 
     @Test
-    @Timeout(300)
     void servesConcurrentReadsWritesAndDeletionsWhileCleaning() throws Exception {
         space = new Space(true, Long.MAX_VALUE);
         Map<String, Integer> lengths = new ConcurrentHashMap<>();

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.worker;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -164,7 +165,7 @@ final class BlockingChunkStorageTest {
                     throw new RejectedExecutionException("event loop is shut down");
                 },
                 Callback.of(bytes -> {}, failure -> {}));
-        ByteBuf bytes = read.poll(60, TimeUnit.SECONDS);
+        ByteBuf bytes = read.poll(HANG_SECONDS, TimeUnit.SECONDS);
         assertThat(bytes).isNotNull();
         // This read cannot start until the previous operation has released its buffer.
         new TestChunkClient(storage, loop).read("a", 0, 100);
@@ -267,15 +268,15 @@ final class BlockingChunkStorageTest {
         }
 
         void awaitCall() throws InterruptedException {
-            assertThat(calls.poll(60, TimeUnit.SECONDS)).isNotNull();
+            assertThat(calls.poll(HANG_SECONDS, TimeUnit.SECONDS)).isNotNull();
         }
 
         void awaitInterrupt() throws InterruptedException {
-            assertThat(interrupts.poll(60, TimeUnit.SECONDS)).isNotNull();
+            assertThat(interrupts.poll(HANG_SECONDS, TimeUnit.SECONDS)).isNotNull();
         }
 
         void awaitClosed() throws InterruptedException {
-            assertThat(closed.poll(60, TimeUnit.SECONDS)).isNotNull();
+            assertThat(closed.poll(HANG_SECONDS, TimeUnit.SECONDS)).isNotNull();
         }
 
         private void awaitGate(String call) {

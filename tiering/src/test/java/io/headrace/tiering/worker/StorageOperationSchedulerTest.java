@@ -8,9 +8,7 @@ import io.headrace.tiering.Done;
 import io.headrace.tiering.StorageOptions;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 final class StorageOperationSchedulerTest {
     @Test
     void releasesOperationThatIsDispatchedDuringClose() throws InterruptedException {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ class FairWorkerPoolTest {
         CountDownLatch begin = new CountDownLatch(1);
         List<String> done = Collections.synchronizedList(new ArrayList<>());
         try (FairWorkerPool workers = new FairWorkerPool("test", 1)) {
-            var unused = workers.run(() -> begin.await(1, TimeUnit.MINUTES));
+            var unused = workers.run(() -> begin.await(HANG_SECONDS, TimeUnit.SECONDS));
             List<CompletableFuture<Boolean>> flood = new ArrayList<>();
             for (int i = 0; i < FLOOD; i++) {
                 flood.add(workers.run("anna", () -> done.add("anna")).toCompletableFuture());
@@ -27,9 +28,9 @@ class FairWorkerPoolTest {
             CompletableFuture<Boolean> bob =
                     workers.run("bob", () -> done.add("bob")).toCompletableFuture();
             begin.countDown();
-            assertThat(bob.get(1, TimeUnit.MINUTES)).isTrue();
+            assertThat(bob.get(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
             assertThat(List.copyOf(done)).startsWith("anna", "bob");
-            assertThat(flood.get(0).get(1, TimeUnit.MINUTES)).isTrue();
+            assertThat(flood.get(0).get(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
             assertThat(flood.get(FLOOD - 1)).isCompletedExceptionally();
         }
     }

@@ -29,10 +29,8 @@ import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests authentication against a slow or unavailable identity provider. */
-@Timeout(60)
 final class IdentityProviderTest {
     private static final String ISSUER = "https://id.example.org";
     private static final String AUDIENCE = "headrace";

@@ -20,11 +20,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests commands that cannot be delivered immediately. Cluster tests cover normal delivery. */
-@Timeout(60)
 @ExtendWith(VertxExtension.class)
 final class CommandBusTest {
     private static final SegmentCommand COMMAND = new SegmentCommand.Seal("s/a/0.#epoch.0");

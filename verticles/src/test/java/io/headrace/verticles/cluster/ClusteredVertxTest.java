@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -53,7 +55,7 @@ final class ClusteredVertxTest {
     private static <T> T await(Future<T> future) {
         return future.toCompletionStage()
                 .toCompletableFuture()
-                .orTimeout(60, TimeUnit.SECONDS)
+                .orTimeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .join();
     }
 
@@ -157,7 +159,7 @@ final class ClusteredVertxTest {
         assertThat(clientCertificate("node-3", one, own)).isNotEqualTo(renewed);
 
         Files.move(next.certificate(), own.certificate(), StandardCopyOption.REPLACE_EXISTING);
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (!serverCertificate(own).equals(renewed)) {
             assertThat(System.nanoTime()).isLessThan(deadline);
         }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.verticles.access.TestAccess.ADMIN;
 import static io.headrace.verticles.access.TestAccess.credentials;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -311,7 +312,7 @@ final class ControlAccessTest {
     }
 
     @Test
-    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @Timeout(value = HANG_SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void auditsChangeWhenCallerCancels() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes(Http2TestFrames.preface());

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
 import static io.headrace.verticles.control.ControlFixtures.SCOPE;
 import static io.headrace.verticles.control.ControlFixtures.createScope;
 import static io.headrace.verticles.control.ControlFixtures.withStream;
@@ -162,7 +163,7 @@ final class ControlVerticleTest {
 
     private Socket connect() throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), controller.port);
-        socket.setSoTimeout(30_000);
+        socket.setSoTimeout(HANG_MILLIS);
         return socket;
     }
 

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.verticles.control.ControlFixtures.SCOPE;
 import static io.headrace.verticles.control.ControlFixtures.STREAM;
 import static io.headrace.verticles.control.ControlFixtures.createScope;
@@ -30,18 +32,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.slf4j.LoggerFactory;
 
 /** Verifies that a misbehaving peer is logged and disconnected without affecting other connections. */
-@Timeout(120)
 @ExtendWith(VertxExtension.class)
 @Tag("long")
 final class HostilePeersTest {
@@ -88,7 +87,7 @@ final class HostilePeersTest {
 
     /** Waits until {@code count} warnings are logged, and asserts that the last one contains the given text. */
     private void awaitWarnings(int count, String text) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (lines(Level.WARN).size() < count) {
             assertThat(System.nanoTime()).as("%s", lines(Level.WARN)).isLessThan(deadline);
             LockSupport.parkNanos(1_000_000);
@@ -103,7 +102,7 @@ final class HostilePeersTest {
 
     private static Socket connect(TestController target) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), target.port);
-        socket.setSoTimeout(30_000);
+        socket.setSoTimeout(HANG_MILLIS);
         return socket;
     }
 
@@ -371,7 +370,7 @@ final class HostilePeersTest {
     }
 
     private void awaitConnectionAccepted() throws IOException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+        long deadline = System.nanoTime() + HANG_NANOS;
         boolean accepted = false;
         while (!accepted) {
             assertThat(System.nanoTime())

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.control.ServerResponse;
@@ -27,10 +29,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests unauthenticated plaintext input on a TLS port. */
-@Timeout(120)
 final class PlainTextCallHandlerTest {
     private static final int CONNECTIONS = 2;
     private static final int SOCKET_BUFFER_BYTES = 4_096;
@@ -76,7 +76,7 @@ final class PlainTextCallHandlerTest {
     private Socket connect(byte[] first) throws IOException {
         Socket socket = new Socket();
         socket.setReceiveBufferSize(SOCKET_BUFFER_BYTES);
-        socket.setSoTimeout(30_000);
+        socket.setSoTimeout(HANG_MILLIS);
         socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
         socket.getOutputStream().write(first);
         return socket;
@@ -91,7 +91,7 @@ final class PlainTextCallHandlerTest {
     }
 
     private void awaitAllClosed() {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (limit.openConnections() > 0) {
             assertThat(System.nanoTime())
                     .as("all connections closed before the deadline")

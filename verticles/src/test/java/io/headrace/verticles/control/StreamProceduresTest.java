@@ -40,7 +40,6 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 @ExtendWith(VertxExtension.class)
@@ -150,7 +149,6 @@ final class StreamProceduresTest {
     }
 
     @Test
-    @Timeout(60)
     void scalesStream() {
         ScaleResponse started = scale(STREAM, List.of(0L), 0, 0.25, 0.5);
         assertThat(started.getStatus()).isEqualTo(ScaleResponse.ScaleStreamStatus.STARTED);

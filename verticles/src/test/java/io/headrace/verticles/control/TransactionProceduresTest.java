@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.verticles.control.ControlFixtures.MISSING;
 import static io.headrace.verticles.control.ControlFixtures.STREAM;
 import static io.headrace.verticles.control.ControlFixtures.id;
@@ -23,7 +24,6 @@ import io.headrace.codecs.control.TxnStatus;
 import io.vertx.core.Vertx;
 import io.vertx.grpc.common.GrpcStatus;
 import io.vertx.junit5.VertxExtension;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -157,7 +157,7 @@ final class TransactionProceduresTest {
     }
 
     private void awaitState(TxnId id, TxnState.State expected) {
-        long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (state(STREAM, id) != expected) {
             assertThat(System.nanoTime()).as("%s", expected).isLessThan(deadline);
         }

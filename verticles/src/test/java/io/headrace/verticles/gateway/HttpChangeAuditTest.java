@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.formats.ProblemException;
@@ -19,14 +20,12 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that the audit trail records the outcome of a change even if the client never receives it. */
-@Timeout(60)
 @ExtendWith(VertxExtension.class)
 final class HttpChangeAuditTest {
     private final Promise<Void> change = Promise.promise();
@@ -55,7 +54,7 @@ final class HttpChangeAuditTest {
                     .listen(0, "127.0.0.1")
                     .onComplete(listening);
         });
-        return listening.future().await(60, TimeUnit.SECONDS).actualPort();
+        return listening.future().await(HANG_SECONDS, TimeUnit.SECONDS).actualPort();
     }
 
     @ParameterizedTest

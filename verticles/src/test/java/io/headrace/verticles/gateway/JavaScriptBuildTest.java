@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -13,20 +14,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Verifies that the committed console and client bundles match their sources, and runs the client's own tests. Requires Node.js, and npm packages that are installed
  * or downloadable.
  */
-@Timeout(120)
 @Tag("long")
 final class JavaScriptBuildTest {
     private static final Path CONSOLE = Path.of("console");
     private static final Path CLIENT = Path.of("../client-reactive/typescript");
     private static final Path BUILT = Path.of("src/main/resources/io/headrace/verticles/gateway");
-    private static final int TIMEOUT_SECONDS = 60;
 
     @TempDir
     Path temporary;
@@ -87,7 +85,7 @@ final class JavaScriptBuildTest {
                     .redirectErrorStream(true)
                     .redirectOutput(output.toFile())
                     .start();
-            boolean hasExited = process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            boolean hasExited = process.waitFor(HANG_SECONDS, TimeUnit.SECONDS);
             process.destroyForcibly();
             if (!hasExited || process.exitValue() != 0) {
                 System.err.println(Files.readString(output, StandardCharsets.UTF_8));

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.name.Slots;
@@ -94,7 +95,7 @@ final class ResponseDeadlineTest {
                     .listen(0, "127.0.0.1")
                     .onComplete(listening);
         });
-        port = listening.future().await(60, TimeUnit.SECONDS).actualPort();
+        port = listening.future().await(HANG_SECONDS, TimeUnit.SECONDS).actualPort();
     }
 
     private HttpResponse<String> send(String method, String path, String... headers) throws Exception {
@@ -156,7 +157,7 @@ final class ResponseDeadlineTest {
         Promise<Void> dropped = Promise.promise();
         late.vertx().runOnContext(nothing -> HttpResponses.json(late.request(), 200, new JsonObject())
                 .onComplete(dropped));
-        var unused = dropped.future().await(60, TimeUnit.SECONDS);
+        var unused = dropped.future().await(HANG_SECONDS, TimeUnit.SECONDS);
         assertThat(send("GET", "wrong").statusCode()).isEqualTo(400);
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.vertx;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
@@ -24,12 +25,12 @@ final class SocketsTest {
                 .connectHandler(socket -> socket.closeHandler(
                         closed -> Sockets.write(socket, bytes).onComplete(write -> failed.complete(write.failed()))))
                 .listen(0, "127.0.0.1")
-                .await(60, TimeUnit.SECONDS);
+                .await(HANG_SECONDS, TimeUnit.SECONDS);
 
         new Socket(InetAddress.getLoopbackAddress(), server.actualPort()).close();
 
-        assertThat(failed.future().await(60, TimeUnit.SECONDS)).isTrue();
+        assertThat(failed.future().await(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
         assertThat(bytes.refCnt()).isZero();
-        var unused = server.close().await(60, TimeUnit.SECONDS);
+        var unused = server.close().await(HANG_SECONDS, TimeUnit.SECONDS);
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,11 +27,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Verifies that slow peers and partitions pause the socket, keep memory bounded, and cause no data loss or leaks. */
-@Timeout(120)
 @ExtendWith(VertxExtension.class)
 @Tag("long")
 final class FlowControlTest {
@@ -102,7 +101,7 @@ final class FlowControlTest {
             assertThat(store.node.requestBytes().inFlight()).isLessThan(MIB + 2 * BLOCK);
             store.logs.releaseAcks();
             awaitAcknowledgement(client, blocks);
-            writing.get(30, TimeUnit.SECONDS);
+            writing.get(HANG_SECONDS, TimeUnit.SECONDS);
         }
         eventually(
                 "the request budget is released",
@@ -118,7 +117,7 @@ final class FlowControlTest {
             client.read(WireCommand.KeepAlive.class);
             store.logs.releaseAcks();
             awaitAcknowledgement(client, 600);
-            writing.get(30, TimeUnit.SECONDS);
+            writing.get(HANG_SECONDS, TimeUnit.SECONDS);
         }
     }
 
@@ -136,7 +135,7 @@ final class FlowControlTest {
             store.logs.releaseAcks();
             assertThat(second.read(DataAppended.class).eventNumber()).isEqualTo(1);
             awaitAcknowledgement(first, 200);
-            writing.get(30, TimeUnit.SECONDS);
+            writing.get(HANG_SECONDS, TimeUnit.SECONDS);
         }
     }
 

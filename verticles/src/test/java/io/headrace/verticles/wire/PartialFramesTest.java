@@ -34,12 +34,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.slf4j.LoggerFactory;
 
 /** Verifies that incomplete commands use bounded memory and do not affect other peers. */
-@Timeout(120)
 @ExtendWith(VertxExtension.class)
 final class PartialFramesTest {
     private static final long NEVER = 1_000_000;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.wire.AppendCommand.AppendBlock;
@@ -28,8 +29,6 @@ import java.util.UUID;
 
 /** A blocking wire protocol client that writes and reads frames on the calling thread. */
 final class WireClient implements AutoCloseable {
-    private static final int TIMEOUT_MILLIS = 30_000;
-
     final Socket socket;
     private final DataInputStream in;
 
@@ -46,9 +45,9 @@ final class WireClient implements AutoCloseable {
             if (receiveBuffer > 0) {
                 socket.setReceiveBufferSize(receiveBuffer);
             }
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), TIMEOUT_MILLIS);
+            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), HANG_MILLIS);
             socket.setTcpNoDelay(true);
-            socket.setSoTimeout(TIMEOUT_MILLIS);
+            socket.setSoTimeout(HANG_MILLIS);
             in = new DataInputStream(socket.getInputStream());
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -21,12 +21,10 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests segment store quotas. The rates are so low that a throttled request would outlast the test timeout. */
-@Timeout(60)
 @ExtendWith(VertxExtension.class)
 final class WireQuotaTest {
     private static final String SEGMENT = "s/t/0.#epoch.0";

@@ -58,11 +58,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the success and failure replies and the memory accounting for each table request. */
-@Timeout(120)
 @ExtendWith(VertxExtension.class)
 final class WireTablesTest {
     private static final long ID = 0x1_0000_0007L;

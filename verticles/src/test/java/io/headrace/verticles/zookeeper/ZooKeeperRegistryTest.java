@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.zookeeper;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.verticles.cluster.NodeInfoFixtures.node;
 import static io.headrace.verticles.cluster.NodeInfoFixtures.olderNode;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -31,10 +32,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(120)
 final class ZooKeeperRegistryTest {
     private static final int SESSION_MILLIS = 20_000;
 
@@ -378,7 +377,7 @@ final class ZooKeeperRegistryTest {
             throws Exception {
         CompletableFuture<Boolean> claimed = new CompletableFuture<>();
         registry.claim(listener.view().session(), partition, claimed::complete);
-        return claimed.get(60, TimeUnit.SECONDS);
+        return claimed.get(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Records registry notifications. */

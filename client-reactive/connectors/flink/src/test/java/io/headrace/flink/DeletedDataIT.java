@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import static io.headrace.flink.FlinkJobUtils.TIMEOUT_SECONDS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -93,7 +93,7 @@ final class DeletedDataIT extends FlinkSourceTestBase {
                         .boundedBy(StoppingPosition.cuts(end)),
                 1,
                 "");
-        bounded.getJobExecutionResult().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        bounded.getJobExecutionResult().get(HANG_SECONDS, TimeUnit.SECONDS);
         assertThat(metrics.sum(bounded, "truncatedBytes")).isEqualTo(length);
     }
 
@@ -139,7 +139,7 @@ final class DeletedDataIT extends FlinkSourceTestBase {
         recreate(stream);
         admin.sealStream(stream).blockingAwait();
         JobClient failing = start(source, 1, savepoint);
-        assertThatThrownBy(() -> failing.getJobExecutionResult().get(TIMEOUT_SECONDS, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> failing.getJobExecutionResult().get(HANG_SECONDS, TimeUnit.SECONDS))
                 .rootCause()
                 .hasMessageContaining(stream + " was deleted and recreated after the job read from it")
                 .hasMessageContaining("a new uid");

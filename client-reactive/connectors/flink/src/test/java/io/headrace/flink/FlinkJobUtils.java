@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,8 +17,6 @@ import org.apache.flink.util.ExceptionUtils;
 
 /** Helpers for controlling and awaiting in-process jobs. */
 public final class FlinkJobUtils {
-    public static final long TIMEOUT_SECONDS = 300;
-
     private FlinkJobUtils() {}
 
     /** Waits for a condition that depends on external processes and may take minutes. */
@@ -60,7 +59,7 @@ public final class FlinkJobUtils {
         String[] location = {""};
         eventually(() -> {
             location[0] = job.stopWithSavepoint(false, directory.toUri().toString(), SavepointFormatType.DEFAULT)
-                    .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .orTimeout(HANG_SECONDS, TimeUnit.SECONDS)
                     .exceptionally(FlinkJobUtils::ignoreIfTasksNotRunning)
                     .join();
             return !location[0].isEmpty();

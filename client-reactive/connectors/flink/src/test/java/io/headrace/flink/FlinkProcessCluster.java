@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import io.headrace.testkit.net.TestPorts;
 import java.io.File;
 import java.io.IOException;
@@ -197,7 +199,7 @@ public final class FlinkProcessCluster implements AutoCloseable {
         List<String> all = new ArrayList<>(List.of("127.0.0.1", String.valueOf(restPort)));
         all.addAll(List.of(arguments));
         Process process = launch("submit", classPath(extraEntries), program, all.toArray(new String[0]));
-        boolean hasExited = process.waitFor(4, TimeUnit.MINUTES);
+        boolean hasExited = process.waitFor(HANG_SECONDS, TimeUnit.SECONDS);
         process.destroyForcibly();
         String output = Files.readString(log);
         Matcher job = JOB.matcher(output);

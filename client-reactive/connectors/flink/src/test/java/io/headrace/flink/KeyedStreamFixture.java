@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Event;
@@ -19,7 +20,6 @@ import java.util.stream.IntStream;
 
 /** Creates a stream and writes {@code key/number} events for jobs in other processes. */
 final class KeyedStreamFixture {
-    private static final long TIMEOUT_SECONDS = 300;
     private static final int KEYS = 20;
 
     /** The number of events per round, divided evenly among the keys. */
@@ -92,7 +92,7 @@ final class KeyedStreamFixture {
                 .events()
                 .take(total)
                 .ignoreElements()
-                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .blockingAwait();
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
@@ -106,8 +107,7 @@ final class LargeStreamIT {
             long startNanos = System.nanoTime();
             JobClient job = env.executeAsync();
             try {
-                assertThat(Gate.REACHED.await(FlinkJobUtils.TIMEOUT_SECONDS, TimeUnit.SECONDS))
-                        .isTrue();
+                assertThat(Gate.REACHED.await(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
                 long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
                 // Reading the whole stream gives the job time to buffer everything if its read-ahead is unbounded.
                 assertThat(client.reader(stream, Serializers.bytes())
@@ -123,7 +123,7 @@ final class LargeStreamIT {
             } finally {
                 Gate.OPENED.countDown();
             }
-            job.getJobExecutionResult().get(FlinkJobUtils.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            job.getJobExecutionResult().get(HANG_SECONDS, TimeUnit.SECONDS);
             assertThat(JobOutputCollector.records("large")).hasSize(EVENTS).doesNotHaveDuplicates();
         }
     }

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import static io.headrace.flink.FlinkJobUtils.TIMEOUT_SECONDS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -161,7 +161,7 @@ final class ScalingIT extends FlinkSourceTestBase {
                             source(stream).deserializer(new RendezvousSchema()).boundedBy(StoppingPosition.latest()),
                             Duration.ZERO))
                     .getJobExecutionResult()
-                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                    .get(HANG_SECONDS, TimeUnit.SECONDS);
             assertThat(logged.text()).contains("early checkpoint for 1 merged segment(s)");
         }
         awaitAll();

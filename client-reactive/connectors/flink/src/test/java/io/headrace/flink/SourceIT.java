@@ -2,7 +2,7 @@
 package io.headrace.flink;
 
 import static io.headrace.connector.SecondBoundary.awaitNextSecond;
-import static io.headrace.flink.FlinkJobUtils.TIMEOUT_SECONDS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -257,7 +257,7 @@ final class SourceIT extends FlinkSourceTestBase {
         StreamName stream = createStream("a", 1);
         write(stream, "event");
         JobClient job = start(source(stream).deserializer(new FailingSchema()), 1, "");
-        assertThatThrownBy(() -> job.getJobExecutionResult().get(TIMEOUT_SECONDS, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> job.getJobExecutionResult().get(HANG_SECONDS, TimeUnit.SECONDS))
                 .hasStackTraceContaining("the event at " + stream)
                 .hasStackTraceContaining("could not be deserialized");
         // One error for each of the job's two attempts.

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Administration;
@@ -65,7 +66,7 @@ final class SourceNodeOutageIT {
             cluster.restart();
             await(written.values().stream().flatMap(List::stream).toList());
             assertThat(JobOutputCollector.records(OUTPUT_NAME)).hasSize(EVENTS);
-            job.cancel().get(1, TimeUnit.MINUTES);
+            job.cancel().get(HANG_SECONDS, TimeUnit.SECONDS);
         }
     }
 
@@ -122,7 +123,7 @@ final class SourceNodeOutageIT {
     private static void await(Collection<String> events) {
         var unused = Flowable.interval(50, TimeUnit.MILLISECONDS)
                 .filter(tick -> JobOutputCollector.records(OUTPUT_NAME).containsAll(events))
-                .timeout(5, TimeUnit.MINUTES)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .blockingFirst();
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.StreamName;
@@ -29,9 +30,6 @@ final class CopyJob {
 
     /** The prefix of settings that are passed to the source and sink as options. */
     static final String OPTION_PREFIX = "spark.headrace.option.";
-
-    /** Long enough for a driver to start and copy some events. */
-    static final long TIMEOUT_MINUTES = 4;
 
     private CopyJob() {}
 
@@ -66,7 +64,7 @@ final class CopyJob {
         boolean satisfied = Flowable.interval(100, TimeUnit.MILLISECONDS)
                 .map(tick -> condition.getAsBoolean())
                 .takeUntil(done -> done || !driver.isAlive())
-                .take(TIMEOUT_MINUTES, TimeUnit.MINUTES)
+                .take(HANG_SECONDS, TimeUnit.SECONDS)
                 .blockingLast();
         assertThat(satisfied).as(readLog(directory)).isTrue();
     }

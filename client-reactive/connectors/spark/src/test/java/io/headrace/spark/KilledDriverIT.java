@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.StreamName;
@@ -91,7 +92,7 @@ final class KilledDriverIT extends SparkTest {
 
     private void copyRemaining(StreamName source, StreamName target) throws Exception {
         Process driver = start(source, target, "all");
-        assertThat(driver.waitFor(CopyJob.TIMEOUT_MINUTES, TimeUnit.MINUTES)).isTrue();
+        assertThat(driver.waitFor(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
         assertThat(driver.exitValue()).as(CopyJob.readLog(directory)).isZero();
         assertThat(hasPrepared(target)).isFalse();
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -99,7 +100,7 @@ final class RealTimeIT extends SparkTest {
                 .events()
                 .map(Event::value)
                 .take(count)
-                .timeout(1, TimeUnit.MINUTES)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .toList()
                 .blockingGet();
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -87,8 +88,7 @@ final class SecurityIT extends SparkTest {
                     .forEach(name -> settings.add(CopyJob.OPTION_PREFIX + name + "=" + server.readyField(name)));
             Process driver = CopyJob.start(directory, settings, server.controller(), source, target, "all");
             try {
-                assertThat(driver.waitFor(CopyJob.TIMEOUT_MINUTES, TimeUnit.MINUTES))
-                        .isTrue();
+                assertThat(driver.waitFor(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
                 assertThat(driver.exitValue()).as(CopyJob.readLog(directory)).isZero();
             } finally {
                 ProcessTree.kill(driver);

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.testkit.process.ProcessTree;
 import io.reactivex.rxjava3.core.Flowable;
@@ -65,7 +67,7 @@ final class SparkCluster implements AutoCloseable {
     void killExecutor(int worker) {
         ProcessHandle executor = Flowable.interval(100, TimeUnit.MILLISECONDS)
                 .concatMapStream(tick -> workers.get(worker).children())
-                .timeout(2, TimeUnit.MINUTES)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .blockingFirst();
         executor.destroyForcibly();
         executor.onExit().join();

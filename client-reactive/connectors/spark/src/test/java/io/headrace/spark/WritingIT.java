@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -99,7 +100,7 @@ final class WritingIT extends SparkTest {
         assertThat(CLIENT.reader(to, Serializers.utf8())
                         .events()
                         .take(3)
-                        .timeout(60, TimeUnit.SECONDS)
+                        .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                         .map(StreamRecord::from)
                         .toList()
                         .blockingGet())

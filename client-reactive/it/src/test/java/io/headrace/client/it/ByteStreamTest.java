@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -62,7 +63,7 @@ final class ByteStreamTest extends ClientTest {
         assertThat(writer.tailOffset().blockingGet()).isEqualTo(1000);
         writer.writeAll(rest).blockingAwait();
         writer.write(from.slice(15_001_000, 4_999_000)).andThen(writer.seal()).blockingAwait();
-        waiting.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertComplete();
+        waiting.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertComplete();
         assertThat(read(Flowable.fromIterable(waiting.values()))).isEqualTo(bytes);
         assertThat(read(reader.bytes(7, 5_000_007))).isEqualTo(Arrays.copyOfRange(bytes, 7, 5_000_007));
         assertThat(read(reader.bytes(5, 5))).isEmpty();
@@ -117,7 +118,7 @@ final class ByteStreamTest extends ClientTest {
             }
         };
         client.byteReader(stream).bytes(0).subscribe(throwing);
-        throwing.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(thrown);
+        throwing.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(thrown);
     }
 
     @Test

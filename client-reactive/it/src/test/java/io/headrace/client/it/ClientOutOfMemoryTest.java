@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClientOptions;
@@ -116,10 +117,10 @@ final class ClientOutOfMemoryTest extends ClientTest {
         Flowable.interval(10, TimeUnit.MILLISECONDS)
                 .takeUntil(i -> largeAllocations.get() > 0)
                 .ignoreElements()
-                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .blockingAwait();
         write.apply("small").ignoreElement().blockingAwait();
-        first.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertNoErrors();
+        first.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertNoErrors();
         assertThat(readAll(stream)).containsExactly(LARGE, "small");
     }
 
@@ -142,7 +143,7 @@ final class ClientOutOfMemoryTest extends ClientTest {
                             return notified.future();
                         }))
                 .test()
-                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                 .assertError(UnavailableException.class);
     }
 

@@ -29,9 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Base class that provides one server per class, and a new client and scope per test. */
 abstract class ClientTest {
-    /** The timeout for expected outcomes, in seconds. */
-    static final long TIMEOUT_SECONDS = 60;
-
     static TestServer server;
 
     final String scope = "scope-" + UUID.randomUUID();

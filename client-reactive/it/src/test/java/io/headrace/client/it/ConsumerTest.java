@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -72,11 +73,11 @@ final class ConsumerTest extends GroupTestBase {
     }
 
     private static <T> TestObserver<T> awaitDone(TestObserver<T> observer) {
-        return observer.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        return observer.awaitDone(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     private static Throwable errorOf(Completable consumer) {
-        return consumer.timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        return consumer.timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .<Object>materialize()
                 .map(result -> Objects.requireNonNull(result.getError(), "no error"))
                 .blockingGet();
@@ -116,9 +117,7 @@ final class ConsumerTest extends GroupTestBase {
         List.of(4, 0, 3, 2).forEach(i -> first.values().get(i).ack());
         first.cancel();
 
-        read(group, "r")
-                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .assertResult(event(1), event(2), event(3), event(4));
+        read(group, "r").awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertResult(event(1), event(2), event(3), event(4));
     }
 
     @Test
@@ -134,10 +133,10 @@ final class ConsumerTest extends GroupTestBase {
                 first.event().pointer().length()));
 
         group.readerOffline("r").blockingAwait();
-        reading.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+        reading.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
 
         assertThat(reading.values().get(1).ack()).isFalse();
-        read(group, "r").awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertResult(event(1));
+        read(group, "r").awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertResult(event(1));
     }
 
     @Test
@@ -151,7 +150,7 @@ final class ConsumerTest extends GroupTestBase {
                 })
                 .map(delivery -> delivery.value() + "#" + delivery.attempt())
                 .test()
-                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                 .assertResult(event(0) + "#1", event(1) + "#1", event(1) + "#2", event(2) + "#1");
     }
 
@@ -311,7 +310,7 @@ final class ConsumerTest extends GroupTestBase {
                 .isInstanceOf(ProcessingException.class)
                 .hasCauseInstanceOf(SealedException.class);
 
-        read(group, "r").awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertResult(event(0), event(1));
+        read(group, "r").awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertResult(event(0), event(1));
     }
 
     private Throwable deadLetterError(ReaderGroup group, StreamName target) {
@@ -334,7 +333,7 @@ final class ConsumerTest extends GroupTestBase {
             SubscriberAwaiter.await(next, 2);
             previous.values().forEach(Delivery::ack);
 
-            previous.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            previous.awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                     .assertError(error ->
                             error instanceof ClosedException && error.toString().contains("was replaced"));
             assertThat(group.members().blockingGet()).singleElement().satisfies(member -> {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -278,7 +279,7 @@ final class FlowControlTest extends ClientTest {
                 abandoned.addAll(List.of(reading, buffers, scan));
             }
         }
-        assertThat(abandoned).allSatisfy(reading -> reading.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        assertThat(abandoned).allSatisfy(reading -> reading.awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                 .assertError(ClosedException.class));
         eventually(() -> storeStats().getInteger("connections") == 0);
         eventually(() -> clientThreads() <= threads);

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Event;
@@ -155,7 +156,7 @@ final class GroupCutTest extends GroupTestBase {
     /** Reads from a group until it completes. */
     private List<String> readToEnd(String group) {
         return read(groups.group(group), "r")
-                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                 .assertComplete()
                 .values();
     }
@@ -164,7 +165,7 @@ final class GroupCutTest extends GroupTestBase {
     private static List<String> readToEnd(EventReader<String> reader) {
         return reader.events()
                 .map(Event::value)
-                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .toList()
                 .blockingGet();
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Delivery;
@@ -40,7 +41,7 @@ final class GroupDeletionTest extends GroupTestBase {
                 .doOnNext(Delivery::ack)
                 .map(Delivery::event)
                 .ignoreElements()
-                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .materialize()
                 .blockingGet()
                 .getError());
@@ -54,7 +55,7 @@ final class GroupDeletionTest extends GroupTestBase {
                 .map(Delivery::event)
                 .map(Event::value)
                 .take(count)
-                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .toList()
                 .blockingGet();
         await(group.readers(), readers -> readers.isEmpty());
@@ -123,10 +124,7 @@ final class GroupDeletionTest extends GroupTestBase {
         write(stream, 0, 3);
         TestSubscriber<String> subscriber = read(group, "r");
         admin.sealStream(stream).blockingAwait();
-        subscriber
-                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .assertValueCount(3)
-                .assertComplete();
+        subscriber.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertValueCount(3).assertComplete();
         assertThat(lag(group, stream)).isEqualTo(new StreamLag(List.of(), Deleted.NOTHING, Optional.empty()));
         admin.deleteStream(stream).ignoreElement().blockingAwait();
         stream("a", 1);

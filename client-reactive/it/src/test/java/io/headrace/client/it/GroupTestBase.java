@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Delivery;
@@ -77,7 +78,7 @@ abstract class GroupTestBase extends ClientTest {
         query.repeatWhen(again -> again.delay(50, TimeUnit.MILLISECONDS))
                 .filter(condition)
                 .take(1)
-                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .ignoreElements()
                 .blockingAwait();
     }

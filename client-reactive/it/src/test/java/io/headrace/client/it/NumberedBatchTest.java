@@ -34,11 +34,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies numbered batches across lost connections, writer crashes, takeovers and scaling. */
-@Timeout(300)
 final class NumberedBatchTest {
     private static final StreamName STREAM = new StreamName("scope", "a");
     private static final int KEYS = 23;

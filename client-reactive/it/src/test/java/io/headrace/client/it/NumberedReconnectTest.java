@@ -16,11 +16,9 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies exactly-once writes across disconnects, writer crashes and a server restart. */
-@Timeout(300)
 final class NumberedReconnectTest {
     private static final int KEYS = 5;
     private static final int EVENTS = 800;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -145,7 +146,7 @@ final class NumberedWriterTest extends ClientTest {
             NumberedWriter<String> later = writer(stream, "p");
             assertThat(later.last().blockingGet()).isEqualTo(10);
             slow.heal();
-            initialization.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ConflictException.class);
+            initialization.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ConflictException.class);
             assertThatThrownBy(() -> earlier.write(11, "k", "earlier").blockingGet())
                     .isInstanceOf(ConflictException.class);
             assertThat(later.write(11, "k", "later").blockingGet()).isTrue();
@@ -161,9 +162,9 @@ final class NumberedWriterTest extends ClientTest {
                 .flatMapSingle(sequence -> write(writer, sequence), false, 50)
                 .test();
         var closing = writer.close().test();
-        write(writer, 51).test().awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
-        closing.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertComplete();
-        before.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertValueCount(50);
+        write(writer, 51).test().awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+        closing.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertComplete();
+        before.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertValueCount(50);
         assertOrder(readAll(stream), KEYS, 50);
         assertThat(writer(stream, "p").last().blockingGet()).isEqualTo(50);
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ConflictException;
@@ -63,7 +64,7 @@ final class PoisonEventTest extends GroupTestBase {
     }
 
     private static TestObserver<Void> run(Completable consumer) {
-        return consumer.test().awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        return consumer.test().awaitDone(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     @Test
@@ -164,7 +165,7 @@ final class PoisonEventTest extends GroupTestBase {
         write(input, 0, 1);
         TestSubscriber<String> reading = SubscriberAwaiter.await(read(groups.group("g"), "r"), 1);
         groups.delete("g").ignoreElement().blockingAwait();
-        reading.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        reading.awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                 .assertError(error -> error instanceof NotFoundException
                         && error.toString().contains("reader group " + scope + "/g does not exist"));
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -62,7 +63,7 @@ final class PreparedTransactionTest extends ClientTest {
                 .repeatWhen(again -> again.delay(200, TimeUnit.MILLISECONDS))
                 .takeUntil(open -> !open.contains(expiring.id()))
                 .ignoreElements()
-                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .blockingAwait();
         List<OpenTransaction> open = transactions.open().toList().blockingGet();
         assertThat(open).extracting(OpenTransaction::id).containsExactly(first.id(), second, other);

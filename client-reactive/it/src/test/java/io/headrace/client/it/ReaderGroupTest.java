@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -204,7 +205,7 @@ final class ReaderGroupTest extends GroupTestBase {
         admin.truncate(admin.tail(stream).blockingGet()).blockingAwait();
         write(stream, 10, 3);
         for (Flowable<String> reading : List.of(events, withCheckpoints)) {
-            reading.test().awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(TruncatedException.class);
+            reading.test().awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(TruncatedException.class);
             assertThat(reading.take(3).toList().blockingGet()).containsExactly(event(10), event(11), event(12));
         }
     }
@@ -224,7 +225,7 @@ final class ReaderGroupTest extends GroupTestBase {
                 .test();
         SubscriberAwaiter.await(first, 10);
         group.readerOffline("r", events.get(3).position()).blockingAwait();
-        first.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+        first.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
         SubscriberAwaiter.await(read(group, "r"), 6)
                 .assertValuesOnly(IntStream.range(4, 10).mapToObj(i -> event(i)).toArray(String[]::new));
     }
@@ -243,7 +244,7 @@ final class ReaderGroupTest extends GroupTestBase {
         group.readerOffline("r").blockingAwait();
         TestSubscriber<String> second = read(group, "r");
         SubscriberAwaiter.await(second, 10);
-        first.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+        first.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
         write(stream, 10, 10);
         SubscriberAwaiter.await(second, 20).assertNoErrors().assertValueCount(20);
         assertThat(first.values()).hasSize(10);
@@ -265,8 +266,8 @@ final class ReaderGroupTest extends GroupTestBase {
         awaitTotal(300, first, second);
         assertReadOnceInOrder(300, first.values(), second.values());
         admin.sealStream(stream).blockingAwait();
-        first.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertComplete();
-        second.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertComplete();
+        first.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertComplete();
+        second.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertComplete();
     }
 
     @Test
@@ -279,7 +280,7 @@ final class ReaderGroupTest extends GroupTestBase {
         TestSubscriber<String> previous = SubscriberAwaiter.await(read(groups.group("g"), "r"), 10);
         groups.delete("g").ignoreElement().blockingAwait();
         TestSubscriber<String> next = SubscriberAwaiter.await(read(createCheckpointingGroup("g", stream), "r"), 10);
-        previous.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(HeadraceException.class);
+        previous.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(HeadraceException.class);
         write(stream, 10, 10);
         SubscriberAwaiter.await(next, 20).assertNoErrors().cancel();
     }
@@ -308,7 +309,7 @@ final class ReaderGroupTest extends GroupTestBase {
         checkpointResult.assertNoValues();
         ((AtCheckpoint<String>) reading.values().get(before)).pass();
         Checkpoint checkpoint = checkpointResult
-                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                 .values()
                 .get(0);
         SubscriberAwaiter.await(reading, events + 1).assertValueCount(events + 1);
@@ -339,7 +340,7 @@ final class ReaderGroupTest extends GroupTestBase {
                 SubscriberAwaiter.await(reading, 11).values().get(10);
         reached.pass();
         reading.cancel();
-        checkpointResult.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertComplete();
+        checkpointResult.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertComplete();
         write(stream, 10, 1);
         SubscriberAwaiter.await(read(group, "s"), 1).assertValuesOnly(event(10));
     }
@@ -356,7 +357,7 @@ final class ReaderGroupTest extends GroupTestBase {
                     other.readerGroups(scope).group("g").checkpoint("c").test();
             await(group.pendingCheckpoints(), pending -> !pending.isEmpty());
         }
-        checkpointResult.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+        checkpointResult.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
         reading.cancel();
     }
 
@@ -392,13 +393,13 @@ final class ReaderGroupTest extends GroupTestBase {
         Map<String, StreamCut> cuts = group.streamCuts().blockingGet();
         assertThat(cuts).containsEntry(stream.toString(), admin.tail(stream).blockingGet());
         group.resetTo(checkpoint).blockingAwait();
-        reading.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+        reading.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
         TestSubscriber<String> again = SubscriberAwaiter.await(read(group, "r"), 20);
         assertThat(again.values())
                 .containsExactlyInAnyOrderElementsOf(
                         IntStream.range(20, 40).mapToObj(i -> event(i)).toList());
         group.resetToLastCheckpoint().blockingAwait();
-        again.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+        again.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
         SubscriberAwaiter.await(read(group, "r"), 20).cancel();
         StreamName other = new StreamName(scope, "b");
         Checkpoint unrelatedCheckpoint =
@@ -426,7 +427,7 @@ final class ReaderGroupTest extends GroupTestBase {
         state.write(before).blockingAwait();
         state.write(StateFrames.changes(List.of(GroupRecordFormat.toBytes(new SetUpdating(true)))))
                 .blockingAwait();
-        read(group, "r").awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
+        read(group, "r").awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
         SubscriberAwaiter.await(read(group, "r"), 10).assertNoErrors().cancel();
     }
 
@@ -448,7 +449,7 @@ final class ReaderGroupTest extends GroupTestBase {
         groups.group("g")
                 .reset(settings)
                 .test()
-                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                 .assertError(ConflictException.class);
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -64,7 +65,7 @@ final class ReadingTest extends ClientTest {
                 values(client.reader(stream, Serializers.utf8())).test();
         SubscriberAwaiter.await(subscriber, 3);
         admin.sealStream(stream).blockingAwait();
-        assertThat(subscriber.awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS).values())
+        assertThat(subscriber.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).values())
                 .containsExactlyInAnyOrder("1", "2", "3");
         subscriber.assertComplete();
         values(client.reader(stream, Serializers.utf8()))
@@ -102,7 +103,7 @@ final class ReadingTest extends ClientTest {
                 .concatMapSingle(i -> writer.write("k", "new " + i))
                 .takeWhile(written -> subscriber.values().isEmpty())
                 .ignoreElements()
-                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .blockingAwait();
         assertThat(subscriber.values()).allMatch(event -> event.startsWith("new "));
         subscriber.cancel();
@@ -219,7 +220,7 @@ final class ReadingTest extends ClientTest {
                         : after)
                 .add(event.value()));
         assertThat(values(reader.until(middle))
-                        .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                        .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                         .toList()
                         .blockingGet())
                 .containsExactlyInAnyOrderElementsOf(before);
@@ -260,7 +261,7 @@ final class ReadingTest extends ClientTest {
         StreamCut first = new StreamCut(stream, Map.of(1L, 0L, successorId, 0L));
         StreamCut second = new StreamCut(stream, Map.of(1L, 0L));
         assertThat(values(reader.from(ReadFrom.cut(first)).until(second))
-                        .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                        .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                         .toList()
                         .blockingGet())
                 .isNotEmpty()
@@ -337,7 +338,7 @@ final class ReadingTest extends ClientTest {
                 .concatMapSingle(i -> admin.tail(stream)
                         .flatMap(tail -> writer.write("k", "later " + i).map(written -> tail)))
                 .filter(tail -> timeOf(tail).isAfter(ingestionTime))
-                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .blockingFirst();
         Instant next = timeOf(end);
         assertThat(reader.from(ReadFrom.time(ingestionTime)).start().blockingGet())
@@ -505,7 +506,7 @@ final class ReadingTest extends ClientTest {
         client.reader(stream, throwing)
                 .events()
                 .test()
-                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                 .assertError(thrown);
     }
 }

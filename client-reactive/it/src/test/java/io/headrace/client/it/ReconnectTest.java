@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -158,7 +159,7 @@ final class ReconnectTest {
                 .until(client.administration().tail(stream).blockingGet())
                 .events()
                 .map(Event::value)
-                .timeout(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .blockingForEach(event -> read.add(event.substring(0, event.lastIndexOf('/'))));
         assertThat(proxy.remainingDisconnects()).isZero();
         ClientTest.assertOrder(read, 10, events);
@@ -196,7 +197,7 @@ final class ReconnectTest {
         admin.truncate(successorStart).blockingAwait();
         proxy.unblock();
 
-        written.awaitDone(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        written.awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                 .assertError(failure -> String.valueOf(failure.getMessage()).contains("cannot determine whether"));
         assertThat(admin.tail(stream).blockingGet()).isEqualTo(successorStart);
     }
@@ -241,7 +242,7 @@ final class ReconnectTest {
             proxy.dropNextAndBlock(DATA_APPENDED);
             reader.deliveries()
                     .test()
-                    .awaitDone(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                     .assertError(UnavailableException.class);
             assertThat(proxy.hasDropped()).isTrue();
             proxy.unblock();
@@ -283,7 +284,7 @@ final class ReconnectTest {
                 .test();
         eventually(() -> isInputConsumed.get() && proxy.discardedBytes() - before >= 12 << 20);
         proxy.disconnectAll();
-        written.awaitDone(ClientTest.TIMEOUT_SECONDS, TimeUnit.SECONDS).assertComplete();
+        written.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertComplete();
 
         assertThat(proxy.discardedBytes() - before).isLessThan(16 << 20);
         client.administration().sealStream(stream).blockingAwait();

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -65,7 +66,7 @@ final class RecordsTest extends ClientTest {
         return client.reader(stream, serializer)
                 .events()
                 .take(count)
-                .timeout(TIMEOUT_SECONDS, SECONDS)
+                .timeout(HANG_SECONDS, SECONDS)
                 .toList()
                 .blockingGet();
     }
@@ -273,7 +274,7 @@ final class RecordsTest extends ClientTest {
         EventWriter<String> writer = client.writer(stream("values", 1), Serializers.utf8());
         var rejected = writer.writeRecord(StreamRecord.tombstone()).test();
 
-        writer.close().test().awaitDone(TIMEOUT_SECONDS, SECONDS).assertComplete();
+        writer.close().test().awaitDone(HANG_SECONDS, SECONDS).assertComplete();
         rejected.assertError(IllegalArgumentException.class);
     }
 

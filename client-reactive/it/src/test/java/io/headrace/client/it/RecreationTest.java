@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ByteStreamWriter;
@@ -70,7 +71,7 @@ final class RecreationTest extends GroupTestBase {
     }
 
     private static Optional<Throwable> failureOf(Completable call) {
-        return Optional.ofNullable(call.timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        return Optional.ofNullable(call.timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .materialize()
                 .blockingGet()
                 .getError());
@@ -223,7 +224,7 @@ final class RecreationTest extends GroupTestBase {
         assertThat(lag(group, stream).deleted())
                 .isEqualTo(fate == Fate.DELETED ? Deleted.STREAM : Deleted.FORMER_STREAM);
         read(group, "r")
-                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                 .assertFailure(fate == Fate.DELETED ? NotFoundException.class : TruncatedException.class);
         if (fate != Fate.DELETED) {
             TestSubscriber<String> next = read(group, "s");

@@ -35,12 +35,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs a consumer with the documented minimum permissions. */
 @Tag("long")
-@Timeout(300)
 final class SecuredConsumerTest {
     private static final StreamName INPUT = StreamName.of("s/input");
     private static final StreamName OUTPUT = StreamName.of("s/output");

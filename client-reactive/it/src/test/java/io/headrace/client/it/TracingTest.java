@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -52,12 +53,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests trace propagation with OpenTelemetry as the Vert.x tracer. */
-@Timeout(ClientTest.TIMEOUT_SECONDS)
 final class TracingTest extends ClientTest {
     private static final String TRACE_PARENT = "traceparent";
 
@@ -164,7 +163,7 @@ final class TracingTest extends ClientTest {
                 .writer(new StreamName(scope, "missing"), Serializers.utf8())
                 .write("a")
                 .test()
-                .awaitDone(TIMEOUT_SECONDS, SECONDS)
+                .awaitDone(HANG_SECONDS, SECONDS)
                 .assertError(NotFoundException.class);
         assertThat(ended)
                 .flatExtracting(SpanData::getEvents)

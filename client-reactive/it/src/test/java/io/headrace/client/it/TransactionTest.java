@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -192,7 +193,7 @@ final class TransactionTest extends ClientTest {
                 .filter(i -> events.hasSubscribers())
                 .firstOrError()
                 .ignoreElement()
-                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .blockingAwait();
         events.onNext("lost");
         writing.dispose();
@@ -204,7 +205,7 @@ final class TransactionTest extends ClientTest {
         admin.completedTransactions(stream)
                 .repeatWhen(again -> again.delay(50, TimeUnit.MILLISECONDS))
                 .takeUntil(completed -> completed.size() == number)
-                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .blockingForEach(completed ->
                         assertThat(completed.values()).allMatch(status -> status == Transaction.Status.ABORTED));
     }
@@ -224,7 +225,7 @@ final class TransactionTest extends ClientTest {
                 .repeatWhen(again -> again.delay(50, TimeUnit.MILLISECONDS))
                 .takeUntil(status -> status == expected)
                 .ignoreElements()
-                .timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .blockingAwait();
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -40,14 +41,12 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests a client that runs on the application's Vert.x instance. */
 @ExtendWith(VertxExtension.class)
-@Timeout(ClientTest.TIMEOUT_SECONDS)
 final class VertxClientTest extends ClientTest {
     /** Where the application subscribes, relative to the verticle that created the client. */
     enum Caller {
@@ -196,7 +195,7 @@ final class VertxClientTest extends ClientTest {
         SubscriberAwaiter.await(subscriber, 1);
         vertx.undeploy(worker.deploymentID()).await();
         client.writer(stream, Serializers.utf8()).write("late").ignoreElement().blockingAwait();
-        subscriber.awaitDone(TIMEOUT_SECONDS, SECONDS).assertValueCount(1).assertError(ClosedException.class);
+        subscriber.awaitDone(HANG_SECONDS, SECONDS).assertValueCount(1).assertError(ClosedException.class);
     }
 
     @ParameterizedTest
@@ -320,7 +319,7 @@ final class VertxClientTest extends ClientTest {
         signalled.join();
         run(context, () -> {});
         subscriber.request(Long.MAX_VALUE);
-        subscriber.awaitDone(TIMEOUT_SECONDS, SECONDS);
+        subscriber.awaitDone(HANG_SECONDS, SECONDS);
         assertThat(onContext).containsExactly(true);
         return subscriber;
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -35,8 +36,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Compares the pointers that writes return with those that a reader sees. */
 @Tag("long")
 final class WritePointerTest {
-    private static final long TIMEOUT_SECONDS = 60;
-
     // Wire types of responses.
     private static final int APPEND_SETUP = 2;
     private static final int DATA_APPENDED = 7;
@@ -92,7 +91,7 @@ final class WritePointerTest {
                         false,
                         1_000)
                 .toMap(Map.Entry::getKey, Map.Entry::getValue)
-                .timeout(TIMEOUT_SECONDS, SECONDS);
+                .timeout(HANG_SECONDS, SECONDS);
     }
 
     private static List<Event<String>> readAll(StreamName stream) {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,13 +35,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.reactivestreams.Subscriber;
 
 /** Tests event writers through outages that exceed their deadline. */
 @Tag("long")
-@Timeout(ClientTest.TIMEOUT_SECONDS)
 final class WriterOutageTest {
     private static final String KEY = "key";
     private static final WriterOptions OPTIONS = WriterOptions.defaults().withDeadline(Duration.ofSeconds(2));
@@ -178,7 +177,7 @@ final class WriterOutageTest {
     }
 
     private static TestObserver<Void> await(TestObserver<Void> observer) {
-        return observer.awaitDone(ClientTest.TIMEOUT_SECONDS, SECONDS);
+        return observer.awaitDone(HANG_SECONDS, SECONDS);
     }
 
     private List<String> stored() {

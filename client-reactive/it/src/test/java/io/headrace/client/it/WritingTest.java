@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -152,7 +153,7 @@ final class WritingTest extends ClientTest {
             server.resume();
         }
         stop.set(written.get() + 1000);
-        done.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        done.get(HANG_SECONDS, TimeUnit.SECONDS);
         assertOrder(readAll(stream), 5, written.get());
     }
 
@@ -277,7 +278,7 @@ final class WritingTest extends ClientTest {
                     return event;
                 })
                 .test()
-                .awaitDone(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                 .assertError(error);
         writer.write("4").ignoreElement().blockingAwait();
     }

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import io.headrace.client.ClientOptions;
 import io.headrace.client.ClosedException;
 import io.headrace.client.internal.LoopResources;
@@ -24,7 +26,7 @@ final class ReaderGroupAdminTest {
         loops.close().toCompletionStage().toCompletableFuture().join();
         admin.awaitCheckpoint("checkpoint")
                 .test()
-                .awaitDone(60, TimeUnit.SECONDS)
+                .awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                 .assertError(ClosedException.class);
     }
 }

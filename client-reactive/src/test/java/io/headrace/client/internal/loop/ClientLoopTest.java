@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.loop;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,8 +19,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class ClientLoopTest {
-    private static final long TIMEOUT_SECONDS = 60;
-
     private final ClientLoopGroup loops = ClientLoopGroup.start(1);
     private final ClientLoop loop = loops.all().get(0);
 
@@ -35,17 +34,17 @@ final class ClientLoopTest {
                     throw thrown;
                 })
                 .test()
-                .awaitDone(TIMEOUT_SECONDS, SECONDS)
+                .awaitDone(HANG_SECONDS, SECONDS)
                 .assertError(thrown);
         loop.completable(() -> {
                     throw thrown;
                 })
                 .test()
-                .awaitDone(TIMEOUT_SECONDS, SECONDS)
+                .awaitDone(HANG_SECONDS, SECONDS)
                 .assertError(thrown);
         loop.single(() -> Future.succeededFuture("still running"))
                 .test()
-                .awaitDone(TIMEOUT_SECONDS, SECONDS)
+                .awaitDone(HANG_SECONDS, SECONDS)
                 .assertResult("still running");
     }
 
@@ -55,10 +54,10 @@ final class ClientLoopTest {
         loop.completable(Future::succeededFuture).blockingAwait();
         waiting.assertNotComplete();
         closeLoops();
-        waiting.awaitDone(TIMEOUT_SECONDS, SECONDS).assertError(ClosedException.class);
+        waiting.awaitDone(HANG_SECONDS, SECONDS).assertError(ClosedException.class);
         loop.single(() -> Promise.promise().future())
                 .test()
-                .awaitDone(TIMEOUT_SECONDS, SECONDS)
+                .awaitDone(HANG_SECONDS, SECONDS)
                 .assertError(ClosedException.class);
     }
 
@@ -75,7 +74,7 @@ final class ClientLoopTest {
         loop.completable(Future::succeededFuture).blockingAwait();
         closeLoops();
         RxJavaPlugins.setErrorHandler(null);
-        waiting.awaitDone(TIMEOUT_SECONDS, SECONDS).assertError(ClosedException.class);
+        waiting.awaitDone(HANG_SECONDS, SECONDS).assertError(ClosedException.class);
         assertThat(reported).extracting(Throwable::getCause).containsExactly(thrown);
     }
 
@@ -90,7 +89,7 @@ final class ClientLoopTest {
         var unused = loops.close();
         TestSubscriber<String> late = new TestSubscriber<>();
         new NeverSubscription(loop, late).begin();
-        late.awaitDone(TIMEOUT_SECONDS, SECONDS).assertError(ClosedException.class);
+        late.awaitDone(HANG_SECONDS, SECONDS).assertError(ClosedException.class);
         hook.complete();
     }
 
@@ -103,14 +102,14 @@ final class ClientLoopTest {
                                 ? Future.<String>failedFuture(new UnavailableException("injected failure"))
                                 : Future.succeededFuture("done")))
                 .test()
-                .awaitDone(TIMEOUT_SECONDS, SECONDS)
+                .awaitDone(HANG_SECONDS, SECONDS)
                 .assertValue("done");
         loop.single(() -> loop.retry(ClientLoop.FOREVER, remaining -> {
                     calls.incrementAndGet();
                     return Future.<String>failedFuture(new ClosedException("injected failure"));
                 }))
                 .test()
-                .awaitDone(TIMEOUT_SECONDS, SECONDS)
+                .awaitDone(HANG_SECONDS, SECONDS)
                 .assertError(ClosedException.class);
         assertThat(calls).hasValue(4);
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.producer;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.headrace.client.ClientOptions;
@@ -18,8 +19,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class IdempotentProducerTest {
-    private static final long TIMEOUT_SECONDS = 30;
-
     private final ClientLoopGroup loops = ClientLoopGroup.start(1);
     private final ClientLoop loop = loops.all().get(0);
 
@@ -42,7 +41,7 @@ final class IdempotentProducerTest {
     @Test
     void limitsBufferedBytesWhileServerIsUnavailable() {
         TestObserver<Boolean> first = write(1, 2000);
-        write(2, 1).awaitDone(TIMEOUT_SECONDS, SECONDS).assertError(OverloadedException.class);
+        write(2, 1).awaitDone(HANG_SECONDS, SECONDS).assertError(OverloadedException.class);
         first.assertNoErrors().assertNotComplete();
     }
 

@@ -21,7 +21,6 @@ import org.apache.bookkeeper.client.api.LedgerMetadata;
 import org.apache.bookkeeper.net.BookieId;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
@@ -35,7 +34,6 @@ final class AutoRecoveryTest {
     private static final String RACK_B = "localhost";
 
     @Test
-    @Timeout(180)
     void restoresReplicasOfIdleLogAcrossRacksWithTls(@TempDir Path directory) throws Exception {
         GeneratedCertificates files = GeneratedCertificates.forMachine(
                 Files.createDirectory(directory.resolve("tls")), "machine.pem", List.of(RACK_A, RACK_B));

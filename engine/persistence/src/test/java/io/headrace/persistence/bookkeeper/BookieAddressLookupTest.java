@@ -10,7 +10,6 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 final class BookieAddressLookupTest {
@@ -18,7 +17,6 @@ final class BookieAddressLookupTest {
      * Simulates a read-only bookie becoming writable: the new registration is created before the old one is deleted.
      */
     @Test
-    @Timeout(60)
     void resolvesBookieThatHasBecomeWritableAgain(@TempDir Path directory) throws Exception {
         BookieCluster cluster = new BookieCluster(directory);
         try {

@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -31,7 +30,6 @@ final class BookieCertificateTest {
     Path directory;
 
     @Test
-    @Timeout(120)
     void acceptsWritesOnlyWithCertificateFromSameCa() throws Exception {
         Optional<ProcessCertificate> trusted = Optional.of(certificate("own"));
         ProcessCertificate untrusted = certificate("foreign");

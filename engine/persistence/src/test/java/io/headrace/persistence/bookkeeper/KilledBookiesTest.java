@@ -21,7 +21,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -68,7 +67,6 @@ final class KilledBookiesTest {
     }
 
     @Test
-    @Timeout(1_800)
     void preservesAcknowledgedFramesWhenAllBookiesAreKilled() throws Exception {
         for (int kill = 0; kill < KILLS; kill++) {
             startBookies();

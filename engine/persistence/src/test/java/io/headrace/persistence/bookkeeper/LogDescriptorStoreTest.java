@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.log.Callback;
@@ -145,7 +146,7 @@ class LogDescriptorStoreTest {
             nodes = new LogDescriptorStore(failing, timer, 60_000);
             LogDescriptorStore.VersionedDescriptor stored = read();
             ZooKeeperSessionExpirer.expire(failing.client(), ensemble.connectString());
-            replaced.get(60, TimeUnit.SECONDS);
+            replaced.get(HANG_SECONDS, TimeUnit.SECONDS);
             assertThat(read()).isEqualTo(stored);
         }
     }
@@ -165,6 +166,6 @@ class LogDescriptorStoreTest {
     private static <T> T await(Consumer<Callback<T>> call) {
         CompletableFuture<T> future = new CompletableFuture<>();
         call.accept(Callback.of(future::complete, future::completeExceptionally));
-        return future.orTimeout(90, TimeUnit.SECONDS).join();
+        return future.orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join();
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -510,7 +511,7 @@ class LogFailoverTest {
         };
         crashingLoop.execute(() -> store.open(
                 logs.partition(), crashingLoop, Callback.of(log -> end.complete(true), end::completeExceptionally)));
-        return end.orTimeout(60, TimeUnit.SECONDS).join();
+        return end.orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join();
     }
 
     private LogDescriptorStore.VersionedDescriptor stored() {

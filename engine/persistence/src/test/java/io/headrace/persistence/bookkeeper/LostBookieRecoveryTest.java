@@ -27,11 +27,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the permanent loss of successive bookies. */
-@Timeout(180)
 @Tag("long")
 final class LostBookieRecoveryTest {
     /** Enough to span several ledgers, the last of which stays open. */

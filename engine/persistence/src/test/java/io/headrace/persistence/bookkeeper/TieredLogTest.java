@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.log.CheckpointStore;
@@ -83,7 +84,7 @@ class TieredLogTest {
             }
             assertThat(seen).as("ledgers created").hasSizeGreaterThan(8);
             int number = APPENDS;
-            long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(3);
+            long deadline = System.nanoTime() + HANG_NANOS;
             while (status.logBytes() > 0 || existingLedgerIds(ensemble, seen).size() > 3) {
                 assertThat(System.nanoTime()).as("%s", status).isLessThan(deadline);
                 // Increase the delay each time, so that tiering eventually catches up between appends.

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.Watcher;
@@ -26,7 +28,7 @@ final class ZooKeeperSessionExpirer {
                 },
                 client.getSessionId(),
                 client.getSessionPasswd());
-        connected.get(60, TimeUnit.SECONDS);
+        connected.get(HANG_SECONDS, TimeUnit.SECONDS);
         second.close();
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.disk;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -62,7 +63,7 @@ class DiskSpaceMonitorTest {
         BlockingQueue<Boolean> notifications = new LinkedBlockingQueue<>();
         pollWithFreeBytes(1);
         space.setListener(notifications::add);
-        assertThat(notifications.poll(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(notifications.poll(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
         pollWithFreeBytes(2);
         pollWithFreeBytes(5 * RESERVE);
         pollWithFreeBytes(5 * RESERVE);
@@ -77,7 +78,7 @@ class DiskSpaceMonitorTest {
             runs.countDown();
             throw new IllegalStateException("injected failure");
         });
-        assertThat(runs.await(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(runs.await(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test

@@ -25,14 +25,12 @@ import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.txn.ErrorTxn;
 import org.apache.zookeeper.txn.TxnHeader;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 final class ZooKeeperMemberTest {
     private static final int SNAPSHOTS = 9;
 
     @Test
-    @Timeout(120)
     void purgesOldSnapshotsAndLogs(@TempDir Path directory) throws Exception {
         writeHistory(directory);
         Path files = directory.resolve("version-2");

@@ -17,12 +17,10 @@ import java.util.Random;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests space reclamation and file reuse in the journal. */
-@Timeout(120)
 class JournalSpaceTest {
     private static final int FILE_BYTES = 64 << 10;
     private static final int BUDGET_BYTES = 8 * FILE_BYTES;

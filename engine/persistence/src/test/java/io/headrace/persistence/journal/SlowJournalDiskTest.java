@@ -30,13 +30,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the journal on a disk that is slow, hangs or fails. */
-@Timeout(120)
 class SlowJournalDiskTest {
     private static final int FILE_BYTES = 64 << 10;
     private static final List<String> PARTITIONS = List.of("a", "b", "c");

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.journal;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.log.PartitionLog;
@@ -24,7 +25,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
@@ -156,7 +156,7 @@ final class WriteOnceProcess implements AutoCloseable {
     /** Removes all journal files, and optionally all retained files. The logs must be truncated completely. */
     void erase(boolean compacts) throws IOException {
         try (JournalErasure erasure = journal.erase()) {
-            long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+            long deadline = System.nanoTime() + HANG_NANOS;
             while (!erasure.poll()) {
                 assertThat(deadline - System.nanoTime())
                         .as("time left for the erasure")

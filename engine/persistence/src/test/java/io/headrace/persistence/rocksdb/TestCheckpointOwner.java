@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.rocksdb;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import io.headrace.engine.log.Callback;
 import io.headrace.engine.log.Checkpoint;
 import io.headrace.engine.log.Done;
@@ -71,9 +73,9 @@ final class TestCheckpointOwner implements AutoCloseable {
 
     private void runOne() {
         try {
-            Runnable task = tasks.poll(60, TimeUnit.SECONDS);
+            Runnable task = tasks.poll(HANG_SECONDS, TimeUnit.SECONDS);
             if (task == null) {
-                throw new AssertionError("callback was not invoked within 60 s");
+                throw new AssertionError("callback was not invoked");
             }
             task.run();
         } catch (InterruptedException e) {

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.testkit.process;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -9,8 +11,6 @@ import java.util.stream.Stream;
 
 /** Signals a process, or kills it together with its descendants. */
 public final class ProcessTree {
-    private static final long EXIT_TIMEOUT_SECONDS = 300;
-
     private ProcessTree() {}
 
     /** Sends SIGKILL and waits until all processes have exited and can no longer write files. */
@@ -18,9 +18,8 @@ public final class ProcessTree {
         List<ProcessHandle> all = Stream.concat(Stream.of(process.toHandle()), process.descendants())
                 .toList();
         all.forEach(ProcessHandle::destroyForcibly);
-        all.forEach(handle -> handle.onExit()
-                .orTimeout(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .join());
+        all.forEach(handle ->
+                handle.onExit().orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join());
     }
 
     /** Sends a signal such as STOP or CONT to the process alone, and blocks until it has been sent. */

@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.testkit.process;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -26,9 +29,6 @@ public final class ServerProcess implements AutoCloseable {
 
     /** The JIT compiler options of the test JVM. */
     private static final String JIT_OPTIONS = System.getProperty("headrace.compilers", "");
-
-    /** Startup performs many syncs, and each can take seconds while the disk flushes data written before a kill. */
-    private static final long TIMEOUT_MINUTES = 5;
 
     private static final long POLL_MILLIS = 20;
     private static final long THREAD_DUMP_SECONDS = 2;
@@ -131,7 +131,7 @@ public final class ServerProcess implements AutoCloseable {
     public String awaitLine(Predicate<String> expected) {
         long start = System.nanoTime();
         try {
-            while (System.nanoTime() - start < TimeUnit.MINUTES.toNanos(TIMEOUT_MINUTES)) {
+            while (System.nanoTime() - start < HANG_NANOS) {
                 boolean exited = !process.isAlive();
                 String text = output();
                 Optional<String> line = text.substring(0, text.lastIndexOf('\n') + 1)
@@ -156,13 +156,13 @@ public final class ServerProcess implements AutoCloseable {
             throw new IllegalStateException("interrupted while waiting for the server to start:\n" + this, e);
         }
         kill();
-        throw new IllegalStateException("not ready after " + TIMEOUT_MINUTES + " minutes:\n" + this);
+        throw new IllegalStateException("not ready after " + HANG_SECONDS + " seconds:\n" + this);
     }
 
     /** Waits for the process to exit and returns its exit code. */
     public int awaitExit() throws InterruptedException {
-        if (!process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
-            throw new AssertionError("still running after " + TIMEOUT_MINUTES + " minutes:\n" + this);
+        if (!process.waitFor(HANG_SECONDS, TimeUnit.SECONDS)) {
+            throw new AssertionError("still running after " + HANG_SECONDS + " seconds:\n" + this);
         }
         return process.exitValue();
     }

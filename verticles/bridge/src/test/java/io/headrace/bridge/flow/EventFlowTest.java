@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.flow;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Event;
@@ -26,10 +27,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-@Timeout(120)
 @ExtendWith(VertxExtension.class)
 final class EventFlowTest {
     private Context context;
@@ -125,7 +124,7 @@ final class EventFlowTest {
                     }),
                     read -> read.value().length);
         });
-        assertThat(peer.full.future().await(60, TimeUnit.SECONDS)).hasSize(3);
+        assertThat(peer.full.future().await(HANG_SECONDS, TimeUnit.SECONDS)).hasSize(3);
         assertThat(emitted).hasValue(3);
     }
 
@@ -144,12 +143,12 @@ final class EventFlowTest {
                             .doOnRequest(number -> requested.incrementAndGet()),
                     read -> read.value().length);
         });
-        var unused = peer.first.future().await(60, TimeUnit.SECONDS);
+        var unused = peer.first.future().await(HANG_SECONDS, TimeUnit.SECONDS);
         Promise<Long> later = Promise.promise();
         context.runOnContext(nothing -> later.complete(requested.get()));
-        assertThat(later.future().await(60, TimeUnit.SECONDS)).isEqualTo(1);
+        assertThat(later.future().await(HANG_SECONDS, TimeUnit.SECONDS)).isEqualTo(1);
         context.runOnContext(nothing -> written.complete());
-        assertThat(peer.full.future().await(60, TimeUnit.SECONDS)).hasSize(2);
+        assertThat(peer.full.future().await(HANG_SECONDS, TimeUnit.SECONDS)).hasSize(2);
     }
 
     @Test
@@ -164,6 +163,6 @@ final class EventFlowTest {
                     read -> read.value().length);
         });
         List<Integer> expected = Flowable.range(1, 100).toList().blockingGet();
-        assertThat(peer.full.future().await(60, TimeUnit.SECONDS)).isEqualTo(expected);
+        assertThat(peer.full.future().await(HANG_SECONDS, TimeUnit.SECONDS)).isEqualTo(expected);
     }
 }

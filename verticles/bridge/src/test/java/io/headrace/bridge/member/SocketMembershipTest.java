@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.member;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -41,11 +42,9 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the limits on unacknowledged events and the errors sent when a membership ends. */
-@Timeout(120)
 @ExtendWith(VertxExtension.class)
 final class SocketMembershipTest {
     private static final int SEGMENTS = 1_000;
@@ -162,7 +161,7 @@ final class SocketMembershipTest {
     private <T> T onLoop(Supplier<T> task) throws Exception {
         Promise<T> done = Promise.promise();
         context.runOnContext(nothing -> done.complete(task.get()));
-        return done.future().await(60, TimeUnit.SECONDS);
+        return done.future().await(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     private void acknowledge(SocketMembership member, JsonObject event) throws Exception {
@@ -173,7 +172,7 @@ final class SocketMembershipTest {
     }
 
     private static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
-        T next = queue.poll(60, TimeUnit.SECONDS);
+        T next = queue.poll(HANG_SECONDS, TimeUnit.SECONDS);
         assertThat(next).isNotNull();
         return next;
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.publish;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,14 +26,12 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests producer ownership, including after an idle writer has been closed. The test is in this module because it needs
  * a full server, and in this package because {@link ProducerRegistry} is not public.
  */
-@Timeout(300)
 final class ProducerRegistryTest {
     private static final int IDLE_TICKS = 10;
     private static final ProducerRegistry.Name NAME = new ProducerRegistry.Name(new StreamName("s", "a"), "p");
@@ -62,13 +61,13 @@ final class ProducerRegistryTest {
     void tearDown() throws Exception {
         client.close();
         server.close();
-        var unused = vertx.close().await(60, TimeUnit.SECONDS);
+        var unused = vertx.close().await(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     private <T> T callOnContext(Supplier<Future<T>> call) throws Exception {
         Promise<T> done = Promise.promise();
         context.runOnContext(nothing -> call.get().onComplete(done));
-        return done.future().await(60, TimeUnit.SECONDS);
+        return done.future().await(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     private boolean publish(ProducerRegistry registry, ProducerRegistry.Owner owner, int sequence) throws Exception {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.bridge.BridgeVerticle;
@@ -58,12 +59,10 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Attempts the operations that several protocols offer, on each protocol and in each role, against a real server. */
 @Tag("long")
-@Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class AuthorizationMatrixTest {
     private static final String ADMIN = "admin";
@@ -304,7 +303,7 @@ final class AuthorizationMatrixTest {
                                     .onErrorComplete(ConflictException.class::isInstance)
                                     .blockingAwait();
                         }
-                        int status = attempt.status.apply(role.name).await(60, TimeUnit.SECONDS);
+                        int status = attempt.status.apply(role.name).await(HANG_SECONDS, TimeUnit.SECONDS);
                         assertThat(status).as(role.name).isIn(200, 201, 204, 403, 404, 409);
                         if (status != 403) {
                             allowed.add(role.name);

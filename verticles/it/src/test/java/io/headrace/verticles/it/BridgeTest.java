@@ -36,12 +36,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests two bridges that are embedded in an application and receive its requests in turn. */
 @Tag("long")
-@Timeout(180)
 final class BridgeTest {
     @TempDir
     static Path data;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
 import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -41,12 +42,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses a secured server as a page on another origin does. Consecutive connections reach different gateway instances. */
 @Tag("long")
-@Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class BrowserAccessTest {
@@ -163,7 +162,7 @@ final class BrowserAccessTest {
     private String exchange(String head, byte... frame) throws Exception {
         Endpoint address = Endpoint.parse(server.addresses().http());
         try (Socket socket = new Socket(address.host(), address.port())) {
-            socket.setSoTimeout(60_000);
+            socket.setSoTimeout(HANG_MILLIS);
             socket.getOutputStream()
                     .write((head + "\nHost: localhost\n\n")
                             .replace("\n", "\r\n")

@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -22,8 +25,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Drives a page in headless Chromium over the DevTools protocol. */
 final class BrowserPage implements AutoCloseable {
-    private static final long TIMEOUT_SECONDS = 60;
-
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     private final ExternalProgram browser;
@@ -84,7 +85,7 @@ final class BrowserPage implements AutoCloseable {
 
     /** Returns the page's debugger URL, using the DevTools port that the browser writes to a file. */
     private static URI debuggerUrl(ExternalProgram program, Path port, URI page) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (System.nanoTime() < deadline) {
             if (Files.exists(port) && !Files.readString(port).isEmpty()) {
                 URI list = URI.create(
@@ -179,7 +180,7 @@ final class BrowserPage implements AutoCloseable {
         JsonObject command =
                 new JsonObject().put("id", ++lastId).put("method", method).put("params", parameters);
         socket.sendText(command.encode(), true).join();
-        JsonObject response = responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        JsonObject response = responses.poll(HANG_SECONDS, TimeUnit.SECONDS);
         if (response == null || response.getInteger("id") != lastId || response.containsKey("error")) {
             throw new AssertionError("expected a response to " + command + ", got " + response);
         }
@@ -188,7 +189,7 @@ final class BrowserPage implements AutoCloseable {
 
     /** Waits until a script evaluates to true. */
     void await(String script) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (!Boolean.TRUE.equals(evaluate(script))) {
             if (System.nanoTime() > deadline) {
                 throw new AssertionError(

@@ -6,11 +6,9 @@ import java.net.URI;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the console of a cluster node lists all nodes and moves partitions between them. */
-@Timeout(600)
 @Tag("long")
 final class ClusterConsoleIT {
     private static final String BALANCED_MESSAGE = "All partitions are on their assigned nodes.";

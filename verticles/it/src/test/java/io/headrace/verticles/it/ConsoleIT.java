@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Administration;
@@ -36,7 +37,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -44,7 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code npm ci} has been run in {@code verticles/console}. Set {@code -Dheadrace.pictures=true} to regenerate the
  * screenshots in {@code docs/console}.
  */
-@Timeout(300)
 @Tag("long")
 final class ConsoleIT {
     /** Transfer size limit for the initial page load. */
@@ -387,7 +386,7 @@ final class ConsoleIT {
             page.navigate("#/groups/post/sorting");
             page.click("Remove a reader");
             page.click("Remove reader");
-            sorter.awaitDone(1, TimeUnit.MINUTES).assertError(ClosedException.class);
+            sorter.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
 
             page.navigate("#/streams/post/failed/dead-letters");
             page.click("Replay dead letters");

@@ -17,13 +17,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Tests that browser and server resource usage stays bounded while the console is left open. */
-@Timeout(900)
 @Tag("long")
 final class ConsoleResourceUsageIT {
     private static final Logger LOG = LoggerFactory.getLogger(ConsoleResourceUsageIT.class);

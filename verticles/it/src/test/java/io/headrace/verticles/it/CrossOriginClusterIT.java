@@ -29,14 +29,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the JavaScript client in a real browser, on a page of another origin, against a secured cluster of two nodes and
  * one bookie. The page's functions are in {@code site.html}.
  */
-@Timeout(600)
 @Tag("long")
 final class CrossOriginClusterIT {
     private static final String OPERATOR_RULE = "role=operator:prn::*,READ_UPDATE\n";

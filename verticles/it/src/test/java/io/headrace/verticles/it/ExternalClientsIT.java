@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
@@ -33,17 +34,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests the gateway with the WebSocket and EventSource clients of a real browser and of Node.js, and with the Python example. Each test is skipped
  * if its program is not installed.
  */
-@Timeout(180)
 @Tag("long")
 final class ExternalClientsIT {
-    private static final long TIMEOUT_SECONDS = 90;
     private static final int COUNT = 20;
     private static final int KEYS = 4;
     private static final Pattern VERSION = Pattern.compile("v(\\d+)\\.(\\d+)\\..*", Pattern.DOTALL);
@@ -217,7 +215,7 @@ final class ExternalClientsIT {
     /** Waits for the program's result. Fails if the program exits without reporting one. */
     private static JsonObject await(ExternalProgram program, CompletableFuture<JsonObject> result) {
         try {
-            CompletableFuture.anyOf(result, program.onExit()).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            CompletableFuture.anyOf(result, program.onExit()).get(HANG_SECONDS, TimeUnit.SECONDS);
             JsonObject report = result.getNow(new JsonObject());
             assertThat(report.getString("error")).isNull();
             assertThat(report).isNotEmpty();

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
 import io.headrace.testkit.process.ProcessTree;
 import java.io.File;
 import java.io.IOException;
@@ -16,8 +18,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs an external program with its output redirected to a file. Closing it kills the whole process tree. */
 final class ExternalProgram implements AutoCloseable {
-    private static final long EXIT_TIMEOUT_SECONDS = 90;
-
     private final Process process;
     private final Path output;
 
@@ -59,7 +59,7 @@ final class ExternalProgram implements AutoCloseable {
 
     /** Waits for the process to exit and returns its output. */
     String awaitOutput() throws InterruptedException {
-        if (!process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+        if (!process.waitFor(HANG_SECONDS, TimeUnit.SECONDS)) {
             throw new AssertionError("process did not exit; output: " + this);
         }
         return toString();

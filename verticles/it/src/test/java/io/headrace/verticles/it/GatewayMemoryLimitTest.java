@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -85,17 +88,14 @@ final class GatewayMemoryLimitTest extends GatewayTest {
                     .onComplete(listening);
         });
         authority = "127.0.0.1:"
-                + listening
-                        .future()
-                        .await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                        .actualPort();
+                + listening.future().await(HANG_SECONDS, TimeUnit.SECONDS).actualPort();
     }
 
     @AfterEach
     void tearDown() throws Exception {
         // Pending fetches must fail while the event loop can still release their reservations.
         client.close();
-        var unused = vertx.close().await(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        var unused = vertx.close().await(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     @Test
@@ -195,7 +195,7 @@ final class GatewayMemoryLimitTest extends GatewayTest {
             eventually(() -> isReceivingBody(event) && isReceivingBody(value));
             for (String path : List.of(entry, events("a") + "?from=earliest")) {
                 HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + authority + path))
-                        .timeout(TIMEOUT)
+                        .timeout(HANG_LIMIT)
                         .build();
                 assertStatus(200, HTTP.send(request, BodyHandlers.ofString()));
             }
@@ -215,9 +215,9 @@ final class GatewayMemoryLimitTest extends GatewayTest {
             eventually(() -> isReceivingBody(stream) && isReceivingBody(page));
             List<Channel> slow = List.copyOf(connections);
             HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + authority + path))
-                    .timeout(TIMEOUT)
+                    .timeout(HANG_LIMIT)
                     .build();
-            long deadline = System.nanoTime() + TIMEOUT.toNanos();
+            long deadline = System.nanoTime() + HANG_NANOS;
             while (slow.stream().anyMatch(Channel::isOpen)) {
                 assertThat(System.nanoTime()).isLessThan(deadline);
                 assertStatus(200, HTTP.send(request, BodyHandlers.ofString()));

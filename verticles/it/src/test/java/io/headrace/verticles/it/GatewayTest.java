@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.server.TestServer;
@@ -13,7 +14,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -22,9 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Base class that provides one server per test class, one scope per test, and a plain HTTP client. */
 abstract class GatewayTest {
-    /** Timeout for operations that are expected to complete. */
-    static final Duration TIMEOUT = Duration.ofSeconds(60);
-
     static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @TempDir
@@ -71,7 +68,7 @@ abstract class GatewayTest {
     }
 
     static HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create(server.http() + path)).timeout(TIMEOUT);
+        return HttpRequest.newBuilder(URI.create(server.http() + path)).timeout(HANG_LIMIT);
     }
 
     static HttpResponse<String> post(String path, String body) throws Exception {

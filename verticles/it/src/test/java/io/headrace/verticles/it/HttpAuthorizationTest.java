@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.nimbusds.jose.JOSEException;
@@ -53,11 +55,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the secured HTTP gateway with callers whose credentials or permissions are missing or revoked. */
-@Timeout(300)
 @Tag("long")
 final class HttpAuthorizationTest {
     private static final String ANONYMOUS = "";
@@ -118,7 +118,7 @@ final class HttpAuthorizationTest {
 
     /** Polls because the server reloads accounts only periodically. */
     private void awaitOk(String path, String user) {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        long deadline = System.nanoTime() + HANG_NANOS;
         while (status(HttpMethod.GET, path, user) != 200) {
             assertThat(System.nanoTime()).isLessThan(deadline);
         }
@@ -133,7 +133,7 @@ final class HttpAuthorizationTest {
     private static <T> T await(Future<T> future) {
         return future.toCompletionStage()
                 .toCompletableFuture()
-                .orTimeout(60, TimeUnit.SECONDS)
+                .orTimeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .join();
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -45,7 +46,7 @@ final class NginxTest extends GatewayTest {
         }
 
         HttpRequest.Builder request(String path) {
-            return HttpRequest.newBuilder(address.resolve(path)).timeout(TIMEOUT);
+            return HttpRequest.newBuilder(address.resolve(path)).timeout(HANG_LIMIT);
         }
 
         boolean isLive() {

@@ -15,11 +15,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests console login and per-user visibility with security enabled. */
-@Timeout(300)
 @Tag("long")
 final class SecuredConsoleIT {
     private static final String PASSWORD = "sensor's password";

@@ -40,14 +40,12 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the modes that enable only TLS or only accounts. */
 @Tag("long")
-@Timeout(120)
 @SuppressWarnings("NullAway.Init") // Each test calls start, with its own mode.
 final class SecurityModesTest {
     private static final String HOST = "127.0.0.1";

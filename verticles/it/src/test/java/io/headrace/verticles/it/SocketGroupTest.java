@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -269,7 +270,7 @@ final class SocketGroupTest extends GatewayTest {
             assertError(newer, 409, "was replaced");
             assertJoined(newer.send(join("r", 1)));
             assertThat(number(newer.nextJson())).isZero();
-            remote.awaitDone(TIMEOUT.toSeconds(), TimeUnit.SECONDS).assertError(ClosedException.class);
+            remote.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
         }
     }
 

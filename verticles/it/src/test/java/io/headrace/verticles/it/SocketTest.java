@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -209,15 +210,15 @@ final class SocketTest extends GatewayTest {
                             .closeHandler(nothing -> received.add("closed " + opened.closeStatusCode())))
                     .toCompletionStage()
                     .toCompletableFuture()
-                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+                    .get(HANG_SECONDS, TimeUnit.SECONDS);
             var unused = socket.writeTextMessage(
                     publish("p", "k", "x".repeat(1_000_000)).encode());
-            assertThat(received.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+            assertThat(received.poll(HANG_SECONDS, TimeUnit.SECONDS))
                     .isEqualTo(message("published", "p")
                             .put("pointer", scope + "/a/0.#epoch.0:0-1000008")
                             .encode());
             unused = socket.writeTextMessage("x".repeat((1 << 20) + 1));
-            assertThat(received.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo("closed 1009");
+            assertThat(received.poll(HANG_SECONDS, TimeUnit.SECONDS)).isEqualTo("closed 1009");
         } finally {
             close(vertx, client);
         }
@@ -245,7 +246,7 @@ final class SocketTest extends GatewayTest {
                             received.add(frame.textData());
                         }
                     }))
-                    .await(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+                    .await(HANG_SECONDS, TimeUnit.SECONDS);
             for (int i = 0; i < 10; i++) {
                 JsonObject message = publish("p" + i, "k", "x");
                 var unused = protocol.equals(TestWebSocketPeer.JSON)
@@ -258,11 +259,11 @@ final class SocketTest extends GatewayTest {
                     ? socket.writeTextMessage(large.toString())
                     : socket.writeBinaryMessage(large);
             for (int i = 0; i < 10; i++) {
-                assertThat(received.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                assertThat(received.poll(HANG_SECONDS, TimeUnit.SECONDS))
                         .contains("\"id\":\"p" + i + "\"")
                         .doesNotContain("status");
             }
-            assertThat(received.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+            assertThat(received.poll(HANG_SECONDS, TimeUnit.SECONDS))
                     .isEqualTo("1009 message must be at most 1048576 bytes");
         } finally {
             close(vertx, client);
@@ -274,8 +275,8 @@ final class SocketTest extends GatewayTest {
      * client.
      */
     private static void close(Vertx vertx, WebSocketClient client) throws TimeoutException {
-        var unused = client.close().await(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        unused = vertx.close().await(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        var unused = client.close().await(HANG_SECONDS, TimeUnit.SECONDS);
+        unused = vertx.close().await(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     private static JsonObject without(JsonObject message, String... fields) {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.EventPointer;
@@ -105,7 +106,7 @@ final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseable {
     }
 
     String next() throws InterruptedException {
-        String next = received.poll(GatewayTest.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        String next = received.poll(HANG_SECONDS, TimeUnit.SECONDS);
         assertThat(next).as("the next message").isNotNull();
         return next;
     }
@@ -147,7 +148,7 @@ final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseable {
     }
 
     Buffer nextBytes() throws InterruptedException {
-        Buffer next = receivedBytes.poll(GatewayTest.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        Buffer next = receivedBytes.poll(HANG_SECONDS, TimeUnit.SECONDS);
         assertThat(next).as("the next message").isNotNull();
         return next;
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.bridge.protocol.SocketMessage;
@@ -37,13 +38,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests WebSocket ping timeouts and inbound backpressure. */
-@Timeout(120)
 @ExtendWith(VertxExtension.class)
 @Tag("long")
 final class WebSocketFlowControlTest {
@@ -113,7 +112,7 @@ final class WebSocketFlowControlTest {
                     .map(server -> new RunningGateway(api, server.actualPort()))
                     .onComplete(listening);
         });
-        return listening.future().await(60, TimeUnit.SECONDS);
+        return listening.future().await(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Simulates one ping interval. */
@@ -159,17 +158,17 @@ final class WebSocketFlowControlTest {
                         return WebSocket.Listener.super.onClose(from, status, reason);
                     }
                 })
-                .get(60, TimeUnit.SECONDS);
+                .get(HANG_SECONDS, TimeUnit.SECONDS);
         // Make a round trip first, because the server pings only registered sessions.
         socket.sendText(SocketMessage.response("unsubscribe", "s").encode(), true)
-                .get(60, TimeUnit.SECONDS);
-        assertThat(responses.tryAcquire(60, TimeUnit.SECONDS)).isTrue();
+                .get(HANG_SECONDS, TimeUnit.SECONDS);
+        assertThat(responses.tryAcquire(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
         for (int i = 0; i < 20; i++) {
             tick();
-            assertThat(pings.tryAcquire(60, TimeUnit.SECONDS)).isTrue();
+            assertThat(pings.tryAcquire(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
             // The client has sent its pong automatically. This round trip ensures that the server has received it.
-            socket.sendPing(ByteBuffer.allocate(0)).get(60, TimeUnit.SECONDS);
-            assertThat(pongs.tryAcquire(60, TimeUnit.SECONDS)).isTrue();
+            socket.sendPing(ByteBuffer.allocate(0)).get(HANG_SECONDS, TimeUnit.SECONDS);
+            assertThat(pongs.tryAcquire(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
         }
         assertThat(closeCount).hasValue(0);
         socket.abort();
@@ -235,7 +234,7 @@ final class WebSocketFlowControlTest {
         Semaphore sent = new Semaphore(0);
         for (int i = 0; i < 40; i++) {
             sender.connect(port, "127.0.0.1", "/v1/socket")
-                    .await(60, TimeUnit.SECONDS)
+                    .await(HANG_SECONDS, TimeUnit.SECONDS)
                     .writeTextMessage(LARGE_MESSAGE)
                     .onSuccess(done -> sent.release());
         }
@@ -245,7 +244,7 @@ final class WebSocketFlowControlTest {
     /** The peer keeps responding to pings while its message is incomplete. */
     @Test
     void closesConnectionWithIncompleteMessage() throws Exception {
-        var socket = sender.connect(gateway.port(), "127.0.0.1", "/v1/socket").await(60, TimeUnit.SECONDS);
+        var socket = sender.connect(gateway.port(), "127.0.0.1", "/v1/socket").await(HANG_SECONDS, TimeUnit.SECONDS);
         Semaphore pings = new Semaphore(0);
         AtomicBoolean isClosed = new AtomicBoolean();
         socket.frameHandler(frame -> pings.release());
@@ -254,17 +253,17 @@ final class WebSocketFlowControlTest {
             pings.release();
         });
         var unused = socket.writeFrame(WebSocketFrame.textFrame("x".repeat(500_000), false))
-                .await(60, TimeUnit.SECONDS);
+                .await(HANG_SECONDS, TimeUnit.SECONDS);
         for (int i = 0; i < 20 && !isClosed.get(); i++) {
             tick();
-            assertThat(pings.tryAcquire(60, TimeUnit.SECONDS)).isTrue();
+            assertThat(pings.tryAcquire(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
         }
         assertThat(isClosed).isTrue();
     }
 
     /** Returns how many of 40 messages of 1 MB the server reads while none can be stored. */
     private int countAcceptedMessages(int port) throws Exception {
-        var socket = sender.connect(port, "127.0.0.1", "/v1/socket").await(60, TimeUnit.SECONDS);
+        var socket = sender.connect(port, "127.0.0.1", "/v1/socket").await(HANG_SECONDS, TimeUnit.SECONDS);
         Semaphore sent = new Semaphore(0);
         for (int i = 0; i < 40; i++) {
             socket.writeTextMessage(LARGE_MESSAGE).onSuccess(done -> sent.release());
@@ -275,7 +274,7 @@ final class WebSocketFlowControlTest {
     /** The limit applies even if the subscriptions have already been cancelled. */
     @Test
     void pausesReadsWithTooManyPendingCalls() throws Exception {
-        var socket = sender.connect(gateway.port(), "127.0.0.1", "/v1/socket").await(60, TimeUnit.SECONDS);
+        var socket = sender.connect(gateway.port(), "127.0.0.1", "/v1/socket").await(HANG_SECONDS, TimeUnit.SECONDS);
         Semaphore ended = new Semaphore(0);
         socket.textMessageHandler(response -> ended.release());
         String subscribe = SocketMessage.response("subscribe", "s")
@@ -293,7 +292,7 @@ final class WebSocketFlowControlTest {
     /** Each ping queues a pong that the peer does not read. */
     @Test
     void pausesReadsWhenPeerDoesNotRead() throws Exception {
-        var socket = sender.connect(gateway.port(), "127.0.0.1", "/v1/socket").await(60, TimeUnit.SECONDS);
+        var socket = sender.connect(gateway.port(), "127.0.0.1", "/v1/socket").await(HANG_SECONDS, TimeUnit.SECONDS);
         socket.pause();
         int pings = 100_000;
         Semaphore sent = new Semaphore(0);
@@ -307,7 +306,7 @@ final class WebSocketFlowControlTest {
 
     /** Counts permits until none arrives for one second. */
     private static int countUntilIdle(Semaphore permits) throws InterruptedException {
-        assertThat(permits.tryAcquire(60, TimeUnit.SECONDS)).isTrue();
+        assertThat(permits.tryAcquire(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
         int count = 1;
         while (permits.tryAcquire(1, TimeUnit.SECONDS)) {
             count++;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.http;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.flow.ByteBudget;
@@ -29,11 +30,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the timeouts, size limits and backpressure for request bodies. */
-@Timeout(120)
 @ExtendWith(VertxExtension.class)
 @LeavesBudgetsInUse("the handler of /v1/hold never responds")
 final class RequestBodyReaderTest {
@@ -74,7 +73,7 @@ final class RequestBodyReaderTest {
                     .listen(0, "127.0.0.1")
                     .onComplete(listening);
         });
-        port = listening.future().await(60, TimeUnit.SECONDS).actualPort();
+        port = listening.future().await(HANG_SECONDS, TimeUnit.SECONDS).actualPort();
     }
 
     private static void handle(
@@ -121,7 +120,7 @@ final class RequestBodyReaderTest {
     @Test
     void returnsUnavailableWhenReservationTimesOut() throws Exception {
         try (Socket first = send("/v1/hold", "Content-Length: 4", "here")) {
-            var unused = held.future().await(60, TimeUnit.SECONDS);
+            var unused = held.future().await(HANG_SECONDS, TimeUnit.SECONDS);
             try (Socket second = send("/v1/hold", "Content-Length: 4\r\nConnection: close", "here")) {
                 assertThat(readResponse(second)).startsWith("HTTP/1.1 503 ").contains("server is busy; retry later");
             }
@@ -138,9 +137,9 @@ final class RequestBodyReaderTest {
                 .appendString("POST /v1/echo HTTP/1.1\r\nHost: x\r\nContent-Length: " + length + "\r\n\r\n")
                 .appendBytes(new byte[length]);
         Semaphore sent = new Semaphore(0);
-        NetSocket socket = client.connect(port, "127.0.0.1").await(60, TimeUnit.SECONDS);
+        NetSocket socket = client.connect(port, "127.0.0.1").await(HANG_SECONDS, TimeUnit.SECONDS);
         socket.write(requests).onSuccess(done -> sent.release());
-        var unused = held.future().await(60, TimeUnit.SECONDS);
+        var unused = held.future().await(HANG_SECONDS, TimeUnit.SECONDS);
         assertThat(sent.tryAcquire(1, TimeUnit.SECONDS)).isFalse();
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
@@ -42,7 +43,7 @@ final class JobResourceLeakIT {
             assertThat(client.reader(stream, Serializers.utf8())
                             .events()
                             .take(2L * (JOBS + 2))
-                            .timeout(30, TimeUnit.SECONDS)
+                            .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                             .count()
                             .blockingGet())
                     .isEqualTo(2L * (JOBS + 2));

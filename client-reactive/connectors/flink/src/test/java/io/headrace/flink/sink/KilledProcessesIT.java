@@ -2,6 +2,7 @@
 package io.headrace.flink.sink;
 
 import static io.headrace.flink.FlinkJobUtils.awaitLong;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
@@ -254,7 +255,7 @@ final class KilledProcessesIT {
         return client.reader(stream, Serializers.utf8())
                 .events()
                 .map(event -> Integer.parseInt(event.value()))
-                .timeout(100, TimeUnit.SECONDS);
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     private void await(StreamName stream, int count) {

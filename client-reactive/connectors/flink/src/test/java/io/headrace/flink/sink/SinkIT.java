@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -126,7 +127,7 @@ final class SinkIT {
         client.transactions(to).abortAll(lost.owner().orElseThrow()).blockingAwait();
 
         JobClient failing = startCopyJob(from, sink(to), 1, savepoint);
-        assertThatThrownBy(() -> failing.getJobExecutionResult().get(FlinkJobUtils.TIMEOUT_SECONDS, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> failing.getJobExecutionResult().get(HANG_SECONDS, TimeUnit.SECONDS))
                 .hasStackTraceContaining(lost.id().toString())
                 .hasStackTraceContaining("failOnLostTransaction");
 
@@ -147,7 +148,7 @@ final class SinkIT {
                         .deliveryGuarantee(DeliveryGuarantee.AT_LEAST_ONCE)
                         .build());
         JobClient job = start(env);
-        assertThatThrownBy(() -> job.getJobExecutionResult().get(FlinkJobUtils.TIMEOUT_SECONDS, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> job.getJobExecutionResult().get(HANG_SECONDS, TimeUnit.SECONDS))
                 .hasStackTraceContaining("failed to write an event to stream " + sealed);
         assertThat(METRICS.sum(job, "numRecordsSendErrors")).isEqualTo(1);
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
@@ -55,7 +56,7 @@ final class SinkWatermarkIT {
 
             assertThat(client.reader(stream, Serializers.utf8())
                             .watermarks()
-                            .timeout(60, TimeUnit.SECONDS)
+                            .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                             .blockingFirst()
                             .lower())
                     .isBetween(Instant.ofEpochMilli(1), Instant.ofEpochMilli(LAST));

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -107,7 +108,7 @@ final class TransactionCommitterIT {
                         .andThen(orphan.status())
                         .repeat()
                         .takeUntil(status -> status == Transaction.Status.ABORTED)
-                        .timeout(30, TimeUnit.SECONDS)
+                        .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                         .blockingLast())
                 .isEqualTo(Transaction.Status.ABORTED);
         assertThat(otherSubtask.status().blockingGet()).isEqualTo(Transaction.Status.OPEN);
@@ -161,7 +162,7 @@ final class TransactionCommitterIT {
         client.reader(stream, Serializers.utf8())
                 .events()
                 .take(16)
-                .timeout(100, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .ignoreElements()
                 .blockingAwait();
         long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
@@ -197,7 +198,7 @@ final class TransactionCommitterIT {
                 .any(txn -> txn.status() == Transaction.Status.COMMITTING)
                 .repeat()
                 .takeWhile(isCommitting -> isCommitting)
-                .timeout(30, TimeUnit.SECONDS)
+                .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .ignoreElements()
                 .blockingAwait();
         return client.reader(stream, Serializers.utf8())

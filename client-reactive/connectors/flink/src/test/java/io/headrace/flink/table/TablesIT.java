@@ -2,6 +2,7 @@
 package io.headrace.flink.table;
 
 import static io.headrace.connector.SecondBoundary.awaitNextSecond;
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -135,7 +136,7 @@ final class TablesIT {
         assertThat(client.reader(to, Serializers.utf8())
                         .events()
                         .take(2)
-                        .timeout(60, TimeUnit.SECONDS)
+                        .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                         .map(StreamRecord::from)
                         .toList()
                         .blockingGet())

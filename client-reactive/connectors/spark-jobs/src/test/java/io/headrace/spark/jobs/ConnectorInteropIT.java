@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark.jobs;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.connector.HeadraceServer;
@@ -240,7 +241,7 @@ final class ConnectorInteropIT {
                 .redirectError(errors.toFile())
                 .start();
         try {
-            boolean hasExited = process.waitFor(3, TimeUnit.MINUTES);
+            boolean hasExited = process.waitFor(HANG_SECONDS, TimeUnit.SECONDS);
             assertThat(hasExited && process.exitValue() == 0)
                     .as("process succeeded; stderr: %s", Files.readString(errors))
                     .isTrue();

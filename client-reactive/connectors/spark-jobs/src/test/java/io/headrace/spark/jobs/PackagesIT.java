@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark.jobs;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.connector.HeadraceServer;
@@ -84,7 +85,7 @@ public final class PackagesIT {
             submit.environment().put("SPARK_LOCAL_IP", "127.0.0.1");
             Process process = submit.start();
             try {
-                assertThat(process.waitFor(3, TimeUnit.MINUTES)).isTrue();
+                assertThat(process.waitFor(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
             } finally {
                 ProcessTree.kill(process);
             }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark.jobs;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.connector.HeadraceServer;
@@ -125,7 +126,7 @@ final class SparkGuideIT {
         builder.environment().put("HEADRACE_CONTROLLER", server.controller().substring("tcp://".length()));
         Process process = builder.start();
         try {
-            assertThat(process.waitFor(2, TimeUnit.MINUTES))
+            assertThat(process.waitFor(HANG_SECONDS, TimeUnit.SECONDS))
                     .as("%s exited", line)
                     .isTrue();
             assertThat(process.exitValue()).as(Files.readString(errors)).isZero();
