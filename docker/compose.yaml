@@ -87,7 +87,7 @@ services:
     <<: *headrace
     profiles: [cluster]
     command: zookeeper --data zookeeper
-    environment: {HEADRACE_CLUSTER_CERTIFICATE: security/localhost.pem, HEADRACE_JAVA_OPTS}
+    environment: {HEADRACE_CLUSTER_CERTIFICATE: security/localhost.pem, HEADRACE_JAVA_OPTS: null}
     depends_on:
       certificates: {condition: service_completed_successfully}
     healthcheck: {test: "bash -c '</dev/tcp/127.0.0.1/2181'", start_interval: 1s, start_period: 1m}
