@@ -3,18 +3,25 @@ package io.headrace.server;
 
 import io.headrace.server.node.StandaloneServer;
 import io.headrace.server.ports.ServerAddresses;
+import io.headrace.server.settings.ServerTiming;
 import io.headrace.server.settings.Settings;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** An in-process standalone server for client tests, with its data in a directory supplied by the test. */
 public final class TestServer implements AutoCloseable {
     private final Map<String, String> options = new HashMap<>();
+    private final AtomicLong clockOffsetMillis = new AtomicLong();
+    private final ServerTiming timing;
     private Server<ServerAddresses> server;
 
-    private TestServer(Path data, Map<String, String> overrides) {
+    private TestServer(Path data, Map<String, String> overrides, ServerTiming intervals) {
+        timing = intervals.withClock(() -> Instant.now().plusMillis(clockOffsetMillis.get()));
         options.put("data", data.toString());
         options.put("controller-port", "0");
         options.put("store-port", "0");
@@ -26,17 +33,30 @@ public final class TestServer implements AutoCloseable {
 
     /** Starts a server on ephemeral loopback ports. */
     public static TestServer in(Path data) {
-        return new TestServer(data, Map.of());
+        return with(data, Map.of());
     }
 
     /** Starts a server with additional settings. */
     public static TestServer with(Path data, Map<String, String> settings) {
-        return new TestServer(data, settings);
+        return with(data, settings, ServerTiming.DEFAULT);
+    }
+
+    /** Starts a server with additional settings and other internal intervals. */
+    public static TestServer with(Path data, Map<String, String> settings, ServerTiming intervals) {
+        return new TestServer(data, settings, intervals);
     }
 
     /** Starts a server that advertises another loopback address, so that clients connect through a proxy. */
     public static TestServer advertising(Path data, String host) {
-        return new TestServer(data, Map.of("advertised-host", host));
+        return with(data, Map.of("advertised-host", host));
+    }
+
+    /**
+     * Moves the server's clock forward. It keeps running, and keeps its lead across restarts. Periodic work skips the
+     * rounds that it misses, so advance in steps below its interval.
+     */
+    public void advanceClock(Duration duration) {
+        clockOffsetMillis.addAndGet(duration.toMillis());
     }
 
     /** Returns the controller URI. */
@@ -71,7 +91,7 @@ public final class TestServer implements AutoCloseable {
     }
 
     private Server<ServerAddresses> start() {
-        return StandaloneServer.start(Settings.resolve(options, Map.of(), null));
+        return StandaloneServer.start(Settings.resolve(options, Map.of(), null).withTiming(timing));
     }
 
     private static int port(String address) {

@@ -7,6 +7,7 @@ import io.headrace.security.AuditTrail;
 import io.headrace.security.Principal;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -30,6 +31,7 @@ public final class AuditLog implements AuditTrail {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
 
     private final String server;
+    private final InstantSource clock;
     private final AuditQueue lines = new AuditQueue();
 
     /** Occurrences of each login and denial in the current minute. */
@@ -42,8 +44,14 @@ public final class AuditLog implements AuditTrail {
      *
      * @param server the name that identifies this server in its events
      */
-    public AuditLog(String server) {
+    public AuditLog(String server, InstantSource clock) {
         this.server = server;
+        this.clock = clock;
+    }
+
+    /** Returns the current time, with the millisecond precision of audit events. */
+    Instant now() {
+        return Instant.ofEpochMilli(clock.millis());
     }
 
     @Override
@@ -73,7 +81,7 @@ public final class AuditLog implements AuditTrail {
 
     private JsonObject toJson(AuditEvent event, int repeated) {
         JsonObject json = new JsonObject()
-                .put("time", Instant.ofEpochMilli(System.currentTimeMillis()).toString())
+                .put("time", now().toString())
                 .put("event", event.kind().name().toLowerCase(Locale.ROOT).replace('_', '-'));
         put(json, "principal", event.principal());
         put(json, "address", event.address());

@@ -17,7 +17,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -150,7 +149,7 @@ public final class AuditWriter implements AutoCloseable {
     /** Truncates expired events. A retention policy can limit size or age, but not both. */
     private void truncateExpired() {
         client.reader(STREAM, Serializers.utf8())
-                .from(ReadFrom.time(Instant.now().minus(retention)))
+                .from(ReadFrom.time(log.now().minus(retention)))
                 .start()
                 .flatMapCompletable(client.administration()::truncate)
                 .blockingAwait();

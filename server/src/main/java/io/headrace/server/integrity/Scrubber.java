@@ -12,6 +12,7 @@ import io.headrace.server.settings.Settings;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.host.PartitionHost;
 import io.vertx.core.Future;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -46,6 +47,7 @@ public final class Scrubber implements AutoCloseable {
     private final ScrubPositions positions;
     private final long bytesPerSecond;
     private final long periodMillis;
+    private final InstantSource clock;
     private final long recheckIntervalMillis;
     private final Thread thread = DaemonThreads.create("scrubber", this::run);
 
@@ -62,6 +64,7 @@ public final class Scrubber implements AutoCloseable {
             Settings settings, PartitionHost host, ChunkVerificationClient chunks, RocksCheckpointStore checkpoints) {
         this.host = host;
         this.chunks = chunks;
+        this.clock = settings.timing().clock();
         this.checkpoints = checkpoints;
         this.positions = new ScrubPositions(settings.get(Settings.DATA).resolve("scrub-positions"));
         this.bytesPerSecond = (long) settings.get(Settings.SCRUB_RATE_MIB) << 20;
@@ -134,7 +137,7 @@ public final class Scrubber implements AutoCloseable {
         Cursor cursor = positions.get(partition);
         long started = cursor.startedMillis();
         if (cursor.segmentId() == 0) {
-            long now = System.currentTimeMillis();
+            long now = clock.millis();
             if (now >= started && now - started < periodMillis) {
                 return false;
             }

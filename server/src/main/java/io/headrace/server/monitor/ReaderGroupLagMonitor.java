@@ -12,6 +12,7 @@ import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.ReaderGroupNames;
 import io.headrace.server.metrics.Metric;
 import io.headrace.server.metrics.MetricSamples;
+import io.headrace.server.settings.ServerTiming;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.host.PartitionRouter;
 import io.reactivex.rxjava3.core.Completable;
@@ -21,6 +22,7 @@ import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.disposables.Disposable;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -50,7 +52,6 @@ public final class ReaderGroupLagMonitor implements AutoCloseable {
     /** Maximum number of groups whose sessions are watched at a time. The others wait for a later round. */
     private static final int MAX_WATCHED_GROUPS = 16;
 
-    private static final long MIN_INTERVAL_MILLIS = 15_000;
     private static final int IDLE_TIME_FACTOR = 9;
     private static final long TIMEOUT_SECONDS = 10;
 
@@ -84,6 +85,7 @@ public final class ReaderGroupLagMonitor implements AutoCloseable {
 
     private final PartitionRouter<StreamCommand, StreamReply> streams;
     private final HeadraceClient client;
+    private final InstantSource clock;
 
     /** Reader groups by name. Each caches the group state, so only changes are fetched. */
     private final Map<String, MonitoredGroup> groups = new ConcurrentHashMap<>();
@@ -95,13 +97,16 @@ public final class ReaderGroupLagMonitor implements AutoCloseable {
     private volatile Measurement latest = new Measurement(0, List.of(), Instant.EPOCH);
 
     /** Starts measuring after an initial delay. */
-    public ReaderGroupLagMonitor(PartitionRouter<StreamCommand, StreamReply> streams, HeadraceClient client) {
+    public ReaderGroupLagMonitor(
+            PartitionRouter<StreamCommand, StreamReply> streams, HeadraceClient client, ServerTiming timing) {
         this.streams = streams;
         this.client = client;
+        this.clock = timing.clock();
+        long intervalMillis = timing.groupCheckInterval().toMillis();
         this.subscription = Single.defer(this::measureAll)
-                .delaySubscription(MIN_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)
-                .flatMap(millis -> Single.timer(
-                        Math.max(0, IDLE_TIME_FACTOR * millis - MIN_INTERVAL_MILLIS), TimeUnit.MILLISECONDS))
+                .delaySubscription(intervalMillis, TimeUnit.MILLISECONDS)
+                .flatMap(millis ->
+                        Single.timer(Math.max(0, IDLE_TIME_FACTOR * millis - intervalMillis), TimeUnit.MILLISECONDS))
                 .repeat()
                 .subscribe();
     }
@@ -164,7 +169,7 @@ public final class ReaderGroupLagMonitor implements AutoCloseable {
         return Flowable.fromIterable(names)
                 .concatMapMaybe(this::measureLag)
                 .toList()
-                .doOnSuccess(lags -> latest = new Measurement(count, lags, Instant.now()))
+                .doOnSuccess(lags -> latest = new Measurement(count, lags, clock.instant()))
                 .ignoreElement();
     }
 

@@ -179,7 +179,12 @@ public final class ClusterNode {
         PartitionHost host = startHost(vertx, fenced);
         NodePartitions partitions = new NodePartitions(
                 settings,
-                new PartitionOpener(host, logs, checkpoints, PartitionMemory.options(settings, false)),
+                new PartitionOpener(
+                        host,
+                        logs,
+                        checkpoints,
+                        PartitionMemory.options(settings, false),
+                        settings.timing().clock()),
                 tier2,
                 all.segments,
                 all.streams);

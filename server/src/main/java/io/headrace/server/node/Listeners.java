@@ -223,7 +223,7 @@ public final class Listeners {
             options = options.withTrust(security.caFile().get());
         }
         HeadraceClient client = started.add("internal client", HeadraceClient.connect(options), HeadraceClient::close);
-        logouts = new TableLogoutStore(client);
+        logouts = new TableLogoutStore(client, settings.timing().clock());
         security.audit()
                 .ifPresent(log -> started.add(
                         "audit",
@@ -237,7 +237,9 @@ public final class Listeners {
     void monitorReaderGroups(
             PartitionRouter<StreamCommand, StreamReply> streams, HeadraceClient client, Metrics metrics) {
         ReaderGroupLagMonitor lags = started.add(
-                "reader group lag monitor", new ReaderGroupLagMonitor(streams, client), ReaderGroupLagMonitor::close);
+                "reader group lag monitor",
+                new ReaderGroupLagMonitor(streams, client, settings.timing()),
+                ReaderGroupLagMonitor::close);
         metrics.add(lags::addTo);
     }
 
@@ -256,6 +258,7 @@ public final class Listeners {
 
     private static DataOptions dataOptions(Settings settings) {
         return DataOptions.DEFAULT
+                .withClock(settings.timing().clock())
                 .withMaxMessageBytes(settings.get(Settings.HTTP_MESSAGE_KIB) << 10)
                 .withOrigins(settings.get(Settings.HTTP_ORIGINS));
     }

@@ -124,8 +124,12 @@ public final class StandaloneServer {
                 PartitionRouter.ofSegments(PartitionRouter.evenTable(counts.segmentsPartitions()));
         PartitionRouter<StreamCommand, StreamReply> streams =
                 PartitionRouter.ofScopes(PartitionRouter.evenTable(counts.streamsPartitions()));
-        PartitionOpener opener =
-                new PartitionOpener(host, journal.logs(), checkpoints, PartitionMemory.options(settings, true));
+        PartitionOpener opener = new PartitionOpener(
+                host,
+                journal.logs(),
+                checkpoints,
+                PartitionMemory.options(settings, true),
+                settings.timing().clock());
         NodePartitions partitions = new NodePartitions(settings, opener, tier2, segments, streams);
         partitions.segmentsNames().forEach(partitions::open);
         partitions.streamsNames().forEach(partitions::open);

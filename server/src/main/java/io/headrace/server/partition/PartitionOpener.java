@@ -15,6 +15,7 @@ import io.headrace.verticles.host.PartitionHost;
 import io.vertx.core.Future;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -37,13 +38,20 @@ public final class PartitionOpener {
     private final LogStore logs;
     private final CheckpointStore checkpoints;
     private final PartitionOptions options;
+    private final InstantSource clock;
     private final SecureRandom seeds = new SecureRandom();
 
-    public PartitionOpener(PartitionHost host, LogStore logs, CheckpointStore checkpoints, PartitionOptions options) {
+    public PartitionOpener(
+            PartitionHost host,
+            LogStore logs,
+            CheckpointStore checkpoints,
+            PartitionOptions options,
+            InstantSource clock) {
         this.host = host;
         this.logs = logs;
         this.checkpoints = checkpoints;
         this.options = options;
+        this.clock = clock;
     }
 
     /** Creates state machines. */
@@ -96,7 +104,7 @@ public final class PartitionOpener {
                 logs,
                 checkpoints,
                 loop,
-                new SteadyClock(),
+                new SteadyClock(clock),
                 new SplittableRandom(seeds.nextLong()),
                 options,
                 listener);

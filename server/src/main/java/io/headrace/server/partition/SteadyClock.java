@@ -2,6 +2,7 @@
 package io.headrace.server.partition;
 
 import io.headrace.engine.partition.Clock;
+import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -15,8 +16,8 @@ final class SteadyClock implements Clock {
     private long lastReadNanos;
     private long nowNanos;
 
-    SteadyClock() {
-        this(System::currentTimeMillis, System::nanoTime);
+    SteadyClock(InstantSource wallClock) {
+        this(wallClock::millis, System::nanoTime);
     }
 
     /**

@@ -75,7 +75,9 @@ public final class ServerSecurity implements AutoCloseable {
             throws IOException {
         checkMode(settings);
         AuditLog log = settings.get(Settings.SECURITY).hasAccounts()
-                ? new AuditLog(ListenerConfig.of(settings).advertised())
+                ? new AuditLog(
+                        ListenerConfig.of(settings).advertised(),
+                        settings.timing().clock())
                 : null;
         this.audit = Optional.ofNullable(log);
         Path users = settings.get(Settings.USERS_TRUST).orElse(directory.resolve(GeneratedCertificates.USER_CA_FILE));
@@ -89,7 +91,8 @@ public final class ServerSecurity implements AutoCloseable {
                                 settings.get(Settings.TOKEN_TTL),
                                 settings.get(Settings.READER_PERMISSION),
                                 oidcProvider(settings)),
-                        log);
+                        log,
+                        settings.timing().clock());
         TlsFiles files = certificates == null ? null : new TlsFiles(certificates, users);
         this.tls = files == null ? ListenerTls.OFF : ListenerTls.of(files.material());
         this.caFile = certificates == null ? settings.get(Settings.TLS_TRUST) : Optional.of(certificates.ca());

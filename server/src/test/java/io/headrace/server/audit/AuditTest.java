@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -34,7 +35,7 @@ final class AuditTest {
     private static final AuditEvent CHANGE =
             AuditEvent.changed(FROM, AccessService.UNRESTRICTED, "createScope", Resource.scope("s"));
 
-    private final AuditLog log = new AuditLog("server");
+    private final AuditLog log = new AuditLog("server", InstantSource.system());
 
     private List<String> fetch() {
         return kinds(log.drain());

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -80,9 +81,11 @@ public final class AccessControl implements AccessService, AutoCloseable {
     private final @Nullable IdentityProvider provider;
     private final Level requiredReaderLevel;
     private final AuditTrail audit;
+    private final InstantSource clock;
 
-    private AccessControl(AccessOptions options, AuditTrail audit) throws IOException {
+    private AccessControl(AccessOptions options, AuditTrail audit, InstantSource clock) throws IOException {
         this.audit = audit;
+        this.clock = clock;
         this.requiredReaderLevel = options.requiredReaderLevel();
         accounts = watch(options.accounts(), AccessControl::accounts);
         if (!Files.exists(options.signingKeys())) {
@@ -95,14 +98,18 @@ public final class AccessControl implements AccessService, AutoCloseable {
         files.add(quotas);
         passwords = new PasswordVerifier(accounts::content);
         sessions = new SessionTokenManager(keys::content, this::findUser);
-        tickets = new ReadTicketManager(keys::content, this::resolveBearer);
+        tickets = new ReadTicketManager(keys::content, this::resolveBearer, clock);
         tokens = new StoreTokenManager(
                 keys::content, options.tokenTtl(), options.requiredReaderLevel(), this::resolveBearer);
         if (options.provider().isPresent()) {
             AccessOptions.Provider providerOptions = options.provider().get();
             WatchedFile<ClaimRules> rules = watch(providerOptions.rules(), ClaimRules::parse);
             provider = new IdentityProvider(
-                    providerOptions.issuer(), providerOptions.audience(), providerOptions.keys(), rules::content);
+                    providerOptions.issuer(),
+                    providerOptions.audience(),
+                    providerOptions.keys(),
+                    rules::content,
+                    clock);
         } else {
             provider = null;
         }
@@ -114,12 +121,12 @@ public final class AccessControl implements AccessService, AutoCloseable {
      * @throws IOException if a file is unreadable or malformed; the message names the file and the problem
      */
     public static AccessControl open(AccessOptions options) throws IOException {
-        return open(options, AuditTrail.NONE);
+        return open(options, AuditTrail.NONE, InstantSource.system());
     }
 
-    /** Like {@link #open(AccessOptions)}, but records events in the given audit trail. */
-    public static AccessControl open(AccessOptions options, AuditTrail audit) throws IOException {
-        return new AccessControl(options, audit);
+    /** Like {@link #open(AccessOptions)}, but with the given audit trail and clock. */
+    public static AccessControl open(AccessOptions options, AuditTrail audit, InstantSource clock) throws IOException {
+        return new AccessControl(options, audit, clock);
     }
 
     /** Generates a new token signing key. The previous key remains valid until the next rotation. */
@@ -187,6 +194,11 @@ public final class AccessControl implements AccessService, AutoCloseable {
             change.applyTo(new AccountFile(accounts.path()));
             return null;
         });
+    }
+
+    @Override
+    public InstantSource clock() {
+        return clock;
     }
 
     @Override
@@ -275,7 +287,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
 
     private CompletionStage<Principal> authenticateNode(String token) {
         try {
-            if (System.currentTimeMillis() < tokens.nodeTokenExpiry(token)) {
+            if (clock.millis() < tokens.nodeTokenExpiry(token)) {
                 return CompletableFuture.completedFuture(CLUSTER);
             }
             return CompletableFuture.failedFuture(new LoginFailedException(
@@ -293,7 +305,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
 
     /** Returns unrestricted credentials for a cluster-internal client, valid for one minute. */
     public String nodeCredentials() {
-        return NODE + tokens.issueForNode(System.currentTimeMillis());
+        return NODE + tokens.issueForNode(clock.millis());
     }
 
     /**
@@ -312,7 +324,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
 
     @Override
     public String issueStoreToken(Principal principal, Map<Resource, Level> levels) {
-        return tokens.issue(principal, levels, System.currentTimeMillis());
+        return tokens.issue(principal, levels, clock.millis());
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.headrace.security;
 
 import java.security.cert.X509Certificate;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -157,6 +158,11 @@ public interface AccessService {
     default CompletionStage<Void> changeAccounts(AccountFile.Change change) {
         return CompletableFuture.failedFuture(new IllegalArgumentException(
                 "accounts are not available because security is disabled; start the server with" + " --security on"));
+    }
+
+    /** Returns the clock by which credentials expire. */
+    default InstantSource clock() {
+        return InstantSource.system();
     }
 
     /** Returns the audit trail in which listeners record access decisions. */

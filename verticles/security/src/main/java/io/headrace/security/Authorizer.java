@@ -44,7 +44,7 @@ public final class Authorizer {
      * audited unless the token only needs renewal.
      */
     public Verdict authorize(Origin origin, StoreToken token, String request, Operation operation, String segment) {
-        long now = System.currentTimeMillis();
+        long now = access.clock().millis();
         Verdict verdict = check(token, operation, segment, now);
         if (verdict == Verdict.ALLOWED) {
             return verdict;

@@ -20,6 +20,7 @@ import com.nimbusds.jwt.proc.DefaultJWTProcessor;
 import java.net.URL;
 import java.text.ParseException;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Date;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -60,10 +61,11 @@ final class IdentityProvider implements AutoCloseable {
             JWSAlgorithm.ES512);
 
     /** A principal authenticated by an access token. */
-    private record Bearer(String id, JWTClaimsSet claims, Supplier<ClaimRules> rules, long expiresMillis)
+    private record Bearer(
+            String id, JWTClaimsSet claims, Supplier<ClaimRules> rules, long expiresMillis, InstantSource clock)
             implements Principal {
         boolean isValid() {
-            return System.currentTimeMillis() < expiresMillis + LEEWAY_SECONDS * 1_000L;
+            return clock.millis() < expiresMillis + LEEWAY_SECONDS * 1_000L;
         }
 
         @Override
@@ -79,6 +81,7 @@ final class IdentityProvider implements AutoCloseable {
 
     private final DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
     private final Supplier<ClaimRules> rules;
+    private final InstantSource clock;
     private final FairWorkerPool workers = new FairWorkerPool("access tokens", THREADS);
     private final ConcurrentHashMap<String, Bearer> cache = new ConcurrentHashMap<>();
 
@@ -86,13 +89,20 @@ final class IdentityProvider implements AutoCloseable {
     private volatile boolean isUnavailable;
 
     /** @param keys the URL of the provider's JWK set */
-    IdentityProvider(String issuer, String audience, URL keys, Supplier<ClaimRules> rules) {
-        this(issuer, audience, keys, rules, FETCH_TIMEOUT_MILLIS);
+    IdentityProvider(String issuer, String audience, URL keys, Supplier<ClaimRules> rules, InstantSource clock) {
+        this(issuer, audience, keys, rules, clock, FETCH_TIMEOUT_MILLIS);
     }
 
     /** @param fetchTimeoutMillis the connect timeout and the read timeout for fetching keys */
-    IdentityProvider(String issuer, String audience, URL keys, Supplier<ClaimRules> rules, int fetchTimeoutMillis) {
+    IdentityProvider(
+            String issuer,
+            String audience,
+            URL keys,
+            Supplier<ClaimRules> rules,
+            InstantSource clock,
+            int fetchTimeoutMillis) {
         this.rules = rules;
+        this.clock = clock;
         JWKSource<SecurityContext> source = JWKSourceBuilder.<SecurityContext>create(
                         keys,
                         new DefaultResourceRetriever(
@@ -103,11 +113,17 @@ final class IdentityProvider implements AutoCloseable {
         processor.setJWSTypeVerifier(
                 new DefaultJOSEObjectTypeVerifier<>(JOSEObjectType.JWT, new JOSEObjectType("at+jwt"), null));
         processor.setJWSKeySelector(new JWSVerificationKeySelector<>(ALGORITHMS, source));
-        DefaultJWTClaimsVerifier<SecurityContext> claims = new DefaultJWTClaimsVerifier<>(
-                audience, new JWTClaimsSet.Builder().issuer(issuer).build(), Set.of("sub", "exp"));
+        DefaultJWTClaimsVerifier<SecurityContext> claims =
+                new DefaultJWTClaimsVerifier<>(
+                        audience, new JWTClaimsSet.Builder().issuer(issuer).build(), Set.of("sub", "exp")) {
+                    @Override
+                    protected Date currentTime() {
+                        return Date.from(clock.instant());
+                    }
+                };
         claims.setMaxClockSkew(LEEWAY_SECONDS);
         processor.setJWTClaimsSetVerifier((signed, context) -> {
-            checkValidityPeriod(signed);
+            checkValidityPeriod(signed, clock.instant());
             claims.verify(signed, context);
         });
     }
@@ -134,7 +150,8 @@ final class IdentityProvider implements AutoCloseable {
                     "token:" + (name instanceof String ? name : claims.getSubject()),
                     claims,
                     rules,
-                    claims.getExpirationTime().toInstant().toEpochMilli());
+                    claims.getExpirationTime().toInstant().toEpochMilli(),
+                    clock);
             if (cache.size() >= MAX_CACHED_TOKENS) {
                 cache.clear();
             }
@@ -167,8 +184,7 @@ final class IdentityProvider implements AutoCloseable {
         }
     }
 
-    private static void checkValidityPeriod(JWTClaimsSet claims) throws ValidityPeriodException {
-        Instant now = Instant.now();
+    private static void checkValidityPeriod(JWTClaimsSet claims, Instant now) throws ValidityPeriodException {
         Date expires = claims.getExpirationTime();
         Date notBefore = claims.getNotBeforeTime();
         if (expires != null && expires.toInstant().plusSeconds(LEEWAY_SECONDS).isBefore(now)) {

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
+import java.time.InstantSource;
+
 /** An authenticated identity. Permissions are looked up on every check, so changes take effect immediately. */
 public interface Principal {
     /** The principal ID of cluster processes. */
@@ -21,8 +23,8 @@ public interface Principal {
     }
 
     /** Returns whether {@link #expiresMillis} has passed, with no allowance for clock skew. */
-    default boolean isExpired() {
-        return System.currentTimeMillis() >= expiresMillis();
+    default boolean isExpired(InstantSource clock) {
+        return clock.millis() >= expiresMillis();
     }
 
     /**

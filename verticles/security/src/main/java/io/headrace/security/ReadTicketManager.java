@@ -4,6 +4,7 @@ package io.headrace.security;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jwt.JWTClaimsSet;
 import java.text.ParseException;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -20,7 +21,8 @@ final class ReadTicketManager {
     private static final String END_CLAIM = "end";
 
     /** The holder of a ticket. Acts in the issuer's name, so that the issuer's quota applies. */
-    record TicketHolder(Principal issuer, Resource stream, long expiresMillis, BooleanSupplier isKeyCurrent)
+    record TicketHolder(
+            Principal issuer, Resource stream, long expiresMillis, BooleanSupplier isKeyCurrent, InstantSource clock)
             implements Principal {
         @Override
         public String id() {
@@ -30,7 +32,7 @@ final class ReadTicketManager {
         @Override
         public Level levelOf(Resource resource) {
             boolean isReadable = resource.equals(stream)
-                    && !isExpired()
+                    && !isExpired(clock)
                     && isKeyCurrent.getAsBoolean()
                     && issuer.levelOf(resource).allows(Level.READ);
             return isReadable ? Level.READ : Level.NONE;
@@ -39,10 +41,12 @@ final class ReadTicketManager {
 
     private final Supplier<SigningKeys> keys;
     private final StoreTokenManager.BearerResolver issuers;
+    private final InstantSource clock;
 
-    ReadTicketManager(Supplier<SigningKeys> keys, StoreTokenManager.BearerResolver issuers) {
+    ReadTicketManager(Supplier<SigningKeys> keys, StoreTokenManager.BearerResolver issuers, InstantSource clock) {
         this.keys = keys;
         this.issuers = issuers;
+        this.clock = clock;
     }
 
     /** See {@link AccessService#issueTicket}. */
@@ -83,8 +87,9 @@ final class ReadTicketManager {
                 issuers.find(claims.getSubject(), claims.getStringClaim(LOGIN_VERSION_CLAIM)),
                 new Resource(claims.getStringClaim(RESOURCE_CLAIM)),
                 claims.getLongClaim(END_CLAIM),
-                () -> keys.get().keys().stream().anyMatch(current -> Arrays.equals(current, key)));
-        if (holder.isExpired()) {
+                () -> keys.get().keys().stream().anyMatch(current -> Arrays.equals(current, key)),
+                clock);
+        if (holder.isExpired(clock)) {
             throw new LoginFailedException(
                     LoginFailedException.Reason.CREDENTIALS, "ticket has expired; obtain a new ticket", holder.id());
         }

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Date;
@@ -71,7 +72,8 @@ final class AccessControlTest {
                                 "headrace",
                                 published.toUri().toURL(),
                                 rules))),
-                auditEvents::add);
+                auditEvents::add,
+                InstantSource.system());
     }
 
     @AfterEach

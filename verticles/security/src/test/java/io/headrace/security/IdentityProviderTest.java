@@ -20,6 +20,7 @@ import java.net.InetSocketAddress;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Date;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -64,7 +65,7 @@ final class IdentityProviderTest {
     private IdentityProvider provider(int fetchMillis) throws Exception {
         ClaimRules rules = ClaimRules.parse("role=operator:prn::*,READ\n".getBytes(StandardCharsets.UTF_8));
         URL keys = new URL("http", "127.0.0.1", server.getAddress().getPort(), "/keys");
-        return new IdentityProvider(ISSUER, AUDIENCE, keys, () -> rules, fetchMillis);
+        return new IdentityProvider(ISSUER, AUDIENCE, keys, () -> rules, InstantSource.system(), fetchMillis);
     }
 
     @AfterEach

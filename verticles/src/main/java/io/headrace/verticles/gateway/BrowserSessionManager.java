@@ -107,7 +107,7 @@ final class BrowserSessionManager {
      * @throws ProblemException if the user logs in too often
      */
     void begin(HttpServerRequest request, Principal user) {
-        long now = System.currentTimeMillis();
+        long now = access.clock().millis();
         if (countLogin(user, TimeUnit.MILLISECONDS.toHours(now)) > MAX_LOGINS_PER_HOUR) {
             throw new ProblemException(
                     429, "more than " + MAX_LOGINS_PER_HOUR + " logins in one hour; reuse the session cookie");
@@ -207,7 +207,7 @@ final class BrowserSessionManager {
     private void storeLogout(SessionToken token, Promise<Void> stored) {
         Future.fromCompletionStage(logouts.add(token.id(), token.endMillis()), vertx.getOrCreateContext())
                 .onComplete(done -> {
-                    if (done.succeeded() || System.currentTimeMillis() > token.endMillis()) {
+                    if (done.succeeded() || access.clock().millis() > token.endMillis()) {
                         stored.complete();
                     } else {
                         vertx.setTimer(RETRY_MILLIS, timer -> storeLogout(token, stored));
@@ -224,7 +224,7 @@ final class BrowserSessionManager {
         List<SessionCookie> sessions = new ArrayList<>();
         for (Cookie cookie : request.cookies()) {
             if (cookie.getName().startsWith(COOKIE_PREFIX)) {
-                access.resumeSession(cookie.getValue(), System.currentTimeMillis())
+                access.resumeSession(cookie.getValue(), access.clock().millis())
                         .ifPresent(
                                 token -> sessions.add(new SessionCookie(cookie.getName(), cookie.getValue(), token)));
             }

@@ -2,6 +2,7 @@
 package io.headrace.verticles.gateway;
 
 import io.headrace.bridge.flow.PeerLimits;
+import java.time.InstantSource;
 import java.util.Set;
 
 /**
@@ -18,6 +19,7 @@ import java.util.Set;
  * @param pingMillis the interval between WebSocket pings and between keep-alive comments in event streams. A WebSocket
  *     is closed if it misses five pings, or does not complete a large message in that time
  * @param origins the origins allowed to make cross-origin requests, such as {@code https://shop.example}
+ * @param clock the clock that stamps events, for reports of their age
  */
 public record DataOptions(
         int maxMessageBytes,
@@ -25,7 +27,8 @@ public record DataOptions(
         long maxConnectionBytes,
         int maxSubscriptions,
         long pingMillis,
-        Set<String> origins) {
+        Set<String> origins,
+        InstantSource clock) {
     private static final int MIN_MESSAGE_BYTES = 1 << 10;
 
     /**
@@ -33,7 +36,13 @@ public record DataOptions(
      * cross-origin access.
      */
     public static final DataOptions DEFAULT = new DataOptions(
-            PeerLimits.MESSAGE_BYTES, PeerLimits.BYTES_IN_FLIGHT, 1L << 20, 64, PeerLimits.TICK_MILLIS, Set.of());
+            PeerLimits.MESSAGE_BYTES,
+            PeerLimits.BYTES_IN_FLIGHT,
+            1L << 20,
+            64,
+            PeerLimits.TICK_MILLIS,
+            Set.of(),
+            InstantSource.system());
 
     /**
      * Validates the limits.
@@ -50,16 +59,28 @@ public record DataOptions(
     }
 
     public DataOptions withMaxMessageBytes(int bytes) {
-        return new DataOptions(bytes, maxBytesInFlight, maxConnectionBytes, maxSubscriptions, pingMillis, origins);
+        return new DataOptions(
+                bytes, maxBytesInFlight, maxConnectionBytes, maxSubscriptions, pingMillis, origins, clock);
     }
 
     public DataOptions withOrigins(Set<String> allowedOrigins) {
         return new DataOptions(
-                maxMessageBytes, maxBytesInFlight, maxConnectionBytes, maxSubscriptions, pingMillis, allowedOrigins);
+                maxMessageBytes,
+                maxBytesInFlight,
+                maxConnectionBytes,
+                maxSubscriptions,
+                pingMillis,
+                allowedOrigins,
+                clock);
+    }
+
+    public DataOptions withClock(InstantSource newClock) {
+        return new DataOptions(
+                maxMessageBytes, maxBytesInFlight, maxConnectionBytes, maxSubscriptions, pingMillis, origins, newClock);
     }
 
     public DataOptions withPingMillis(long millis) {
         return new DataOptions(
-                maxMessageBytes, maxBytesInFlight, maxConnectionBytes, maxSubscriptions, millis, origins);
+                maxMessageBytes, maxBytesInFlight, maxConnectionBytes, maxSubscriptions, millis, origins, clock);
     }
 }

@@ -149,6 +149,11 @@ public final class HttpAuthHandler {
         }
     }
 
+    /** Returns whether the principal's credentials have expired. */
+    public boolean isExpired(Principal principal) {
+        return principal.isExpired(access.clock());
+    }
+
     /** See {@link Authorizer#isAllowed(Principal, Action)}. */
     public boolean isAllowed(Principal principal, Action action) {
         return authorizer.isAllowed(principal, action);
@@ -386,7 +391,7 @@ public final class HttpAuthHandler {
             Runnable cancelWatch = watch(
                     () -> principal,
                     current ->
-                            isAllowed(current, action) && !(context.response().headWritten() && current.isExpired()),
+                            isAllowed(current, action) && !(context.response().headWritten() && isExpired(current)),
                     () -> Channels.abort(Channels.of(context.request().connection())));
             context.addEndHandler(done -> cancelWatch.run());
         }

@@ -10,6 +10,7 @@ import io.headrace.client.TableName;
 import io.headrace.client.TableRange;
 import io.headrace.codecs.name.Names;
 import io.reactivex.rxjava3.core.Single;
+import java.time.InstantSource;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -31,12 +32,14 @@ public final class TableLogoutStore implements LogoutStore {
     private static final long PURGE_INTERVAL_MILLIS = TimeUnit.HOURS.toMillis(1);
 
     private final HeadraceClient client;
+    private final InstantSource clock;
     private volatile @Nullable KeyValueTable<String, String> opened;
     private volatile long lastPurgeMillis;
 
     /** @param client a client with access to the system scope */
-    public TableLogoutStore(HeadraceClient client) {
+    public TableLogoutStore(HeadraceClient client, InstantSource clock) {
         this.client = client;
+        this.clock = clock;
     }
 
     @Override
@@ -68,7 +71,7 @@ public final class TableLogoutStore implements LogoutStore {
     }
 
     private void purgeIfDue(KeyValueTable<String, String> table) {
-        long now = System.currentTimeMillis();
+        long now = clock.millis();
         if (now - lastPurgeMillis < PURGE_INTERVAL_MILLIS) {
             return;
         }

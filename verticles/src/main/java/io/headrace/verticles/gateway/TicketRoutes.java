@@ -2,6 +2,7 @@
 package io.headrace.verticles.gateway;
 
 import io.headrace.formats.JsonBody;
+import io.headrace.security.AccessService;
 import io.headrace.security.Action;
 import io.headrace.security.Operation;
 import io.headrace.security.ReadTicket;
@@ -35,11 +36,11 @@ final class TicketRoutes {
         JsonBody body = AdminApi.body(context).allowOnly(Set.of(LIFETIME));
         long seconds = body.has(LIFETIME) ? body.number(LIFETIME, 1, MAX_LIFETIME_SECONDS) : DEFAULT_LIFETIME_SECONDS;
         Action action = HttpAuthHandler.actionOf(context);
-        ReadTicket ticket = HttpAuthHandler.access(context)
-                .issueTicket(
-                        HttpAuthHandler.principalOf(context),
-                        Resource.ofSegments(action.scope(), action.name()),
-                        System.currentTimeMillis() + TimeUnit.SECONDS.toMillis(seconds));
+        AccessService access = HttpAuthHandler.access(context);
+        ReadTicket ticket = access.issueTicket(
+                HttpAuthHandler.principalOf(context),
+                Resource.ofSegments(action.scope(), action.name()),
+                access.clock().millis() + TimeUnit.SECONDS.toMillis(seconds));
         return Future.succeededFuture(ApiResponse.created(
                 new JsonObject().put("ticket", ticket.text()).put("expires", ticket.expiresMillis())));
     }

@@ -83,7 +83,7 @@ final class PendingRead extends QueuedReply implements ReplyTo<SegmentReply>, Re
         connection.flow().unsent().release(reserved); // the outbox reserves these bytes again
         SegmentReply result = reply;
         if (result instanceof SegmentReply.Data data
-                && !Authorizer.isAllowed(token, Operation.READ_STREAM, segment, System.currentTimeMillis())) {
+                && !Authorizer.isAllowed(token, Operation.READ_STREAM, segment, connection.nowMillis())) {
             data.data().release();
             connection.send(new AuthTokenCheckFailed(requestId, AuthTokenCheckFailed.EXPIRED));
         } else if (result instanceof SegmentReply.Data data) {

@@ -148,7 +148,7 @@ final class WireAccessFilter {
     void checkWriters(Collection<WireWriterSession> writers, long now) {
         if (now - lastWriterCheckNanos > RECHECK_INTERVAL_NANOS) {
             lastWriterCheckNanos = now;
-            long millis = System.currentTimeMillis();
+            long millis = access.clock().millis();
             writers.stream()
                     .filter(writer -> !writer.isAuthorized(millis))
                     .findFirst()

@@ -123,6 +123,11 @@ final class WireConnection {
         return flow;
     }
 
+    /** Returns the time by which tokens expire, in epoch milliseconds. */
+    long nowMillis() {
+        return node.access().clock().millis();
+    }
+
     // ---- Inbound frames
 
     private void receive(ByteBuf bytes) {

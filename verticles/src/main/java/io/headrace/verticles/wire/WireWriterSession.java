@@ -56,7 +56,7 @@ final class WireWriterSession {
         this.segment = setup.segment();
         this.partition = partition;
         this.token = token;
-        this.operation = Authorizer.isAllowed(token, Operation.WRITE_STREAM, segment, System.currentTimeMillis())
+        this.operation = Authorizer.isAllowed(token, Operation.WRITE_STREAM, segment, connection.nowMillis())
                 ? Operation.WRITE_STREAM
                 : WireAccessFilter.operationOf(setup);
     }

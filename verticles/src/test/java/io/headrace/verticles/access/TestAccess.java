@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** An access control fixture in which each user's password equals the username. */
 public final class TestAccess implements AutoCloseable {
@@ -40,6 +41,7 @@ public final class TestAccess implements AutoCloseable {
     private final AccountFile accounts;
     private final Path quotas;
     private final Path keys;
+    private final AtomicLong clockOffsetMillis = new AtomicLong();
     public final AccessControl control;
 
     public TestAccess(Path directory) {
@@ -57,10 +59,16 @@ public final class TestAccess implements AutoCloseable {
                             Duration.ofMinutes(10),
                             Level.READ,
                             Optional.empty()),
-                    auditEvents::add);
+                    auditEvents::add,
+                    () -> Instant.now().plusMillis(clockOffsetMillis.get()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Moves the clock by which credentials expire. */
+    public void advanceClock(Duration duration) {
+        clockOffsetMillis.addAndGet(duration.toMillis());
     }
 
     /** Adds a user with the given grants, each formatted as {@code pattern,LEVEL}. */

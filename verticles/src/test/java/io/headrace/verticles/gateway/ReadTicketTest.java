@@ -12,6 +12,7 @@ import io.headrace.security.ReadTicket;
 import io.headrace.security.Resource;
 import io.headrace.verticles.access.TestAccess;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -90,6 +91,24 @@ final class ReadTicketTest {
             assertThat(access.control.authenticateTicket(ticket.substring(0, length)))
                     .isCompletedExceptionally();
         }
+    }
+
+    @Test
+    void expiresByTheServersClock() {
+        Duration lifetime = Duration.ofDays(1);
+        String ticket = access.control
+                .issueTicket(
+                        admin,
+                        Resource.ofSegments("s", "t"),
+                        access.control.clock().millis() + lifetime.toMillis())
+                .text();
+        Principal holder =
+                access.control.authenticateTicket(ticket).toCompletableFuture().join();
+        assertThat(allowed(holder, "t")).contains(Operation.READ_STREAM);
+
+        access.advanceClock(lifetime);
+        assertThat(allowed(holder, "t")).doesNotContain(Operation.READ_STREAM);
+        assertThat(access.control.authenticateTicket(ticket)).isCompletedExceptionally();
     }
 
     @Test

@@ -585,12 +585,18 @@ public final class Settings {
 
     private final Map<Setting<?>, Value> values;
     private final Map<String, String> environment;
+    private final ServerTiming timing;
     private final List<String> deprecations;
 
-    private Settings(Map<Setting<?>, Value> values, Map<String, String> environment, List<String> deprecations) {
+    private Settings(
+            Map<Setting<?>, Value> values,
+            Map<String, String> environment,
+            List<String> deprecations,
+            ServerTiming timing) {
         this.deprecations = deprecations;
         this.values = values;
         this.environment = environment;
+        this.timing = timing;
     }
 
     /**
@@ -614,7 +620,7 @@ public final class Settings {
         for (Setting<?> setting : ALL) {
             values.put(setting, resolve(setting, options, variables, fromFile, source));
         }
-        return new Settings(values, environment, List.copyOf(deprecations.values()));
+        return new Settings(values, environment, List.copyOf(deprecations.values()), ServerTiming.DEFAULT);
     }
 
     private static Value resolve(
@@ -645,6 +651,15 @@ public final class Settings {
             throw new IllegalArgumentException();
         }
         return text.isEmpty() ? Optional.empty() : Optional.of(text);
+    }
+
+    /** Returns a copy with another clock or other internal intervals. */
+    public Settings withTiming(ServerTiming newTiming) {
+        return new Settings(values, environment, deprecations, newTiming);
+    }
+
+    public ServerTiming timing() {
+        return timing;
     }
 
     /** Returns the effective value. */

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -123,10 +124,14 @@ final class CrossOriginClusterIT {
         String guest = Json.encode(provider.token("bob", "guest"));
         page.evaluate("follow('revokedToken', " + guest + ")");
         page.evaluate("followWithTicket('revokedTicket', 3600, 'Bearer ' + " + guest + ")");
-        long ticketExpiry =
-                number("followWithTicket('expiredTicket', " + TOKEN_LIFETIME.toSeconds() + ", " + backend + ")");
-        long tokenExpiry = number("followWithoutRenewal('expiredToken')");
-        page.await("Object.values(readers).every(reader => reader.isCaughtUp || reader.isDone)");
+        long ticketExpiry = followUntilExpiry(
+                "expiredTicket",
+                lifetime -> "followWithTicket('expiredTicket', " + lifetime.toSeconds() + ", " + backend + ")");
+        long tokenExpiry = followUntilExpiry(
+                "expiredToken",
+                lifetime -> "followWithoutRenewal('expiredToken', "
+                        + Json.encode(provider.sign(OpenIdProvider.claims("ann", "operator", lifetime))) + ")");
+        page.await("Object.values(readers).every(reader => reader.isCaughtUp)");
 
         Files.move(
                 Files.writeString(temporary.resolve("new-rules"), OPERATOR_RULE),
@@ -139,12 +144,29 @@ final class CrossOriginClusterIT {
         assertStopped("expiredToken", 401, tokenExpiry);
     }
 
+    /**
+     * Starts a subscriber whose credentials expire after it has reached the tail, and returns their expiry time. The nodes
+     * are processes with the system clock, so the lifetime doubles until it is long enough for this machine.
+     */
+    private long followUntilExpiry(String name, Function<Duration, String> script) throws InterruptedException {
+        String reader = "readers." + name;
+        for (Duration lifetime = TOKEN_LIFETIME; ; lifetime = lifetime.multipliedBy(2)) {
+            long expiry = number(script.apply(lifetime));
+            page.await(reader + ".isCaughtUp || " + reader + ".isDone");
+            if (Boolean.TRUE.equals(page.evaluate(reader + ".isCaughtUp"))) {
+                return expiry;
+            }
+            assertThat(System.currentTimeMillis()).as("end of %s", name).isGreaterThanOrEqualTo(expiry);
+        }
+    }
+
     /** Compares the time at which events were created, which a slow browser does not inflate. */
     private void assertStopped(String name, int status, long invalidSince) throws InterruptedException {
         String reader = "readers." + name;
         page.await(reader + ".isDone");
         assertThat(number(reader + ".status")).as(name).isEqualTo(status);
-        assertThat(number("Math.max(0, ..." + reader + ".events.map(event => event.timestamp))") - invalidSince)
+        assertThat(number(reader + ".events.length")).as("events of %s", name).isPositive();
+        assertThat(number("Math.max(..." + reader + ".events.map(event => event.timestamp))") - invalidSince)
                 .as("milliseconds of delivery to %s", name)
                 .isLessThanOrEqualTo(MAX_CUTOFF_MILLIS);
     }

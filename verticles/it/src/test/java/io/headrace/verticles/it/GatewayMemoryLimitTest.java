@@ -38,6 +38,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -70,7 +71,8 @@ final class GatewayMemoryLimitTest extends GatewayTest {
     @BeforeEach
     void listen() throws Exception {
         client = HeadraceClient.connect(server.controller());
-        DataOptions options = new DataOptions(BUDGET_BYTES, BUDGET_BYTES, 1 << 20, 1, 20_000, Set.of());
+        DataOptions options =
+                new DataOptions(BUDGET_BYTES, BUDGET_BYTES, 1 << 20, 1, 20_000, Set.of(), InstantSource.system());
         Promise<HttpServer> listening = Promise.promise();
         vertx.runOnContext(nothing -> {
             Router router = Router.router(vertx);

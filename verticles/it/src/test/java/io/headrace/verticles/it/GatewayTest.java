@@ -5,6 +5,7 @@ import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.server.TestServer;
+import io.headrace.server.settings.ServerTiming;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -14,6 +15,8 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,7 +36,7 @@ abstract class GatewayTest {
 
     @BeforeAll
     static void startServer() {
-        server = TestServer.in(data);
+        server = TestServer.with(data, Map.of(), ServerTiming.DEFAULT.withGroupCheckInterval(Duration.ofSeconds(2)));
     }
 
     @AfterAll

@@ -110,10 +110,10 @@ public final class DataApi implements SocketEnvironment {
                 .handler(api::upgrade);
         RequestBodyReader bodyReader = new RequestBodyReader(api.budget, options.maxMessageBytes());
         new EventRoutes(api.publisher, api.producers, api.reader, bodyReader, options).mount(router);
-        new SegmentRoutes(client, api.context).mount(router);
+        new SegmentRoutes(client, api.context, options.clock()).mount(router);
         new StreamMaintenanceRoutes(client, api.context, bodyReader).mount(router);
         new DeadLetterRoutes(client, api.context, api.largeEvents, bodyReader, node.replayPermits).mount(router);
-        new GroupRoutes(client, api.context, bodyReader).mount(router);
+        new GroupRoutes(client, api.context, bodyReader, options.clock()).mount(router);
         new TableRoutes(client, api.context, bodyReader, options.maxBytesInFlight() / 2).mount(router);
         ApiSpecRoutes.mount(router);
         api.scheduleTick(vertx);

@@ -49,6 +49,7 @@ public final class GatewayResources {
                 options.maxConnectionBytes(),
                 options.maxSubscriptions(),
                 options.pingMillis(),
-                options.origins());
+                options.origins(),
+                options.clock());
     }
 }

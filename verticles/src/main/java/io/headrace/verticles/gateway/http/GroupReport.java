@@ -18,6 +18,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -46,7 +47,7 @@ final class GroupReport {
 
     private GroupReport() {}
 
-    static Single<JsonObject> of(HeadraceClient client, ReaderGroup group) {
+    static Single<JsonObject> of(HeadraceClient client, ReaderGroup group, InstantSource clock) {
         return Single.zip(
                         group.members(),
                         group.confirmedCuts(),
@@ -59,7 +60,8 @@ final class GroupReport {
                                             .reversed())
                                     .toList();
                             return estimateBacklog(client, unread)
-                                    .map(backlog -> json(group, members, committed, lags, pending, unread, backlog));
+                                    .map(backlog -> json(group, members, committed, lags, pending, unread, backlog)
+                                            .put("behindSeconds", lagSeconds(lags.values(), clock.instant())));
                         })
                 .flatMap(json -> json);
     }
@@ -138,7 +140,6 @@ final class GroupReport {
                         backlog.stream()
                                 .mapToLong(item -> Math.max(0, item.events))
                                 .sum())
-                .put("behindSeconds", lagSeconds(lags.values()))
                 .put("segments", segments)
                 .put("committedPositions", positions)
                 .put("missing", missing)
@@ -177,8 +178,7 @@ final class GroupReport {
     }
 
     /** Returns the age of the oldest unread event, or 0 if unknown. */
-    private static double lagSeconds(Collection<StreamLag> lags) {
-        Instant now = Instant.now();
+    private static double lagSeconds(Collection<StreamLag> lags, Instant now) {
         return lags.stream()
                 .flatMap(lag -> lag.oldest().stream())
                 .min(Comparator.naturalOrder())

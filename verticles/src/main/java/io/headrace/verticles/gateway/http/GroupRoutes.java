@@ -22,6 +22,7 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -39,12 +40,14 @@ public final class GroupRoutes {
 
     private final HeadraceClient client;
     private final Context loop;
+    private final InstantSource clock;
     private final RequestBodyReader bodyReader;
 
-    public GroupRoutes(HeadraceClient client, Context loop, RequestBodyReader bodyReader) {
+    public GroupRoutes(HeadraceClient client, Context loop, RequestBodyReader bodyReader, InstantSource clock) {
         this.bodyReader = bodyReader;
         this.client = client;
         this.loop = loop;
+        this.clock = clock;
     }
 
     public void mount(ApiRouter router) {
@@ -100,7 +103,7 @@ public final class GroupRoutes {
     }
 
     private Future<?> lag(RoutingContext context) {
-        return RxFutureAdapter.toFuture(loop, GroupReport.of(client, group(context)))
+        return RxFutureAdapter.toFuture(loop, GroupReport.of(client, group(context), clock))
                 .map(json -> {
                     json.getJsonArray("streams").forEach(stream -> authorizeStream(context, (String) stream));
                     return json;

@@ -19,6 +19,7 @@ import io.vertx.core.Context;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -41,10 +42,12 @@ public final class SegmentRoutes {
 
     private final HeadraceClient client;
     private final Context loop;
+    private final InstantSource clock;
 
-    public SegmentRoutes(HeadraceClient client, Context loop) {
+    public SegmentRoutes(HeadraceClient client, Context loop, InstantSource clock) {
         this.client = client;
         this.loop = loop;
+        this.clock = clock;
     }
 
     public void mount(ApiRouter router) {
@@ -61,7 +64,7 @@ public final class SegmentRoutes {
     }
 
     private Single<JsonObject> writes(RoutingContext context, StreamName stream) {
-        long now = System.currentTimeMillis();
+        long now = clock.millis();
         return WriteHistory.between(
                         parseNumber(context, "from", ""),
                         Math.min(now, parseNumber(context, "to", Long.toString(now))),

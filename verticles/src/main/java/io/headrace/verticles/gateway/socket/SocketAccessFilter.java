@@ -48,14 +48,13 @@ public final class SocketAccessFilter {
     void watch(Consumer<SocketCloseReason> onAccessLost) {
         cancelWatch = auth.watch(
                 () -> principal,
-                current -> !current.isExpired()
+                current -> !auth.isExpired(current)
                         && usedActions.stream().allMatch(action -> auth.isAllowed(current, action)),
-                () -> onAccessLost.accept(
-                        principal.isExpired() ? SocketCloseReason.EXPIRED : SocketCloseReason.REVOKED));
+                () -> onAccessLost.accept(isExpired() ? SocketCloseReason.EXPIRED : SocketCloseReason.REVOKED));
     }
 
     boolean isExpired() {
-        return principal.isExpired();
+        return auth.isExpired(principal);
     }
 
     boolean isAuthenticated() {

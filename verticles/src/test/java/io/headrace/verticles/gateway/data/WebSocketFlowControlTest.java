@@ -70,7 +70,13 @@ final class WebSocketFlowControlTest {
 
     /** A budget that fits only one message across all connections. */
     private static final DataOptions SMALL_BUDGET = new DataOptions(
-            OPTIONS.maxMessageBytes(), OPTIONS.maxMessageBytes(), 1 << 30, 1, OPTIONS.pingMillis(), Set.of());
+            OPTIONS.maxMessageBytes(),
+            OPTIONS.maxMessageBytes(),
+            1 << 30,
+            1,
+            OPTIONS.pingMillis(),
+            Set.of(),
+            OPTIONS.clock());
 
     private static final String LARGE_MESSAGE = SocketMessage.response("publish", "p")
             .put("stream", "a/b")

@@ -1,0 +1,26 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.settings;
+
+import java.time.Duration;
+import java.time.InstantSource;
+
+/**
+ * The clock and the internal intervals of a server. They are not settings: only an embedding test replaces them, so that
+ * it can advance time instead of waiting.
+ *
+ * @param clock the wall clock for event times, retention, scaling, transaction leases, tokens, sessions, scrubbing and the
+ *     audit trail; must be thread-safe. Network timeouts, cluster membership and certificates use the system clock
+ * @param groupCheckInterval the minimum real time between checks of the reader groups' lag and members
+ */
+public record ServerTiming(InstantSource clock, Duration groupCheckInterval) {
+    /** The timing of every server that is started from the command line. */
+    public static final ServerTiming DEFAULT = new ServerTiming(InstantSource.system(), Duration.ofSeconds(15));
+
+    public ServerTiming withClock(InstantSource newClock) {
+        return new ServerTiming(newClock, groupCheckInterval);
+    }
+
+    public ServerTiming withGroupCheckInterval(Duration interval) {
+        return new ServerTiming(clock, interval);
+    }
+}
