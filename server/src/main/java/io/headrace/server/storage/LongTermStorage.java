@@ -270,6 +270,11 @@ public final class LongTermStorage implements AutoCloseable {
             if (claim != null && claim.isAwaitingPredecessor()) {
                 deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(IDENTITY_TIMEOUT_SECONDS);
             } else if (System.nanoTime() > deadline) {
+                if (claim != null && claim.mayBeCopyOfRunningServer()) {
+                    throw new StartException("the long-term storage " + address
+                            + " is not responding, and only it can show that this data directory is"
+                            + " not a copy of a running server's: restore access to the storage. " + problem());
+                }
                 LOG.warn(
                         "Long-term storage {} is not responding. Until it recovers, new data stays in"
                                 + " the log and tiered data cannot be read. {}",

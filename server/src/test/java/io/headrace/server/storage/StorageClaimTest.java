@@ -135,6 +135,7 @@ final class StorageClaimTest {
             identify(original.guard(longTerm));
             try (ChunkStorage copied = chunks(copy(data));
                     StorageClaim copy = lockedClaim(copied, longTerm, "copy", NEVER)) {
+                assertThat(copy.mayBeCopyOfRunningServer()).isTrue();
                 CompletableFuture<Void> started = CompletableFuture.runAsync(() -> identify(copy.guard(longTerm)));
                 eventually(() -> copy.isAwaitingPredecessor() || started.isDone());
                 original.close();
@@ -151,6 +152,7 @@ final class StorageClaimTest {
                 StorageClaim killed = lockedClaim(chunks, longTerm, "lock", NEVER);
                 StorageClaim restarted = lockedClaim(chunks, longTerm, "lock", NEVER)) {
             identify(killed.guard(longTerm));
+            assertThat(restarted.mayBeCopyOfRunningServer()).isFalse();
             identify(restarted.guard(longTerm));
         }
     }

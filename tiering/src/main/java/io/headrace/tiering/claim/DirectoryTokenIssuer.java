@@ -57,6 +57,14 @@ public final class DirectoryTokenIssuer implements TokenIssuer {
     }
 
     @Override
+    public boolean wasHeldUnderAnotherLock() {
+        return lock.isPresent()
+                && directory.list(ClaimToken.ROOT).stream()
+                        .map(file -> new ClaimToken(file.substring(file.lastIndexOf('/') + 1)))
+                        .anyMatch(token -> token.isHeldByOtherThan(lock.get()));
+    }
+
+    @Override
     public boolean hasIssued(ClaimToken token) {
         return issued().contains(token);
     }

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -150,27 +151,61 @@ public final class StorageClaim implements AutoCloseable {
         return isAwaitingPredecessor;
     }
 
+    /** Returns whether the claim is unverified, and its previous holder may still be running elsewhere. Blocks. */
+    public boolean mayBeCopyOfRunningServer() {
+        return !held && issuer.wasHeldUnderAnotherLock();
+    }
+
     /**
      * Verifies that this process uses the same storage as the others that share the claim, and not a copy. Call before
-     * the claim is acquired. Blocks until one of them renews the claim, for at most a third more than the period.
+     * the claim is acquired. Blocks until one of them renews the claim or all have stopped, for at most three periods.
      *
      * @param identityCheck receives the storage's identity, and throws if the metadata belongs to an unrelated storage
      * @param hasPeers returns whether any other process is running
-     * @throws StorageException BAD_REQUEST on a conflict
+     * @throws StorageException BAD_REQUEST on a conflict, or if only this process can write to the storage
      */
     public void join(IdentityCheck identityCheck, PeerCheck hasPeers) throws InterruptedException {
-        SharedTokenIssuer shared = (SharedTokenIssuer) issuer;
         verifyMetadata();
         identityCheck.verify(storage.identity());
-        long issued = shared.requestRenewal();
+        if (awaitPeer(hasPeers)) {
+            return;
+        }
+        // A full storage explains the silence, and must not prevent a restart.
+        if (!isWritable()) {
+            LOG.warn("Long-term storage is not writable; cannot verify that all nodes use the same storage");
+        } else if (!awaitPeer(hasPeers)) {
+            throw reject("the running nodes do not write to this long-term storage (--tier2), so it may be a copy of"
+                    + " theirs: use their storage, restore their access to it, or stop them first");
+        }
+    }
+
+    /** Returns false if peers are running, but none has renewed the claim in this storage in time. */
+    private boolean awaitPeer(PeerCheck hasPeers) throws InterruptedException {
+        long issued = ((SharedTokenIssuer) issuer).requestRenewal();
         long start = System.nanoTime();
         while (newestGeneration(verify()) <= issued && hasPeers.test()) {
             if (!pauseForRenewal(start)) {
-                LOG.warn(
-                        "No running node has renewed the storage claim; cannot verify that all nodes share one long-term storage");
-                return;
+                return false;
             }
         }
+        return true;
+    }
+
+    private boolean isWritable() {
+        String probe = ClaimToken.directory(issuer.owner()) + "probe-" + UUID.randomUUID();
+        try {
+            storage.put(probe, "");
+            storage.delete(probe);
+            return true;
+        } catch (StorageException e) {
+            LOG.debug("Failed to write {}", probe, e);
+            return false;
+        }
+    }
+
+    private StorageException reject(String reason) {
+        conflict = Optional.of(reason);
+        return new StorageException(StorageException.Kind.BAD_REQUEST, reason);
     }
 
     /** See {@link #join}. */
@@ -317,13 +352,11 @@ public final class StorageClaim implements AutoCloseable {
             misses = latest == confirmed ? misses + 1 : 0;
             confirmed = latest;
         }
-        String reason = "the long-term storage (--tier2) is an outdated copy: it lacks generation " + confirmed
+        throw reject("the long-term storage (--tier2) is an outdated copy: it lacks generation " + confirmed
                 + " of the cluster's claim, so it may lack events. Use the current storage, or stop all nodes and"
                 + " complete the copy. To accept the loss, stop all nodes and create the empty file "
                 + ClaimToken.directory(issuer.owner())
-                + ClaimToken.create(confirmed).name() + " in the storage";
-        conflict = Optional.of(reason);
-        throw new StorageException(StorageException.Kind.BAD_REQUEST, reason);
+                + ClaimToken.create(confirmed).name() + " in the storage");
     }
 
     private static long newestGeneration(NavigableSet<ClaimToken> tokens) {

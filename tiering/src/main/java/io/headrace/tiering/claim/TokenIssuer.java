@@ -20,6 +20,11 @@ public interface TokenIssuer {
         return Optional.empty();
     }
 
+    /** Returns whether the last process with a different {@link #lock} did not stop cleanly. Does not access the storage. */
+    default boolean wasHeldUnderAnotherLock() {
+        return false;
+    }
+
     /** Returns whether this copy of the metadata issued the token. */
     boolean hasIssued(ClaimToken token);
 

@@ -212,6 +212,9 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
         /** The transaction ID of the predecessor's last renewal, or 0 before it has been read. */
         private long lastRenewal;
 
+        /** The transaction ID that created the current registration, or 0 if there is none. */
+        private long lastRegistration;
+
         /** The part of the predecessor's lease that follows the revocation. Clients disconnect during this time. */
         private long remainingMillis;
 
@@ -226,25 +229,21 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
             if (holders.contains(incarnation)) {
                 return true;
             }
-            List<Op> changes = deleteRegistrations(client);
+            List<Op> changes = readRegistrations(client);
             LeaseHolder next = self;
             if (!holders.isEmpty()) {
                 String previous = parent + "/" + holders.get(0);
                 Stat renewal = new Stat();
                 LeaseHolder holder = LeaseHolder.decode(client.getData(previous, false, renewal));
                 if (!holder.lock().equals(self.lock())) {
-                    if (!isSilent(holder, renewal.getMzxid())) {
+                    if (!isSilent(holder, renewal.getMzxid()) || isRegisteredWithoutLease(renewal.getMzxid())) {
                         return false;
                     }
                     // If this process crashes during the remaining wait, its restart must wait too.
                     next = new LeaseHolder(self.address(), "", holder.leaseMillis());
                 }
                 changes.add(Op.delete(previous, renewal.getVersion()));
-            } else if (!changes.isEmpty()) {
-                // Version 0.3.0 takes no lease, so only the expiry of its registration shows that it has stopped.
-                if (millisSince(waitingSince) > 3 * self.leaseMillis()) {
-                    throw alreadyRunning("in another process");
-                }
+            } else if (isRegisteredWithoutLease(0)) {
                 return false;
             }
             changes.add(Op.setData(parent, self.address().getBytes(StandardCharsets.UTF_8), stat.getVersion()));
@@ -252,6 +251,17 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
             epoch = stat.getVersion() + 1;
             client.multi(changes);
             return true;
+        }
+
+        /**
+         * Returns whether a process has registered since the given renewal. Version 0.3.0 takes no lease, also after a
+         * downgrade, so only the expiry of its registration shows that it has stopped.
+         */
+        private boolean isRegisteredWithoutLease(long renewal) {
+            if (lastRegistration > renewal && millisSince(waitingSince) > 3 * self.leaseMillis()) {
+                throw alreadyRunning("in another process");
+            }
+            return lastRegistration > renewal;
         }
 
         /** Returns whether the holder has not renewed for two thirds of its lease. */
@@ -271,12 +281,15 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
             return millisSince(waitingSince) >= holder.leaseMillis() - remainingMillis;
         }
 
-        /** Returns the operations that would remove the bookie's current registrations. */
-        private List<Op> deleteRegistrations(ZooKeeper client) throws KeeperException, InterruptedException {
+        /** Reads the bookie's registrations, and returns the operations that would remove them. */
+        private List<Op> readRegistrations(ZooKeeper client) throws KeeperException, InterruptedException {
             List<Op> deletions = new ArrayList<>();
+            lastRegistration = 0;
             for (String list : List.of("/available/", "/available/readonly/")) {
                 String registration = BookieSettings.LEDGERS_PATH + list + bookie;
-                if (client.exists(registration, false) != null) {
+                Stat stat = client.exists(registration, false);
+                if (stat != null) {
+                    lastRegistration = Math.max(lastRegistration, stat.getCzxid());
                     deletions.add(Op.delete(registration, -1));
                 }
             }

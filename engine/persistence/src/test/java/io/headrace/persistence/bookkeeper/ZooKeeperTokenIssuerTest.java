@@ -32,23 +32,37 @@ final class ZooKeeperTokenIssuerTest {
                         new ZooKeeperTokenIssuer(LogOptions.of(server.connectString()), "cluster");
                 ChunkStorage storage = ChunkStorages.open(shared.toUri());
                 StorageClaim running = new StorageClaim(storage, issuer, NEVER, reason -> {})) {
-            ZooKeeper client = new ZooKeeper(server.connectString(), 30_000, event -> {});
-            client.create("/headrace", new byte[0], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
-            client.close();
+            createRoot(server);
             new SyncChunkClient(running.guard(storage)).identity();
             eventually(() -> issuer.confirmedGeneration() == 1);
             FileUtils.copyDirectory(shared.toFile(), copy.toFile());
 
-            assertThatThrownBy(() -> join(server, copy)).hasMessageContaining("outdated copy");
-            join(server, shared);
+            assertThatThrownBy(() -> join(server, copy, NEVER)).hasMessageContaining("outdated copy");
+            join(server, shared, NEVER);
             assertThat(running.conflict()).isEmpty();
         }
     }
 
-    private static void join(TestZooKeeper server, Path directory) throws Exception {
+    /** Claiming this storage would make the running nodes reject their own. */
+    @Test
+    void rejectsWritableStorageThatRunningNodesDoNotRenew(@TempDir Path directory) throws Exception {
+        try (TestZooKeeper server = TestZooKeeper.start(directory.resolve("zookeeper"))) {
+            createRoot(server);
+            assertThatThrownBy(() -> join(server, directory.resolve("copy"), Duration.ofMillis(10)))
+                    .hasMessageContaining("may be a copy");
+        }
+    }
+
+    private static void createRoot(TestZooKeeper server) throws Exception {
+        ZooKeeper client = new ZooKeeper(server.connectString(), 30_000, event -> {});
+        client.create("/headrace", new byte[0], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+        client.close();
+    }
+
+    private static void join(TestZooKeeper server, Path directory, Duration period) throws Exception {
         try (ZooKeeperTokenIssuer issuer = new ZooKeeperTokenIssuer(LogOptions.of(server.connectString()), "cluster");
                 ChunkStorage storage = ChunkStorages.open(directory.toUri());
-                StorageClaim claim = new StorageClaim(storage, issuer, NEVER, reason -> {})) {
+                StorageClaim claim = new StorageClaim(storage, issuer, period, reason -> {})) {
             claim.join(identity -> {}, () -> true);
         }
     }

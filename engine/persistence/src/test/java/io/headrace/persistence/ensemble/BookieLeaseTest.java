@@ -9,14 +9,18 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.apache.bookkeeper.util.ZkUtils;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs.Ids;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The leases last for hours, so a test hangs if it waits for one to expire. */
 final class BookieLeaseTest {
     private final Queue<String> losses = new ConcurrentLinkedQueue<>();
 
@@ -44,6 +48,22 @@ final class BookieLeaseTest {
         }
     }
 
+    /** A killed bookie left its lease behind, and was then restarted with version 0.3.0. */
+    @Test
+    @Tag("long")
+    void rejectsCopyOfBookieThatRegisteredWithoutLease() throws Exception {
+        try (TestZooKeeper server = TestZooKeeper.start(directory);
+                BookieLease copy =
+                        new BookieLease(options(server, Duration.ofSeconds(1)), "bookie", "copy", losses::add)) {
+            byte[] holder = new LeaseHolder("host:1", "original", 1).encode();
+            for (String path : List.of("/headrace/bookie-leases/bookie/killed", "/ledgers/available/bookie")) {
+                ZkUtils.createFullPathOptimistic(
+                        copy.zooKeeper(), path, holder, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+            }
+            assertThatThrownBy(copy::acquire).hasMessageContaining("already running");
+        }
+    }
+
     @Test
     void keepsFormatOfHolder() throws IOException {
         LeaseHolder holder = new LeaseHolder("a:1", "b", 15_000);
@@ -54,16 +74,20 @@ final class BookieLeaseTest {
         assertThatThrownBy(() -> LeaseHolder.decode(bytes)).hasMessageContaining("format version 2");
     }
 
-    private BookieLease acquire(TestZooKeeper server, String lock) throws Exception {
-        BookieOptions options = new BookieOptions(
+    private BookieOptions options(TestZooKeeper server, Duration timeout) {
+        return new BookieOptions(
                 directory,
                 server.connectString(),
                 InetAddress.getLoopbackAddress(),
                 "host",
                 1,
                 Optional.empty(),
-                Duration.ofDays(1));
-        BookieLease lease = new BookieLease(options, "bookie", lock, losses::add);
+                timeout);
+    }
+
+    /** The lease lasts for hours, so a test hangs if it waits for the expiry. */
+    private BookieLease acquire(TestZooKeeper server, String lock) throws Exception {
+        BookieLease lease = new BookieLease(options(server, Duration.ofDays(1)), "bookie", lock, losses::add);
         lease.acquire();
         lease.renew().toCompletableFuture().get();
         return lease;
