@@ -167,9 +167,7 @@ function Server() {
             {history.value && <LastHour history={history.value} />}
             {history.value && <Slowest lags={history.value.lags} />}
             {history.value && <Mirrored lags={history.value.mirrored} />}
-            <Commands
-              of={['curl http://127.0.0.1:10081/health', './headrace doctor', './headrace generate grafana-dashboard']}
-            />
+            <Commands of={['curl http://127.0.0.1:10081/health', './headrace doctor']} />
           </>
         )
       }}

@@ -20,7 +20,6 @@ public final class Main {
             DemoCommand.class,
             DoctorCommand.class,
             DebugCommand.class,
-            GenerateCommand.class,
             ConfigCommand.class,
             PrepareCommand.class);
 

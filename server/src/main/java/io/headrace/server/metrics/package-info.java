@@ -2,7 +2,7 @@
 
 /**
  * Server metrics. {@link io.headrace.server.metrics.Metric} defines every metric with its labels and description.
- * {@code headrace generate} derives the dashboard, alerts and reference page in {@code conf/} from it, and a test
+ * {@code MetricsTest} derives the dashboard, alerts and reference page in {@code conf/} from it, and
  * verifies that they are up to date.
  *
  * <p>Each component keeps its own values in plain event loop fields or striped counters, so recording neither allocates

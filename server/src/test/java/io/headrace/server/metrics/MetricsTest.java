@@ -20,14 +20,15 @@ final class MetricsTest {
 
     @Test
     void matchesCommittedMonitoringFiles() throws IOException {
-        assertUpToDate("grafana-dashboard.json", "grafana-dashboard", GrafanaDashboard.json());
-        assertUpToDate("prometheus-alerts.yml", "prometheus-alerts", PrometheusAlerts.yaml());
-        assertUpToDate("metrics.md", "metrics-page", MetricsPage.markdown());
+        assertUpToDate("grafana-dashboard.json", GrafanaDashboard.json());
+        assertUpToDate("prometheus-alerts.yml", PrometheusAlerts.yaml());
+        assertUpToDate("metrics.md", MetricsPage.markdown());
     }
 
-    private static void assertUpToDate(String file, String command, String text) throws IOException {
+    private static void assertUpToDate(String file, String text) throws IOException {
+        Files.writeString(Path.of("target", file), text);
         assertThat(Files.readString(Path.of("conf", file)))
-                .as("run: ./headrace generate " + command + " > server/conf/" + file)
+                .as("run: cp server/target/" + file + " server/conf/")
                 .isEqualTo(text);
     }
 
