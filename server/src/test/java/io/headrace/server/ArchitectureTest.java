@@ -224,6 +224,8 @@ final class ArchitectureTest {
     static final ArchRule TOOLS_USE_ONLY_THE_CLIENT_API_AND_SPI = noClasses()
             .that()
             .resideInAnyPackage("io.headrace.mirror..", "io.headrace.formats..", "io.headrace.bridge..")
+            .and()
+            .resideOutsideOfPackage("io.headrace.mirror.remote")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("io.headrace.client.internal..");

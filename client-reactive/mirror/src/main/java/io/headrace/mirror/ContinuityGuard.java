@@ -2,8 +2,8 @@
 package io.headrace.mirror;
 
 import io.headrace.client.StreamName;
-import io.headrace.client.spi.mirror.MirrorSource;
-import io.headrace.client.spi.mirror.MirrorTarget;
+import io.headrace.mirror.endpoint.MirrorSource;
+import io.headrace.mirror.endpoint.MirrorTarget;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.Map;

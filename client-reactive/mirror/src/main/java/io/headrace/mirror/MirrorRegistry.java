@@ -3,10 +3,10 @@ package io.headrace.mirror;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.StreamName;
-import io.headrace.client.spi.mirror.MirrorLoop;
-import io.headrace.client.spi.mirror.MirrorSource;
-import io.headrace.client.spi.mirror.MirrorTarget;
 import io.headrace.codecs.name.Names;
+import io.headrace.mirror.endpoint.MirrorSource;
+import io.headrace.mirror.endpoint.MirrorTarget;
+import io.headrace.mirror.remote.MirrorLoop;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Comparator;

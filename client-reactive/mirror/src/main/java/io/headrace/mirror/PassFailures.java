@@ -4,7 +4,7 @@ package io.headrace.mirror;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.UnavailableException;
-import io.headrace.client.spi.mirror.MirrorLoop;
+import io.headrace.mirror.remote.MirrorLoop;
 import io.vertx.core.Future;
 import java.util.Collections;
 import java.util.List;

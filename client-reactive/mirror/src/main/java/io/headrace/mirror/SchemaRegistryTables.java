@@ -3,7 +3,7 @@ package io.headrace.mirror;
 
 import io.headrace.client.NotFoundException;
 import io.headrace.client.RejectedException;
-import io.headrace.client.spi.mirror.MirrorSource;
+import io.headrace.mirror.endpoint.MirrorSource;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;

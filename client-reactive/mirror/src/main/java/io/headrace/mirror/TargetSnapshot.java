@@ -3,7 +3,7 @@ package io.headrace.mirror;
 
 import io.headrace.client.StreamSegment;
 import io.headrace.client.spi.SegmentBounds;
-import io.headrace.client.spi.mirror.StreamEpoch;
+import io.headrace.mirror.endpoint.StreamEpoch;
 import java.util.Map;
 import java.util.TreeMap;
 

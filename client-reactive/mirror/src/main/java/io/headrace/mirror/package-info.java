@@ -24,8 +24,8 @@
  *   <li><b>Memory is limited</b> by one {@link io.headrace.mirror.CopyBudget} for all streams and one for all tables.
  * </ul>
  *
- * <p>{@link io.headrace.client.spi.mirror.MirrorSource} and {@link io.headrace.client.spi.mirror.MirrorTarget} are the two
- * endpoints. All code runs on one {@link io.headrace.client.spi.mirror.MirrorLoop}.
+ * <p>{@link io.headrace.mirror.endpoint.MirrorSource} and {@link io.headrace.mirror.endpoint.MirrorTarget} are the two
+ * endpoints. All code runs on one {@link io.headrace.mirror.remote.MirrorLoop}.
  */
 @NullMarked
 package io.headrace.mirror;

@@ -5,7 +5,6 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClientOptions;
-import io.headrace.client.spi.mirror.MirrorTarget;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.codecs.wire.TableRequest.TableKey;
 import io.headrace.mirror.Mirror;
@@ -13,6 +12,7 @@ import io.headrace.mirror.MirrorEndpoints;
 import io.headrace.mirror.MirrorEndpoints.Location;
 import io.headrace.mirror.MirrorListener;
 import io.headrace.mirror.MirrorSelection;
+import io.headrace.mirror.endpoint.MirrorTarget;
 import io.headrace.server.TestServer;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;

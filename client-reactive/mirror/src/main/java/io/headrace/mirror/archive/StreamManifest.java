@@ -6,7 +6,7 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Successor;
 import io.headrace.client.spi.SegmentBounds;
-import io.headrace.client.spi.mirror.StreamEpoch;
+import io.headrace.mirror.endpoint.StreamEpoch;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

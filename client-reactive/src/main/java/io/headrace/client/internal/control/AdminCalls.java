@@ -72,7 +72,7 @@ public final class AdminCalls {
     }
 
     /** Detects a server that has ignored the format, as Pravega and earlier versions do. */
-    Future<Void> checkFormat(StreamName stream, StreamConfiguration settings) {
+    public Future<Void> checkFormat(StreamName stream, StreamConfiguration settings) {
         if (settings.format() == StreamFormat.VALUES) {
             return Future.succeededFuture();
         }

@@ -226,7 +226,7 @@ public final class StreamMetadataCalls {
      * Builds a stream reference that requests no delegation token, since that would require more than read permission.
      * Tokens are fetched separately by {@link #token}.
      */
-    static StreamInfo toProto(StreamName stream) {
+    public static StreamInfo toProto(StreamName stream) {
         return StreamInfo.newBuilder()
                 .setScope(stream.scope())
                 .setStream(stream.name())
@@ -234,7 +234,7 @@ public final class StreamMetadataCalls {
                 .build();
     }
 
-    static io.headrace.codecs.control.StreamCut toProto(StreamName stream, Map<Long, Long> offsets) {
+    public static io.headrace.codecs.control.StreamCut toProto(StreamName stream, Map<Long, Long> offsets) {
         return io.headrace.codecs.control.StreamCut.newBuilder()
                 .setStreamInfo(toProto(stream))
                 .putAllCut(offsets)
@@ -248,7 +248,7 @@ public final class StreamMetadataCalls {
                 .build();
     }
 
-    static List<StreamSegment> segments(List<SegmentRange> ranges) {
+    public static List<StreamSegment> segments(List<SegmentRange> ranges) {
         return ranges.stream().map(StreamMetadataCalls::segment).toList();
     }
 
@@ -256,7 +256,7 @@ public final class StreamMetadataCalls {
         return new StreamSegment(range.getSegmentId().getSegmentId(), range.getMinKey(), range.getMaxKey());
     }
 
-    static <T> Future<T> translateNotFound(Throwable cause, StreamName stream) {
+    public static <T> Future<T> translateNotFound(Throwable cause, StreamName stream) {
         return Future.failedFuture(
                 cause instanceof NotFoundException
                         ? new NotFoundException("stream " + stream + " does not exist", cause)

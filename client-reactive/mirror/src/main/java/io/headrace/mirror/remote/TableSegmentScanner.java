@@ -1,9 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client.internal.mirror;
+package io.headrace.mirror.remote;
 
 import io.headrace.client.internal.table.TableScan;
 import io.headrace.client.internal.wire.StoreConnectionPool;
-import io.headrace.client.spi.mirror.AsyncRepeater;
 import io.headrace.codecs.wire.TableReply.TableEntriesRead;
 import io.headrace.codecs.wire.TableReply.TableKeysRead;
 import io.headrace.codecs.wire.TableReply.TableRead;
@@ -13,6 +12,7 @@ import io.headrace.codecs.wire.TableRequest.ReadTableEntries;
 import io.headrace.codecs.wire.TableRequest.ReadTableKeys;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.codecs.wire.TableRequest.TableKey;
+import io.headrace.mirror.endpoint.AsyncRepeater;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client.internal.control;
+package io.headrace.mirror.remote;
 
 import static io.headrace.client.internal.control.StreamMetadataCalls.toProto;
 
@@ -9,10 +9,13 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
+import io.headrace.client.internal.control.AdminCalls;
+import io.headrace.client.internal.control.ControllerRpcClient;
+import io.headrace.client.internal.control.GroupCalls;
+import io.headrace.client.internal.control.StreamConfigConverter;
+import io.headrace.client.internal.control.StreamMetadataCalls;
 import io.headrace.client.internal.format.Watermark;
 import io.headrace.client.internal.group.GroupConfig;
-import io.headrace.client.spi.mirror.Lag;
-import io.headrace.client.spi.mirror.StreamEpoch;
 import io.headrace.codecs.control.MirrorBegin;
 import io.headrace.codecs.control.MirrorEpoch;
 import io.headrace.codecs.control.MirrorLag;
@@ -26,6 +29,8 @@ import io.headrace.codecs.control.MirrorWatermark;
 import io.headrace.codecs.control.SegmentId;
 import io.headrace.codecs.control.SegmentOffset;
 import io.headrace.codecs.control.SegmentRange;
+import io.headrace.mirror.endpoint.Lag;
+import io.headrace.mirror.endpoint.StreamEpoch;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;

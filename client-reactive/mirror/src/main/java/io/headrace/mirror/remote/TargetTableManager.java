@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client.internal.mirror;
+package io.headrace.mirror.remote;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
@@ -7,17 +7,16 @@ import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
-import io.headrace.client.internal.control.MirrorCalls;
 import io.headrace.client.internal.control.TableCalls;
 import io.headrace.client.internal.wire.StoreConnectionPool;
-import io.headrace.client.spi.mirror.MirrorSource;
-import io.headrace.client.spi.mirror.TableSegmentState;
 import io.headrace.codecs.wire.FailureReply.SegmentAlreadyExists;
 import io.headrace.codecs.wire.MirrorTableClaim;
 import io.headrace.codecs.wire.SegmentReply.SegmentCreated;
 import io.headrace.codecs.wire.SegmentReply.SegmentDeleted;
 import io.headrace.codecs.wire.TableRequest.CreateTableSegment;
 import io.headrace.codecs.wire.TableRequest.DeleteTableSegment;
+import io.headrace.mirror.endpoint.MirrorSource;
+import io.headrace.mirror.endpoint.TableSegmentState;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.UUID;

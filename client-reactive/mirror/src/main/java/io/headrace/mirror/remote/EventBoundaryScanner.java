@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client.internal.mirror;
+package io.headrace.mirror.remote;
 
 import io.headrace.codecs.wire.EventFrames;
 import io.netty.buffer.ByteBuf;

@@ -1,12 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client.internal.mirror;
+package io.headrace.mirror.remote;
 
 import io.headrace.client.internal.wire.StoreConnectionPool;
 import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
 import io.headrace.client.internal.wire.StoreConnectionPool.RequestFactory;
-import io.headrace.client.spi.mirror.AsyncRepeater;
-import io.headrace.client.spi.mirror.TablePageReader;
-import io.headrace.client.spi.mirror.TableSegmentState;
 import io.headrace.codecs.wire.FailureReply.SegmentIsTruncated;
 import io.headrace.codecs.wire.MirrorTableClaim;
 import io.headrace.codecs.wire.TableReply.TableEntriesUpdated;
@@ -15,6 +12,9 @@ import io.headrace.codecs.wire.TableRequest.RemoveTableKeys;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.codecs.wire.TableRequest.TableKey;
 import io.headrace.codecs.wire.TableRequest.UpdateTableEntries;
+import io.headrace.mirror.endpoint.AsyncRepeater;
+import io.headrace.mirror.endpoint.TablePageReader;
+import io.headrace.mirror.endpoint.TableSegmentState;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,15 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client.spi.mirror;
+package io.headrace.mirror.remote;
 
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.internal.control.GroupCalls;
-import io.headrace.client.internal.control.MirrorCalls;
 import io.headrace.client.internal.control.StreamConfigConverter;
 import io.headrace.client.internal.group.GroupConfig;
 import io.headrace.codecs.control.MirrorEpoch;
 import io.headrace.codecs.control.ReaderGroupConfiguration;
 import io.headrace.codecs.control.StreamConfig;
+import io.headrace.mirror.endpoint.GroupDefinition;
+import io.headrace.mirror.endpoint.StreamEpoch;
 
 /** Converts metadata to and from the controller's Protobuf messages, for endpoints that store it. Thread-safe. */
 public final class ControllerMessages {

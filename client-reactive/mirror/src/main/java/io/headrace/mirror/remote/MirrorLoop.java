@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client.spi.mirror;
+package io.headrace.mirror.remote;
 
 import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceException;
@@ -7,9 +7,9 @@ import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.ClientLoopGroup;
-import io.headrace.client.internal.mirror.ServerSource;
-import io.headrace.client.internal.mirror.ServerTarget;
 import io.headrace.codecs.flow.Backoff;
+import io.headrace.mirror.endpoint.MirrorSource;
+import io.headrace.mirror.endpoint.MirrorTarget;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Future;

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client.internal.mirror;
+package io.headrace.mirror.remote;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
@@ -13,23 +13,22 @@ import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.control.AdminCalls;
 import io.headrace.client.internal.control.GroupCalls;
-import io.headrace.client.internal.control.MirrorCalls;
 import io.headrace.client.internal.control.ScopeCalls;
 import io.headrace.client.internal.format.Watermark;
 import io.headrace.client.internal.group.GroupConfig;
 import io.headrace.client.internal.read.WatermarkReader;
 import io.headrace.client.internal.revision.RevisionLog;
-import io.headrace.client.spi.mirror.ByteRange;
-import io.headrace.client.spi.mirror.ByteRangeReader;
-import io.headrace.client.spi.mirror.GroupDefinition;
-import io.headrace.client.spi.mirror.Lag;
-import io.headrace.client.spi.mirror.MirrorSource;
-import io.headrace.client.spi.mirror.MirrorTarget;
-import io.headrace.client.spi.mirror.StreamEpoch;
-import io.headrace.client.spi.mirror.TablePageReader;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
+import io.headrace.mirror.endpoint.ByteRange;
+import io.headrace.mirror.endpoint.ByteRangeReader;
+import io.headrace.mirror.endpoint.GroupDefinition;
+import io.headrace.mirror.endpoint.Lag;
+import io.headrace.mirror.endpoint.MirrorSource;
+import io.headrace.mirror.endpoint.MirrorTarget;
+import io.headrace.mirror.endpoint.StreamEpoch;
+import io.headrace.mirror.endpoint.TablePageReader;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.List;

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client.spi.mirror;
+package io.headrace.mirror.endpoint;
 
 import io.headrace.client.StreamSegment;
 import java.util.List;

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client.internal.mirror;
+package io.headrace.mirror.remote;
 
 import io.headrace.client.HeadraceException;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.write.ConditionalRawAppend;
 import io.headrace.client.internal.write.SegmentAppender;
-import io.headrace.client.spi.mirror.ByteRange;
-import io.headrace.client.spi.mirror.ByteRangeReader;
+import io.headrace.mirror.endpoint.ByteRange;
+import io.headrace.mirror.endpoint.ByteRangeReader;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.UUID;

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client.internal.mirror;
+package io.headrace.mirror.remote;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceException;
@@ -26,14 +26,14 @@ import io.headrace.client.internal.control.TransactionCalls;
 import io.headrace.client.internal.read.SegmentFetcher;
 import io.headrace.client.internal.revision.RevisionLog;
 import io.headrace.client.spi.SegmentBounds;
-import io.headrace.client.spi.mirror.GroupDefinition;
-import io.headrace.client.spi.mirror.MirrorSource;
-import io.headrace.client.spi.mirror.TablePageReader;
-import io.headrace.client.spi.mirror.TableSegmentState;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.TableReply.TableSegmentInfo;
 import io.headrace.codecs.wire.TableRequest.GetTableSegmentInfo;
+import io.headrace.mirror.endpoint.GroupDefinition;
+import io.headrace.mirror.endpoint.MirrorSource;
+import io.headrace.mirror.endpoint.TablePageReader;
+import io.headrace.mirror.endpoint.TableSegmentState;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
