@@ -56,7 +56,11 @@ public final class NodeMetrics {
         }
     }
 
-    /** @param stats supplies the append statistics of each open log */
+    /**
+     * Adds the log metrics.
+     *
+     * @param stats supplies the append statistics of each open log
+     */
     public void addLogs(Supplier<List<LogAppendStats>> stats) {
         metrics.add(new AppendLatencyHistogram(stats)::addTo);
         metrics.add(samples -> stats.get().forEach(log -> {

@@ -106,7 +106,11 @@ public final class ServerSecurity implements AutoCloseable {
         var unused = reloader.scheduleWithFixedDelay(() -> reloadIfChanged(files), 1, 1, TimeUnit.SECONDS);
     }
 
-    /** @throws StartException if a file is missing or corrupt, or the settings are incomplete */
+    /**
+     * Loads the security configuration.
+     *
+     * @throws StartException if a file is missing or corrupt, or the settings are incomplete
+     */
     public static ServerSecurity of(Settings settings, ListenerConfig listenerConfig, Path data) {
         if (!settings.get(Settings.SECURITY).isSecured()) {
             return NONE;

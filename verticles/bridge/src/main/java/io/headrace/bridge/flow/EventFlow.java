@@ -115,7 +115,11 @@ public final class EventFlow<M> implements FlowableSubscriber<EventFlow.Item<M>>
                 .withMaxEventBytes(32 << 20);
     }
 
-    /** @param encoder converts each event; called on the client's event loop */
+    /**
+     * Starts forwarding the events.
+     *
+     * @param encoder converts each event; called on the client's event loop
+     */
     public void start(Flowable<Event<byte[]>> events, Function<Event<byte[]>, M> encoder) {
         start(events.map(event -> new Item<>(event, encoder, () -> {})));
     }

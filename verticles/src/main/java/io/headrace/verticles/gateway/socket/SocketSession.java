@@ -164,7 +164,11 @@ public final class SocketSession implements SocketPeer {
         this.receiveBudget = environment.receiveBudget();
     }
 
-    /** @param heartbeatMillis the interval between heartbeat messages, or 0 for none */
+    /**
+     * Starts handling messages.
+     *
+     * @param heartbeatMillis the interval between heartbeat messages, or 0 for none
+     */
     public void start(long heartbeatMillis) {
         access.watch(this::terminate);
         if (!access.isAuthenticated()) {
