@@ -74,7 +74,7 @@
       <groupId>org.apache.druid</groupId>
       <artifactId>druid-processing</artifactId>
       <classifier>tests</classifier>
-      <scope>runtime</scope>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.headrace</groupId>
@@ -158,8 +158,8 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <!-- These are added below. -->
-              <excludeArtifactIds>rocksdbjni,druid-processing</excludeArtifactIds>
+              <!-- This is added below. -->
+              <excludeArtifactIds>rocksdbjni</excludeArtifactIds>
               <outputDirectory>${distribution}/lib</outputDirectory>
             </configuration>
           </execution>
@@ -183,7 +183,21 @@
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Strip native libraries for other platforms and Druid's tests, which would be a quarter of the distribution. -->
+            <id>demo-data</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <unzip src="${org.apache.druid:druid-processing:jar:tests}" dest="${project.build.outputDirectory}" overwrite="false">
+                  <patternset includes="wikipedia/wikiticker-*"/>
+                </unzip>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Strip the large native libraries for other platforms. -->
             <id>trim-distribution</id>
             <phase>package</phase>
             <goals>
@@ -191,7 +205,7 @@
             </goals>
             <configuration>
               <target xmlns:unless="ant:unless">
-                <!-- Rename each jar once complete, in case the build is interrupted. The encoding makes the output locale-independent. -->
+                <!-- Rename the jar once complete, in case the build is interrupted. The encoding makes the output locale-independent. -->
                 <property name="rocksdb" location="${distribution}/lib/rocksdbjni-${rocksdb.version}.jar"/>
                 <uptodate property="rocksdb.there" srcfile="${org.rocksdb:rocksdbjni:jar}" targetfile="${rocksdb}"/>
                 <sequential unless:set="rocksdb.there">
@@ -199,14 +213,6 @@
                     <zipfileset src="${org.rocksdb:rocksdbjni:jar}" includes="META-INF/**,org/**,${rocksdb.libraries}"/>
                   </zip>
                   <move file="${rocksdb}.new" tofile="${rocksdb}"/>
-                </sequential>
-                <property name="druid" location="${distribution}/lib/druid-processing-${druid.version}-tests.jar"/>
-                <uptodate property="druid.there" srcfile="${org.apache.druid:druid-processing:jar:tests}" targetfile="${druid}"/>
-                <sequential unless:set="druid.there">
-                  <zip destfile="${druid}.new" encoding="UTF-8" modificationtime="${entries.time}">
-                    <zipfileset src="${org.apache.druid:druid-processing:jar:tests}" includes="META-INF/**,wikipedia/wikiticker-*"/>
-                  </zip>
-                  <move file="${druid}.new" tofile="${druid}"/>
                 </sequential>
               </target>
             </configuration>

@@ -27,7 +27,7 @@
       <groupId>io.headrace</groupId>
       <artifactId>headrace-server</artifactId>
       <exclusions>
-        <!-- An embedded server needs no Hazelcast, HDFS, S3 or demo data, and the application chooses the logging backend. -->
+        <!-- An embedded server needs no Hazelcast, HDFS or S3, and the application chooses the logging backend. -->
         <exclusion>
           <groupId>io.vertx</groupId>
           <artifactId>vertx-hazelcast</artifactId>
@@ -35,10 +35,6 @@
         <exclusion>
           <groupId>io.headrace</groupId>
           <artifactId>headrace-tiering-remote</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.apache.druid</groupId>
-          <artifactId>druid-processing</artifactId>
         </exclusion>
         <exclusion>
           <groupId>ch.qos.logback</groupId>

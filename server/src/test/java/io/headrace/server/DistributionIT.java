@@ -10,6 +10,18 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the contents of the packaged distribution. */
 final class DistributionIT {
+    @Test
+    void containsDemoDataWithAttribution() throws IOException {
+        Path lib = Path.of(System.getProperty("headrace.distribution"), "lib");
+        try (JarFile jar = new JarFile(lib.resolve("headrace-server.jar").toFile())) {
+            assertThat(jar.getEntry("wikipedia/wikiticker-2015-09-12-sampled.json.gz"))
+                    .isNotNull();
+            assertThat(jar.getEntry("wikipedia/NOTICE")).isNotNull();
+            assertThat(jar.getManifest().getMainAttributes().getValue("Class-Path"))
+                    .doesNotContain("druid");
+        }
+    }
+
     /** Maven resolves each module's versions separately, but lib/ contains only the server's dependencies. */
     @Test
     void containsClassPathOfCliJar() throws IOException {

@@ -7,7 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.testkit.process.ServerProcess;
+import io.vertx.core.json.JsonObject;
 import java.io.File;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -33,11 +38,12 @@ final class LocalClusterIT {
         List<ProcessHandle> members;
         try (ServerProcess cluster = start()) {
             String controllers = cluster.awaitReady().controller();
+            assertAllPartitionsServe(cluster.awaitReady().http());
             assertThat(cluster.errorLines()).singleElement().asString().contains("Cluster ZooKeeper is at 127.0.0.1:");
             assertThat(temporary.resolve("data/node-1.log"))
                     .content()
                     .contains("node node-1 of cluster")
-                    .doesNotContain("MiB of direct memory");
+                    .doesNotContain("MiB of direct memory", "open file limit");
             assertThat(controllers.split(",", -1)).hasSize(3);
             assertThat(temporary.resolve("archive")).isNotEmptyDirectory();
             assertThat(temporary.resolve("data/tier2")).doesNotExist();
@@ -63,6 +69,23 @@ final class LocalClusterIT {
             cluster.awaitExit();
         }
         assertThat(members).noneMatch(ProcessHandle::isAlive);
+    }
+
+    private static void assertAllPartitionsServe(String nodes) throws Exception {
+        HttpClient http = HttpClient.newHttpClient();
+        int total = 0;
+        for (String node : nodes.split(",", -1)) {
+            HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + node + "/health"))
+                    .build();
+            JsonObject states =
+                    new JsonObject(http.send(request, BodyHandlers.ofString()).body()).getJsonObject("partitions");
+            assertThat(states.getMap().values())
+                    .as(node)
+                    .hasSizeGreaterThanOrEqualTo(5)
+                    .containsOnly("serving");
+            total += states.size();
+        }
+        assertThat(total).isEqualTo(17);
     }
 
     private ServerProcess start() throws Exception {

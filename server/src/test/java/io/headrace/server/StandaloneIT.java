@@ -46,8 +46,7 @@ final class StandaloneIT {
     @Tag("smoke")
     void printsReadyLineServesRequestsAndExitsOnSigterm() throws Exception {
         Path data = temporary.resolve("data");
-        // With the default, the server rightly warns on machines that allow fewer than 22,240 open files.
-        try (ServerProcess server = ServerProcess.standalone(temporary, data, "--http-connections", "4096")) {
+        try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
             ReadyLine addresses = server.awaitReady();
             assertThat(List.of(addresses.controller(), addresses.store(), addresses.http()))
                     .allSatisfy(address -> assertThat(address).matches("127\\.0\\.0\\.1:[1-9][0-9]*"))

@@ -106,13 +106,12 @@ public final class Demo {
         out.printf(
                 Locale.ROOT,
                 "%nA day of Wikipedia: %,d edits in %,d wikis on %s, from %s to %s UTC%n(sample data"
-                        + " from the Apache Druid %s tests)%n%n",
+                        + " from Apache Druid)%n%n",
                 edits.size(),
                 edits.stream().map(Edit::wiki).distinct().count(),
                 first.time().substring(0, 10),
                 first.time().substring(11, 16),
-                edits.get(edits.size() - 1).time().substring(11, 16),
-                WikipediaEdits.version());
+                edits.get(edits.size() - 1).time().substring(11, 16));
     }
 
     private boolean run() {

@@ -10,18 +10,15 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Properties;
 import java.util.zip.GZIPInputStream;
 
 /**
  * The demo data set: Wikipedia edits in all languages from one day in 2015, as published on Wikipedia's public
- * channels. The sample comes from an Apache Druid test jar on the class path. It contains about 40,000 JSON objects in
+ * channels. The sample comes from Apache Druid; see the NOTICE beside it. It contains about 40,000 JSON objects in
  * chronological order and is realistically skewed: one of about 50 wikis accounts for a third of the edits.
  */
 final class WikipediaEdits {
     private static final String DATA = "/wikipedia/wikiticker-2015-09-12-sampled.json.gz";
-    private static final String DRUID_POM_PROPERTIES =
-            "/META-INF/maven/org.apache.druid/druid-processing/pom.properties";
 
     /**
      * A single edit.
@@ -64,21 +61,10 @@ final class WikipediaEdits {
         }
     }
 
-    /** Returns the Druid version that provides the sample. */
-    static String version() {
-        Properties properties = new Properties();
-        try (InputStream text = open(DRUID_POM_PROPERTIES)) {
-            properties.load(text);
-        } catch (IOException e) {
-            throw CommandException.failed("cannot read the demo data: " + e.getMessage());
-        }
-        return properties.getProperty("version", "");
-    }
-
     private static InputStream open(String resource) {
         InputStream stream = WikipediaEdits.class.getResourceAsStream(resource);
         if (stream == null) {
-            throw CommandException.failed(resource + " is not on the class path; check lib/ for a missing jar");
+            throw CommandException.failed(resource + " is not on the class path; rebuild or reinstall Headrace");
         }
         return stream;
     }

@@ -1,8 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.doctor;
 
+import static io.headrace.server.ports.ConnectionLimits.STORAGE_FILES;
+
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.headrace.server.Server;
+import io.headrace.server.ports.ConnectionLimits;
 import io.headrace.server.settings.EnvVariables;
 import io.headrace.server.settings.Settings;
 import io.netty.util.internal.PlatformDependent;
@@ -12,9 +15,6 @@ import java.lang.management.ManagementFactory;
 final class MachineChecks {
     private static final int MIN_JAVA_VERSION = 17;
     private static final long MIB = 1L << 20;
-
-    /** File descriptors reserved for storage: ledgers, row tables and chunks. */
-    private static final long STORAGE_FILES = 2_048;
 
     private static final int PORTS = 3;
 
@@ -34,7 +34,7 @@ final class MachineChecks {
             checkTotalMemory(Runtime.getRuntime().maxMemory() + directBytes, system.getTotalMemorySize(), findings);
             checkOpenFiles(
                     system.getMaxFileDescriptorCount(),
-                    2L * settings.get(Settings.CONNECTIONS) + settings.get(Settings.HTTP_CONNECTIONS),
+                    ConnectionLimits.of(settings).total(),
                     findings);
         }
     }

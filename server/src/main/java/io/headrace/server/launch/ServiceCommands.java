@@ -45,7 +45,10 @@ final class ServiceCommands {
         @Override
         int run() throws InterruptedException {
             Settings settings = configureLogging(settings());
-            Server<ServerAddresses> server = ClusterNode.start(settings);
+            // A local cluster is ready once all its nodes are, and no partition may still be moving by then.
+            boolean isLocal = System.getProperty(LocalCluster.PARENT_PROPERTY) != null;
+            Server<ServerAddresses> server =
+                    isLocal ? ClusterNode.startBalanced(settings) : ClusterNode.start(settings);
             logResourceWarnings(settings);
             return serve(server, ServerAddresses::toJson);
         }

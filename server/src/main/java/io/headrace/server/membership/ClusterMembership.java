@@ -3,13 +3,17 @@ package io.headrace.server.membership;
 
 import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.StartException;
+import io.headrace.server.health.PendingMoves;
 import io.headrace.server.partition.NodePartitions;
 import io.headrace.server.partition.PartitionCounts;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.NodeFile;
 import io.headrace.verticles.cluster.ClusterMetadata;
+import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
+import io.headrace.verticles.host.HostedPartition;
+import io.headrace.verticles.host.PartitionHost;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.SessionFile;
@@ -21,12 +25,14 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -156,14 +162,35 @@ public final class ClusterMembership {
     }
 
     /**
-     * Waits until every partition has an owner, so that clients can use all of them immediately. Startup continues on
-     * timeout.
+     * Waits until every partition has an owner and this node's partitions serve. Startup continues on timeout, because
+     * an incomplete or damaged cluster needs running nodes to be repaired.
+     *
+     * @param awaitsBalance whether to wait also for pending moves, and for the retries of partitions that failed to open
      */
-    public static void awaitOwners(ClusterState state, NodePartitions partitions) throws InterruptedException {
-        BooleanSupplier allOwned = () -> state.view().owners().keySet().containsAll(partitions.segmentsNames())
-                && state.view().owners().keySet().containsAll(partitions.streamsNames());
-        if (!await(allOwned, System.nanoTime() + STARTUP_TIMEOUT.toNanos() / 2)) {
-            LOG.warn("Some partitions have no owner yet; run headrace cluster status to check that every"
+    public static void awaitServing(
+            String node, ClusterState state, NodePartitions partitions, PartitionHost host, boolean awaitsBalance)
+            throws InterruptedException {
+        List<String> segments = partitions.segmentsNames();
+        List<String> streams = partitions.streamsNames();
+        BooleanSupplier isServing = () -> {
+            ClusterView view = state.view();
+            Set<String> opened = host.partitions().stream()
+                    .filter(partition -> partition.state() == HostedPartition.State.SERVING
+                            || (!awaitsBalance && partition.failure().isPresent()))
+                    .<String>map(HostedPartition::name)
+                    .collect(Collectors.toSet());
+            return view.nodes().containsKey(node)
+                    && view.owners().keySet().containsAll(segments)
+                    && view.owners().keySet().containsAll(streams)
+                    && view.owners().entrySet().stream()
+                            .allMatch(owner -> !owner.getValue().equals(node) || opened.contains(owner.getKey()))
+                    && (!awaitsBalance
+                            || PendingMoves.of(segments.size(), streams.size(), view)
+                                    .isEmpty());
+        };
+        Duration timeout = awaitsBalance ? STARTUP_TIMEOUT.multipliedBy(2) : STARTUP_TIMEOUT.dividedBy(2);
+        if (!await(isServing, System.nanoTime() + timeout.toNanos())) {
+            LOG.warn("Some partitions are not serving yet; run headrace cluster status to check that every"
                     + " role has a node");
         }
     }

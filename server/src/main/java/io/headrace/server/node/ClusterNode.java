@@ -149,11 +149,21 @@ public final class ClusterNode {
      * @throws StartException if startup fails; components that were already started are stopped
      */
     public static Server<ServerAddresses> start(Settings settings) {
-        return Server.start(
-                started -> new ClusterNode(settings, started).compose(), ClusterMembership.MAX_HANDOVER_EXTENSION);
+        return launch(settings, false);
     }
 
-    private ServerAddresses compose() throws IOException, InterruptedException {
+    /** Like {@link #start(Settings)}, but also waits until the node has received its share of the partitions. */
+    public static Server<ServerAddresses> startBalanced(Settings settings) {
+        return launch(settings, true);
+    }
+
+    private static Server<ServerAddresses> launch(Settings settings, boolean awaitsBalance) {
+        return Server.start(
+                started -> new ClusterNode(settings, started).compose(awaitsBalance),
+                ClusterMembership.MAX_HANDOVER_EXTENSION);
+    }
+
+    private ServerAddresses compose(boolean awaitsBalance) throws IOException, InterruptedException {
         // Fail fast if a port is in use.
         PreboundPorts.of(settings, ports()).close();
         DataDirectory directory = started.add(
@@ -244,7 +254,7 @@ public final class ClusterNode {
             monitor.reportHazelcast(applications.get()::toJson);
         }
         started.add("readiness", health, HealthReporter::markStopping);
-        ClusterMembership.awaitOwners(all.state, partitions);
+        ClusterMembership.awaitServing(self.node(), all.state, partitions, host, awaitsBalance);
         LOG.info("Started node {} of cluster {}", nodeInfo.id(), self.facts().id());
         advertised.check(vertx);
         return new ServerAddresses(

@@ -23,6 +23,7 @@ import io.headrace.server.metrics.Metrics;
 import io.headrace.server.monitor.HistoryRoute;
 import io.headrace.server.monitor.HttpCounters;
 import io.headrace.server.monitor.ReaderGroupLagMonitor;
+import io.headrace.server.ports.ConnectionLimits;
 import io.headrace.server.ports.HostHeaderValidator;
 import io.headrace.server.ports.ListenerConfig;
 import io.headrace.server.ports.PreboundPorts;
@@ -82,6 +83,7 @@ public final class Listeners {
 
     private final Settings settings;
     private final ListenerConfig config;
+    private final ConnectionLimits limits;
     private final StartedComponents started;
     private final PreboundPorts ports;
     private final ServerSecurity security;
@@ -100,6 +102,7 @@ public final class Listeners {
         this.security = security;
         this.settings = settings;
         this.config = config;
+        this.limits = ConnectionLimits.of(settings);
         this.started = started;
         this.ports = ports;
         this.gateway = gatewayResources(settings);
@@ -133,7 +136,7 @@ public final class Listeners {
                 MAX_IN_FLIGHT_BYTES,
                 WireOptions.DEFAULT
                         .withAddress(config.bind(), settings.get(Settings.STORE_PORT))
-                        .withMaxConnections(settings.get(Settings.CONNECTIONS))
+                        .withMaxConnections(limits.perListener())
                         .withControllerPort(settings.get(Settings.CONTROLLER_PORT)),
                 security.access(),
                 security.tls());
@@ -167,8 +170,7 @@ public final class Listeners {
             EndpointDirectory directory)
             throws InterruptedException {
         ControlVerticle control = new ControlVerticle(
-                new ControlOptions(
-                        config.bind(), settings.get(Settings.CONTROLLER_PORT), settings.get(Settings.CONNECTIONS)),
+                new ControlOptions(config.bind(), settings.get(Settings.CONTROLLER_PORT), limits.perListener()),
                 streams,
                 segments,
                 directory,
@@ -192,7 +194,7 @@ public final class Listeners {
         }
         String host = InetAddress.getLoopbackAddress().getHostAddress();
         ControlVerticle control = new ControlVerticle(
-                new ControlOptions(host, 0, settings.get(Settings.CONNECTIONS)),
+                new ControlOptions(host, 0, limits.perListener()),
                 streams,
                 segments,
                 directory,
@@ -296,7 +298,7 @@ public final class Listeners {
                 gateway.instances(),
                 dataOptions(settings).maxMessageBytes(),
                 security.tls(),
-                new ConnectionLimiter("HTTP", settings.get(Settings.HTTP_CONNECTIONS)),
+                new ConnectionLimiter("HTTP", limits.http()),
                 cors);
         Queue<GatewayVerticle> verticles = new ConcurrentLinkedQueue<>();
         Supplier<GatewayVerticle> factory = () -> {

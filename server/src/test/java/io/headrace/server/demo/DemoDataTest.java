@@ -23,7 +23,6 @@ final class DemoDataTest {
         assertThat(edits.stream().map(Edit::json).distinct()).hasSameSizeAs(edits);
         assertThat(edits.get(0).wiki()).isEqualTo("en.wikipedia");
         assertThat(edits.get(0).page()).isEqualTo("Talk:Oswald Tilghman");
-        assertThat(WikipediaEdits.version()).matches("\\d+\\.\\d+\\.\\d+");
     }
 
     @Test

@@ -199,7 +199,8 @@ public final class Settings {
             NodeLimits.DEFAULT_CONNECTIONS,
             "Maximum number of concurrent connections to the controller, and to the segment store."
                     + " Further connections are rejected. A"
-                    + " busy connection may use a few hundred kilobytes of direct memory.");
+                    + " busy connection may use a few hundred kilobytes of direct memory."
+                    + " The default is lowered if the open file limit requires it.");
 
     public static final Setting<Integer> HTTP_CONNECTIONS = Setting.number(
             "http-connections",
@@ -208,7 +209,7 @@ public final class Settings {
             1_000_000,
             12_000,
             "Maximum number of concurrent HTTP and WebSocket connections, including health probes. Further"
-                    + " connections are rejected.");
+                    + " connections are rejected. The default is lowered if the open file limit requires it.");
 
     public static final Setting<Integer> HTTP_MESSAGE_KIB = Setting.number(
             "http-message-kib",
