@@ -29,7 +29,8 @@ public final class Server<A> {
      * stays on one loop avoids a thread wake-up: on two CPUs, a table read takes 0.09 ms with one loop and up to 0.15
      * ms with two.
      */
-    public static final int EVENT_LOOPS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    private static final int DEFAULT_EVENT_LOOPS =
+            Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
 
     /** Creates and wires the components of a server. */
     @FunctionalInterface
@@ -73,12 +74,17 @@ public final class Server<A> {
         }
     }
 
-    public static VertxOptions vertxOptions() {
+    /** Returns the number of event loops for partitions and segment store connections. */
+    public static int eventLoops(Settings settings) {
+        return settings.get(Settings.EVENT_LOOPS).orElse(DEFAULT_EVENT_LOOPS);
+    }
+
+    public static VertxOptions vertxOptions(Settings settings) {
         // By default, Vert.x creates a cache directory for classpath files. It is not needed and would be left behind
         // after a kill.
         FileSystemOptions files =
                 new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false);
-        return new VertxOptions().setEventLoopPoolSize(EVENT_LOOPS).setFileSystemOptions(files);
+        return new VertxOptions().setEventLoopPoolSize(eventLoops(settings)).setFileSystemOptions(files);
     }
 
     /** Returns the configured cache size in bytes, or else a quarter of the direct memory limit. */

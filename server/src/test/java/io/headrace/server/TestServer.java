@@ -27,6 +27,8 @@ public final class TestServer implements AutoCloseable {
         options.put("store-port", "0");
         options.put("http-port", "0");
         options.put("watermark-period", "1s");
+        // The default on a small machine is one loop, which would hide races.
+        options.put("event-loops", "3");
         options.putAll(overrides);
         server = start();
     }

@@ -288,7 +288,7 @@ public final class ClusterNode {
             IntegrityRoutes integrity)
             throws InterruptedException {
         Vertx vertx = joined.vertx();
-        int storePort = roles.contains(Role.STORE) ? listeners.startStore(vertx, wire, Server.EVENT_LOOPS) : 0;
+        int storePort = roles.contains(Role.STORE) ? listeners.startStore(vertx, wire, Server.eventLoops(settings)) : 0;
         int controllerPort = roles.contains(Role.CONTROLLER) ? startController(vertx, all, metrics) : 0;
         int httpPort = listeners.startHttp(
                 health::report, metrics.metrics(), gatewayRoutes(vertx, id, all, controllerPort, metrics, integrity));
@@ -383,7 +383,7 @@ public final class ClusterNode {
 
     private ClusteredVertx.JoinResult startEventLoops(
             String nodeId, ClusterState state, Optional<ApplicationBus> applications) throws InterruptedException {
-        VertxOptions options = Server.vertxOptions();
+        VertxOptions options = Server.vertxOptions(settings);
         int port = settings.get(Settings.BUS_PORT);
         ClusteredVertx.Listener listener = new ClusteredVertx.Listener(
                 listenerConfig.bind(), port, listenerConfig.of(Settings.ADVERTISED_BUS, port));
@@ -410,7 +410,10 @@ public final class ClusterNode {
                 Await.result(
                         "starting event loops",
                         PartitionHost.start(
-                                vertx, Server.EVENT_LOOPS, HostOptions.CLUSTER, (name, cause) -> fenced.onFenced(name)),
+                                vertx,
+                                Server.eventLoops(settings),
+                                HostOptions.CLUSTER,
+                                (name, cause) -> fenced.onFenced(name)),
                         STARTUP_TIMEOUT),
                 h -> Await.result("shutdown", h.close(), SHUTDOWN_TIMEOUT));
     }

@@ -111,7 +111,7 @@ public final class Listeners {
 
     /** Creates the gateway's event loops. Call before starting partitions, which send replies to them until they stop. */
     static Vertx createGatewayVertx(Settings settings, StartedComponents started, PreboundPorts ports) {
-        Vertx vertx = ports.createVertx(Server.vertxOptions()
+        Vertx vertx = ports.createVertx(Server.vertxOptions(settings)
                 .setEventLoopPoolSize(gatewayResources(settings).instances()));
         vertx.exceptionHandler(cause -> FatalErrorHandler.handle("a gateway event loop", cause));
         return started.add(

@@ -111,15 +111,17 @@ public final class StandaloneServer {
                 .sum());
         DiskSpaceMonitor disk = journal.disk();
         Vertx vertx = started.add(
-                "event loops", createVertx(ports), v -> Await.result("shutdown", v.close(), SHUTDOWN_TIMEOUT));
+                "event loops",
+                createVertx(settings, ports),
+                v -> Await.result("shutdown", v.close(), SHUTDOWN_TIMEOUT));
         RocksCheckpointStore checkpoints = started.add(
                 "rows",
                 new RocksCheckpointStore(rows, chunks, RocksOptions.forThisProcess()),
                 RocksCheckpointStore::close);
 
         Vertx gatewayVertx = Listeners.createGatewayVertx(settings, started, ports);
-        PartitionHost host =
-                started.add("partitions", startHost(vertx), h -> Await.result("shutdown", h.close(), SHUTDOWN_TIMEOUT));
+        PartitionHost host = started.add(
+                "partitions", startHost(settings, vertx), h -> Await.result("shutdown", h.close(), SHUTDOWN_TIMEOUT));
         PartitionRouter<SegmentCommand, SegmentReply> segments =
                 PartitionRouter.ofSegments(PartitionRouter.evenTable(counts.segmentsPartitions()));
         PartitionRouter<StreamCommand, StreamReply> streams =
@@ -141,7 +143,7 @@ public final class StandaloneServer {
         WireNode node = listeners.createWireNode(segments);
         disk.setListener(lowOnSpace -> onDiskSpaceChanged(node, lowOnSpace, disk));
         vertx.setPeriodic(BACKPRESSURE_CHECK_MILLIS, id -> node.setWritesPaused(tier2.shouldPauseWriters(disk::isLow)));
-        int storePort = listeners.startStore(vertx, node, Server.EVENT_LOOPS);
+        int storePort = listeners.startStore(vertx, node, Server.eventLoops(settings));
         AdvertisedAddresses advertised = new AdvertisedAddresses(listenerConfig);
         Endpoint store = advertised.store(storePort);
         EndpointDirectory directory = EndpointDirectory.of(
@@ -208,18 +210,18 @@ public final class StandaloneServer {
         }
     }
 
-    private static Vertx createVertx(PreboundPorts ports) {
-        Vertx vertx = ports.createVertx(Server.vertxOptions());
+    private static Vertx createVertx(Settings settings, PreboundPorts ports) {
+        Vertx vertx = ports.createVertx(Server.vertxOptions(settings));
         vertx.exceptionHandler(cause -> FatalErrorHandler.handle("an event loop", cause));
         return vertx;
     }
 
-    private static PartitionHost startHost(Vertx vertx) throws InterruptedException {
+    private static PartitionHost startHost(Settings settings, Vertx vertx) throws InterruptedException {
         return Await.result(
                 "starting event loops",
                 PartitionHost.start(
                         vertx,
-                        Server.EVENT_LOOPS,
+                        Server.eventLoops(settings),
                         HostOptions.DEFAULT,
                         (name, cause) -> FatalErrorHandler.haltForRestart("another process has taken over " + name)),
                 EVENT_LOOP_START_TIMEOUT);

@@ -238,6 +238,12 @@ public final class Settings {
             "Number of partitions that store scopes and streams. Cannot be changed after the first start."
                     + " Defaults to 16 for a cluster, and 1 for a local cluster or a standalone server.");
 
+    public static final Setting<Optional<Integer>> EVENT_LOOPS = Setting.optionalNumber(
+            "event-loops",
+            1,
+            1024,
+            "Number of event loops for partitions and segment store connections. Defaults to half the CPUs.");
+
     public static final int MIN_CACHE_MIB = 16;
 
     public static final Setting<Optional<Integer>> CACHE_MIB = Setting.optionalNumber(
@@ -523,6 +529,7 @@ public final class Settings {
             HTTP_ORIGINS,
             SEGMENTS_PARTITIONS,
             STREAMS_PARTITIONS,
+            EVENT_LOOPS,
             CACHE_MIB,
             JOURNAL_MIB,
             WRITE_ONCE_KIB,
